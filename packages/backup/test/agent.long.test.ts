@@ -30,7 +30,7 @@ const HOUR = 3_600_000
 /**
  * Makes the archive unavailable by replacing it with a file. Returns a function that undoes this.
  */
-async function takeAway(to: string): Promise<() => Promise<void>> {
+async function makeUnavailable(to: string): Promise<() => Promise<void>> {
   const aside = join(await newDirectory(), 'archive')
   await rename(to, aside)
   await writeFile(to, '')
@@ -60,7 +60,7 @@ test('the restored state matches the cluster at every revision', async () => {
 })
 
 test('backs up lease grants and revocations, even if they produce no watch event', async () => {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const leases = async () =>
     (await restore({ from: to })).leases().map(({ id, ttl }) => ({ id, ttl }))
   const [bare, used] = [await client.leases.grant(700), await client.leases.grant(800)]
@@ -70,7 +70,7 @@ test('backs up lease grants and revocations, even if they produce no watch event
   )
   await client.leases.revoke(used)
   await eventually(async () => expect(await leases()).not.toContainEqual({ ...used }))
-  await runner.close()
+  await agent.close()
   await client.leases.revoke(bare)
   await newAgent(client, { to })
   await eventually(async () => expect(await leases()).toHaveLength(1))
@@ -98,20 +98,20 @@ test('backs up users, roles and password changes with authentication enabled', a
   })
 })
 
-test('writes nothing to the cluster or archive while the cluster is idle', async () => {
+test('the agent writes nothing while the cluster is idle', async () => {
   const { client, to } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
   const { pairs, revision } = await client.range(BACKUP_KEYS.status)
   expect(pairs[0]?.modRevision).toBe(revision)
 })
 
-test('a standby agent continues the same backup chain after failover', async () => {
-  const { client, to, runner } = await newBackedUp()
+test('a standby agent resumes the backup after failover', async () => {
+  const { client, to, agent } = await newBackedUp()
   const second = await newAgent(client, { to })
   await second.logged('backup-waiting')
   await saved(client)
   expect(second.events.map(({ type }) => type)).toEqual(['backup-retention', 'backup-waiting'])
-  await runner.close()
+  await agent.close()
   await saved(client)
   expect(await verifyBackups({ from: to })).toMatchObject({
     timelines: [{ fullBackups: 1, spans: [{}] }],
@@ -119,45 +119,45 @@ test('a standby agent continues the same backup chain after failover', async () 
   })
 })
 
-test('saved() on a standby waits for the backup, and rejects after close', async () => {
-  const { client, to, runner } = await newBackedUp()
+test('saved() works on a standby agent until the agent is closed', async () => {
+  const { client, to, agent } = await newBackedUp()
   const second = await newAgent(client, { to })
   const { revision } = await client.put('a', '')
   await second.saved()
   expect((await restore({ from: to, revision })).revision).toBe(revision)
-  await Promise.all([second.close(), runner.close()])
+  await Promise.all([second.close(), agent.close()])
   await expect(second.saved()).rejects.toThrow('was closed')
 })
 
 test('close flushes pending writes to the archive', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
-  const runner = await newAgent(client, { to, intervalMs: 60_000 })
+  const agent = await newAgent(client, { to, intervalMs: 60_000 })
   await until('the first file', async () => (await listFiles(to)).length === 2)
   const { revision } = await client.put('last', '')
-  await runner.close()
+  await agent.close()
   expect((await restore({ from: to, revision })).revision).toBe(revision)
-  expect(await runner.stopped).toBeNull()
+  expect(await agent.stopped).toBeNull()
 })
 
-test('reports an archive outage and loses no changes if the cluster compacts during it', async () => {
-  const { client, to, runner } = await newBackedUp()
+test('loses no changes if the cluster is compacted during an archive outage', async () => {
+  const { client, to, agent } = await newBackedUp()
   await untilIdle(client, () => listFiles(to))
-  const bringBack = await takeAway(to)
+  const makeAvailable = await makeUnavailable(to)
   const { revision } = await client.put('during', '')
-  await until('the problem shows', async () =>
+  await until('the problem is reported', async () =>
     Boolean((await fetchStatus(client))?.problem?.includes('saving changes')),
   )
   await client.compact(revision + 1)
-  await bringBack()
+  await makeAvailable()
   await saved(client)
-  await until('the problem is gone', async () => (await fetchStatus(client))?.problem === null)
+  await until('the problem is cleared', async () => (await fetchStatus(client))?.problem === null)
   expect((await restore({ from: to, revision })).revision).toBe(revision)
-  expect(runner.events.map(({ type }) => type)).not.toContain('backup-gap')
+  expect(agent.events.map(({ type }) => type)).not.toContain('backup-gap')
 })
 
-test('a compaction during agent downtime is reported as a gap and triggers a full backup', async () => {
-  const { client, to, runner } = await newBackedUp()
-  await runner.close()
+test('reports a gap in the backup if the cluster was compacted while the agent was stopped', async () => {
+  const { client, to, agent } = await newBackedUp()
+  await agent.close()
   const { revision } = await client.put('lost', '')
   await client.compact((await client.put('kept', '')).revision)
   await (await newAgent(client, { to })).logged('backup-gap')
@@ -177,11 +177,11 @@ test('a compaction during agent downtime is reported as a gap and triggers a ful
   )
 })
 
-test('rewrites a lost change file if its revisions are not yet compacted', async () => {
-  const { client, to, runner } = await newBackedUp()
+test("recreates a deleted change file from the cluster's history", async () => {
+  const { client, to, agent } = await newBackedUp()
   const lost = await saved(client)
   const last = await saved(client)
-  await runner.close()
+  await agent.close()
   await rm(join(to, await findFile(to, lost)))
   await newAgent(client, { to })
   await saved(client)
@@ -191,8 +191,8 @@ test('rewrites a lost change file if its revisions are not yet compacted', async
 })
 
 test('warns if the current timeline is missing from the archive', async () => {
-  const { client, to, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to, agent } = await newBackedUp()
+  await agent.close()
   await rm(to, { recursive: true })
   const next = await newAgent(client, { to })
   expect((await next.logged('backup-gap')).message).toContain('do not share this directory')
@@ -201,8 +201,8 @@ test('warns if the current timeline is missing from the archive', async () => {
 })
 
 test('rejects an archive from another cluster even if the cluster ID matches', async () => {
-  const { to, runner } = await newBackedUp()
-  await runner.close()
+  const { to, agent } = await newBackedUp()
+  await agent.close()
   const [files, { client }] = [await listFiles(to), await newServer()]
   for (let count = 0; count < 30; count++) await client.put('other', '')
   expect(await (await newAgent(client, { to })).stopped).toMatchObject({ code: 'OTHER_CLUSTER' })
@@ -215,28 +215,25 @@ test.for([
   ['is behind', 0, false],
   ['has reused revisions', 30, false],
   ['has reused and compacted revisions', 30, true],
-] as const)(
-  'starts a new timeline for a snapshot-restored cluster that %s',
-  async ([, writes, compacts]) => {
-    const { client, to, runner } = await newBackedUp()
-    const status = (await client.get(BACKUP_KEYS.status))!.text
-    await saved(client)
-    await runner.close()
-    const { client: copy } = await newServer()
-    let { revision } = await copy.put(BACKUP_KEYS.status, status)
-    for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
-    if (compacts) await copy.compact(revision)
-    await (await newAgent(copy, { to })).logged('backup-timeline')
-    const [first, second] = (await listBackups({ from: to })).timelines
-    expect(second?.parent?.timeline).toBe(first?.name)
-  },
-)
+] as const)('starts a new timeline if a restored cluster %s', async ([, writes, compacts]) => {
+  const { client, to, agent } = await newBackedUp()
+  const status = (await client.get(BACKUP_KEYS.status))!.text
+  await saved(client)
+  await agent.close()
+  const { client: copy } = await newServer()
+  let { revision } = await copy.put(BACKUP_KEYS.status, status)
+  for (let count = 0; count < writes; count++) ({ revision } = await copy.put('other', ''))
+  if (compacts) await copy.compact(revision)
+  await (await newAgent(copy, { to })).logged('backup-timeline')
+  const [first, second] = (await listBackups({ from: to })).timelines
+  expect(second?.parent?.timeline).toBe(first?.name)
+})
 
 test.for(['agent running', 'agent stopped'])(
-  'deleting all keys does not break the backup chain (%s)',
+  'the backup continues after all keys are deleted (%s)',
   async (when) => {
-    const { client, to, runner } = await newBackedUp()
-    if (when === 'agent stopped') await runner.close()
+    const { client, to, agent } = await newBackedUp()
+    if (when === 'agent stopped') await agent.close()
     await client.delete({ prefix: '' })
     if (when === 'agent stopped') await newAgent(client, { to })
     await saved(client)
@@ -248,8 +245,8 @@ test.for(['agent running', 'agent stopped'])(
 )
 
 /**
- * The returned `saveAt` sets the clock to the given hour, writes a key and returns its revision
- * once it is in a full backup.
+ * Starts a backup with a fake clock and the given retention period. The returned `saveAt(hour)`
+ * function writes a key at that hour and waits for a full backup.
  */
 async function newWithRetention(keepHours: number) {
   vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })
@@ -267,14 +264,14 @@ async function newWithRetention(keepHours: number) {
   return { ...backedUp, toDate, saveAt }
 }
 
-test('deletes expired files and keeps every restore point in the retention period', async () => {
-  const { to, runner, toDate, saveAt } = await newWithRetention(1.5)
+test('deletes only the files that are outside the retention period', async () => {
+  const { to, agent, toDate, saveAt } = await newWithRetention(1.5)
   const revisions: number[] = []
   for (let hour = 1; hour <= 5; hour++) revisions.push(await saveAt(hour))
   await eventually(async () =>
     expect((await listBackups({ from: to })).timelines[0]?.fullBackups).toBe(4),
   )
-  await runner.close()
+  await agent.close()
   expect(await verifyBackups({ from: to })).toMatchObject({
     timelines: [{ spans: [{}] }],
     problems: [],
@@ -282,7 +279,8 @@ test('deletes expired files and keeps every restore point in the retention perio
   await expect(openBackup({ from: to, revision: revisions[0]! })).rejects.toMatchObject({
     code: 'NOT_FOUND',
   })
-  // A restore that started before the last full backup may still need this restore point.
+  // Hour 2.5 is outside the retention period, but is kept because a running restore might still
+  // need it.
   const { revision } = await restore({ from: to, at: toDate(2.5) })
   expect([revision >= revisions[1]!, revision < revisions[2]!]).toEqual([true, true])
 })
@@ -292,7 +290,8 @@ test.for([-10_000, 10_000])(
   async (hours) => {
     const { client, to, saveAt } = await newWithRetention(100)
     const revision = await saved(client)
-    // Each full backup proves that the previous retention pass has finished.
+    // Take several more full backups, so that the cleanup of expired files has run before the
+    // check.
     for (const hour of [1, hours, 2, 3, 4]) await saveAt(hour)
     expect((await restore({ from: to, revision })).revision).toBe(revision)
   },
@@ -318,7 +317,7 @@ test.for<[Partial<BackupOptions> | object, RegExp]>([
   [{ keepMs: 0 }, /^keepMs/],
   [{ intervalMs: '5s' }, /^intervalMs/],
   [{ keyFile: 'no-such-key' }, /^the key file cannot be read/],
-])('rejects the options %j', async ([options, message]) => {
+])('rejects the invalid options %j', async ([options, message]) => {
   const client = { txn() {}, snapshot() {} } as never
   await expect(startBackup(client, { to: 'unused', ...options })).rejects.toThrow(message)
 })

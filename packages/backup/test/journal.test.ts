@@ -11,9 +11,9 @@ const timeline = '20300101T000000000Z-00000000'
 
 test('the journal applies backpressure when its buffer is full', async () => {
   const last = { timeline, name: 'last', revision: 1, time: 0 }
-  const runner = { now: () => 0, archive: { write: async () => last } }
+  const context = { now: () => 0, archive: { write: async () => last } }
   const journal = new Journal(
-    runner as never,
+    context as never,
     { last, header: { witnesses: [] }, savedUntil: 0 } as never,
     () => {},
   )
@@ -32,7 +32,7 @@ test('the journal applies backpressure when its buffer is full', async () => {
   expect(journal.revision).toBe(12)
 })
 
-test('retention keeps the newest full backup and change files that overlap it', async () => {
+test('retention keeps the files needed to restore the latest state', async () => {
   const files = [
     { kind: 'full', after: 2, revision: 2 },
     { kind: 'changes', after: 2, revision: 4 },

@@ -10,17 +10,20 @@ import { NEVER, newBackedUp } from './support.ts'
 
 const timeline = '20300101T000000000Z-00000000'
 
-/** Every 5,000th file is a full backup. Counts the files that are listed and read. */
+/**
+ * Creates a mock archive that counts how many files are listed and read. Every 5,000th file is a
+ * full backup.
+ */
 function newLargeArchive(length = 5_000) {
   const files = Array.from({ length }, (_, at): ArchiveFile => {
-    const facts = {
+    const metadata = {
       timeline,
       kind: at % 5_000 === 0 ? 'full' : 'changes',
       after: at || 1,
       revision: at + 1,
       time: at,
     } as const
-    return { ...facts, name: formatName(facts), bytes: 1 }
+    return { ...metadata, name: formatName(metadata), bytes: 1 }
   })
   const counts = { listed: 0, read: 0 }
   const archive = {
@@ -41,7 +44,7 @@ function newLargeArchive(length = 5_000) {
   return { files, counts, archive: archive as unknown as Archive }
 }
 
-test('a timeline summary does not retain the list of change files', async () => {
+test('the summary of a timeline with 5,000 files stays small', async () => {
   const summary = await scanTimeline(newLargeArchive().archive, timeline, { signal: NEVER })
   expect(summary).toMatchObject({ files: 5_000, spans: [{ last: { revision: 5_000 } }] })
   expect(JSON.stringify(summary).length).toBeLessThan(2_000)
@@ -63,7 +66,7 @@ test.for([
   },
 )
 
-test('verifies every file of a long backup chain in batches of limited size', async () => {
+test('verifies a long backup chain in batches', async () => {
   const { archive, files, counts } = newLargeArchive()
   const chain = new Chain(archive, { full: files[0]!, changes: files.slice(1), isSizeKnown: true })
   const lost = files.pop()!
@@ -73,10 +76,10 @@ test('verifies every file of a long backup chain in batches of limited size', as
   await expect(chain.verifyChanges(NEVER)).rejects.toThrow(`${lost.name} is missing`)
 })
 
-test('a restore of the latest state lists nothing before the newest full backup', async () => {
-  const { client, to: from, runner } = await newBackedUp()
+test('restoring the latest state does not list files older than the last full backup', async () => {
+  const { client, to: from, agent } = await newBackedUp()
   const { revision } = await requestFullBackup(client)
-  await runner.close()
+  await agent.close()
   using listing = vi.spyOn(Archive.prototype, 'listFiles')
   await using _ = await openBackup({ from })
   expect(new Set(listing.mock.calls.map(([, range]) => range.fromRevision))).toEqual(

@@ -16,8 +16,11 @@ import {
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 
-/** Summarises both sample archives at their latest state and at `revision`. */
-async function takeInventory(directory: string, revision: number) {
+/**
+ * Restores the plain and encrypted sample archives and returns their contents. Each archive is
+ * restored twice: to `revision` and to its latest state.
+ */
+async function readArchives(directory: string, revision: number) {
   const read = async (name: string, keyFile?: string) => {
     const options = { from: join(directory, name), keyFile }
     const [last, earlier] = [await restore(options), await restore({ ...options, revision })]
@@ -44,7 +47,7 @@ test('a newly written archive contains keys, leases, users and roles', async () 
       join(directory, name),
       name === 'plain' ? undefined : join(directory, 'key'),
     ]
-    const { client, runner } = await newBackedUp({ to: from, keyFile })
+    const { client, agent } = await newBackedUp({ to: from, keyFile })
     await client.roles.add('reader')
     await client.roles.grantPermission('reader', { keys: { prefix: 'a/' }, access: 'read' })
     await client.users.add({ name: 'ada', password: null })
@@ -55,9 +58,9 @@ test('a newly written archive contains keys, leases, users and roles', async () 
     await eventually(async () =>
       expect((await restore({ from, keyFile })).auth.user('ada')).not.toBeNull(),
     )
-    await runner.close()
+    await agent.close()
   }
-  const inventory = await takeInventory(directory, revision)
+  const inventory = await readArchives(directory, revision)
   for (const archive of inventory.archives)
     expect(archive).toMatchObject({
       users: [{ name: 'ada' }],
@@ -67,10 +70,10 @@ test('a newly written archive contains keys, leases, users and roles', async () 
   await released.maybeRecord(directory, inventory)
 })
 
-test.for(released.releases())('restores archives written by %s intact', async (release) => {
+test.for(released.releases())('restores archives written by release %s', async (release) => {
   const into = await newDirectory()
   const inventory = (await released.unpack(release, { into })) as { revision: number }
-  expect(await takeInventory(into, inventory.revision)).toEqual(inventory)
+  expect(await readArchives(into, inventory.revision)).toEqual(inventory)
 })
 
 test.for(released.releases())(

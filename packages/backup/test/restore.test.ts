@@ -36,13 +36,13 @@ import {
 
 /** Creates an archive with three revisions in separate files, then stops the agent. */
 async function newArchive() {
-  const { client, to, runner } = await newBackedUp()
+  const { client, to, agent } = await newBackedUp()
   const revisions = [
     await saved(client, 'a'),
     await saved(client, 'b'),
     await saved(client, 'c'),
   ] as const
-  await runner.close()
+  await agent.close()
   return { client, from: to, revisions, middle: await findFile(to, revisions[1]) }
 }
 
@@ -91,10 +91,10 @@ test('a point-in-time restore includes only writes up to that time', async () =>
   expect(await failureOf({ from, at: at('09:59') })).toMatchObject({ code: 'NOT_FOUND' })
 })
 
-test('restoring to a time when no agent was running returns the earlier state with a warning', async () => {
+test('warns when restoring to a time at which no agent was running', async () => {
   const setTime = useFakeDate()
-  const { client, to: from, runner } = await newBackedUp()
-  await runner.close()
+  const { client, to: from, agent } = await newBackedUp()
+  await agent.close()
   const { revision } = await client.put('unseen', '')
   setTime('12:00')
   await newAgent(client, { to: from })
@@ -119,32 +119,32 @@ test('warns if the target time is ambiguous because the clock moved backwards', 
     )
 })
 
-test('warns about a backward clock jump even if it preceded the newest full backup', async () => {
+test('warns about a backward clock jump that happened before the last full backup', async () => {
   const setTime = useFakeDate()
-  const { client, to: from, runner } = await newBackedUp()
+  const { client, to: from, agent } = await newBackedUp()
   for (const time of ['10:30', '10:15', '10:40']) {
     setTime(time)
     await saved(client)
   }
   await requestFullBackup(client)
-  await runner.close()
+  await agent.close()
   const { warnings } = await describeState({ from, at: at('10:20') })
   expect(warnings).toContainEqual(expect.stringContaining('was set back'))
 })
 
 test.for<[string, (path: string) => Promise<void>]>([
   ['missing', (path) => rm(path)],
-  ['damaged', (path) => flipByte(path)],
-  ['damaged', (path) => truncate(path, 0)],
-  ['damaged', async (path) => truncate(path, (await readFile(path)).length - 1)],
+  ['corrupt', (path) => flipByte(path)],
+  ['corrupt', (path) => truncate(path, 0)],
+  ['corrupt', async (path) => truncate(path, (await readFile(path)).length - 1)],
   [
-    'foreign',
+    'misnamed',
     async (path) =>
       cp(join(dirname(dirname(path)), (await listFiles(dirname(dirname(path)))).at(-1)!), path),
   ],
-])('reports a %s file and the last intact restore point', async ([problem, harm]) => {
+])('a restore fails with DAMAGED if a change file is %s', async ([problem, corrupt]) => {
   const { client, from, revisions, middle } = await newArchive()
-  await harm(join(from, middle))
+  await corrupt(join(from, middle))
   const message = expect.stringContaining(`${middle} is ${problem}`)
   for (const target of [{}, { revision: revisions[2] }, { at: new Date() }])
     expect(await failureOf({ from, ...target })).toMatchObject({ code: 'DAMAGED', message })
@@ -157,10 +157,10 @@ test.for<[string, (path: string) => Promise<void>]>([
   })
 })
 
-test('detects a missing change file that contains no revisions', async () => {
-  const { client, to: from, runner } = await newBackedUp()
+test('detects a missing change file even if no revisions are missing', async () => {
+  const { client, to: from, agent } = await newBackedUp()
   const revision = await saved(client)
-  await runner.close()
+  await agent.close()
   using archive = await openArchive(from, {})
   const { last } = (await scanArchive(archive, { signal: NEVER })).timelines[0]!
   const header = await archive.readHeader(last.name, NEVER)
@@ -177,11 +177,11 @@ test('detects a missing change file that contains no revisions', async () => {
   expect((await describeState({ from, revision })).revision).toBe(revision)
 })
 
-test('reports a corrupt full backup and falls back to replaying change files', async () => {
-  const { client, to: from, runner } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
+test('falls back to an older full backup if the newest is corrupt', async () => {
+  const { client, to: from, agent } = await newBackedUp({ fullIntervalMs: 1, keepMs: Infinity })
   const revision = await saved(client)
   await until('a full backup', async () => (await fetchStatus(client))!.fullRevision >= revision)
-  await runner.close()
+  await agent.close()
   const newest = (await listFiles(from)).findLast((name) => name.endsWith('.full'))!
   await flipByte(join(from, newest))
   expect((await describeState({ from })).warnings).toEqual([expect.stringContaining(newest)])
@@ -189,8 +189,8 @@ test('reports a corrupt full backup and falls back to replaying change files', a
 })
 
 /**
- * Writes a change file that repeats the revisions of existing files, without their lease or auth
- * changes. An agent might do this after a process pause.
+ * Writes an extra change file that duplicates the revisions in existing files, but omits lease and
+ * auth changes. This simulates a former leader that resumes after a process pause.
  */
 async function writeOverlap(
   from: string,
@@ -213,8 +213,8 @@ async function writeOverlap(
   await archive.write({ ...last, after: files[0]!.after }, { header: read[0]!.header, body }, NEVER)
 }
 
-test('applies user and lease changes from files whose revisions were already replayed', async () => {
-  const { client, to: from, runner } = await newBackedUp()
+test('restores user and lease changes when change files overlap', async () => {
+  const { client, to: from, agent } = await newBackedUp()
   const [ended, reused] = [await client.leases.grant(500), await client.leases.grant(600)]
   const untilSaved = (...ttls: number[]) =>
     until(async () => listTtls(await restore({ from })).join() === ttls.join())
@@ -229,24 +229,24 @@ test('applies user and lease changes from files whose revisions were already rep
   await client.raw.call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(reused.id), TTL: 800 })
   await client.put('c', '', { lease: reused })
   await saved(client, 'd')
-  await runner.close()
+  await agent.close()
   await writeOverlap(from, { first, count: Infinity })
   const state = await restore({ from })
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
 })
 
-test('replaying an old revocation does not remove a lease that a later write uses', () => {
+test('ignores a stale lease revocation if the lease ID was reused', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
-  const ledger = new LeaseAuthState({} as AuthState, [])
-  ledger.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
-  ledger.applyRest({ ...record, ended: [{ ID: 7 }], leases: [] }, 9)
-  expect(ledger.leases()).toMatchObject([{ id: 7n }])
-  ledger.applyRest({ ...record, ended: [{ ID: 7 }] }, 11)
-  expect(ledger.leases()).toEqual([])
+  const leaseAuth = new LeaseAuthState({} as AuthState, [])
+  leaseAuth.applyEvents(record, [{ kv: { lease: 7, mod_revision: 10 } } as Event])
+  leaseAuth.applyLeasesAndAuth({ ...record, ended: [{ ID: 7 }], leases: [] }, 9)
+  expect(leaseAuth.leases()).toMatchObject([{ id: 7n }])
+  leaseAuth.applyLeasesAndAuth({ ...record, ended: [{ ID: 7 }] }, 11)
+  expect(leaseAuth.leases()).toEqual([])
 })
 
 test.for(['agree', 'disagree'])(
-  'handles overlapping files from two agents that %s',
+  'checks overlapping change files for conflicts (the files %s)',
   async (how) => {
     const { client, from, revisions, middle } = await newArchive()
     await writeOverlap(from, { first: middle, count: 2 }, (event) => {
@@ -270,14 +270,14 @@ test.for(['agree', 'disagree'])(
   },
 )
 
-test('reports unrecognised files and never defaults to a timeline from another cluster', async () => {
+test("reports unrelated files and other clusters' backups in the archive", async () => {
   const [own, other] = [await newArchive(), await newArchive()]
   const [timeline, foreign] = [dirname(own.middle), dirname(other.middle)]
   await writeFile(join(own.from, 'notes.txt'), '')
   await rename(join(other.from, foreign), join(own.from, foreign))
   expect((await listBackups({ from: own.from })).problems).toEqual([
-    expect.stringContaining(`${foreign} is of another cluster`),
-    expect.stringContaining('notes.txt is foreign'),
+    expect.stringContaining(`${foreign} belongs to another cluster`),
+    expect.stringContaining('notes.txt is not a backup file'),
   ])
   expect(await failureOf({ from: own.from })).toMatchObject({ code: 'AMBIGUOUS' })
   expect(await describeState({ from: own.from, timeline })).toMatchObject({ timeline })
@@ -287,9 +287,9 @@ test('an encrypted archive is unreadable without the correct key', async () => {
   const keys = await newDirectory()
   const [keyFile, otherKey] = [join(keys, 'a'), join(keys, 'b')]
   await Promise.all([writeFile(keyFile, 'ab'.repeat(32)), writeFile(otherKey, 'cd'.repeat(32))])
-  const { client, to: from, runner } = await newBackedUp({ keyFile })
+  const { client, to: from, agent } = await newBackedUp({ keyFile })
   const revision = await saved(client, 'secret', 'x'.repeat(100))
-  await runner.close()
+  await agent.close()
   expect(listPairs(await restore({ from, keyFile, revision }))).toEqual(
     await fetchPairs(client, revision),
   )

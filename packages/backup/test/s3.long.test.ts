@@ -27,14 +27,20 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
   afterEach(() => void (bucket.fault = () => null))
   afterAll(() => bucket[Symbol.asyncDispose]())
 
-  async function open(path: string, { silenceMs = 60_000, variables = {} } = {}): Promise<Store> {
+  async function open(
+    path: string,
+    { idleTimeoutMs = 60_000, variables = {} } = {},
+  ): Promise<Store> {
     const settings = resolveS3(`${bucket.address}/${path}`, { ...bucket.variables, ...variables })
-    const store = await s3Store(settings, silenceMs)
+    const store = await s3Store(settings, idleTimeoutMs)
     onTestFinished(() => store[Symbol.dispose]())
     return store
   }
 
-  /** Injects these faults into the next requests. Returns the live list of unused faults. */
+  /**
+   * Injects one fault into each upcoming request. Faults are removed from the returned array as
+   * they are used.
+   */
   function inject(...faults: (BucketFault | null)[]): readonly unknown[] {
     bucket.fault = () => faults.shift() ?? null
     return faults
@@ -51,7 +57,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     await expect(buffer(store.read('t/1002', NEVER))).rejects.toMatchObject({ code: 'DAMAGED' })
   })
 
-  test('a multipart upload and its download survive failed, lost and truncated requests', async () => {
+  test('uploads and downloads a large file despite network faults', async () => {
     const [store, content] = [await open('parts'), randomBytes(9 << 20)]
     const left = inject('fail', null, 'lose', null, 'fail', null, 'lose')
     expect(await store.write('t/large', [content], NEVER)).toBe(content.length)
@@ -63,7 +69,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
   test('retries a stalled request', async () => {
     const content = randomBytes(100_000)
     await (await open('silent')).write('t/file', [content], NEVER)
-    const store = await open('silent', { silenceMs: 500 })
+    const store = await open('silent', { idleTimeoutMs: 500 })
     inject('hang', 'stall')
     expect((await buffer(store.read('t/file', NEVER))).equals(content)).toBe(true)
     inject('stall')
@@ -88,12 +94,15 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     expect(inspect(error, { depth: 9 })).not.toMatch(/hush|of-the-test/)
   })
 
-  test('an agent recovers from an S3 outage, makes no needless requests, and can close while S3 hangs', async () => {
+  test('an agent recovers from an S3 outage', async () => {
     const [from, env] = [`${bucket.address}/runner`, bucket.variables]
-    const { client, runner } = await newBackedUp({ to: from, env, verifyIntervalMs: 60_000 })
+    const { client, agent } = await newBackedUp({ to: from, env, verifyIntervalMs: 60_000 })
     bucket.fault = () => 'lose'
     const { revision } = await client.put('during', '')
-    await until('the problem shows', async () => (await fetchStatus(client))?.problem !== null)
+    await until(
+      'the problem is reported',
+      async () => (await fetchStatus(client))?.problem !== null,
+    )
     bucket.fault = () => null
     await saved(client)
     await untilIdle(client, () => bucket.requests.length)
@@ -103,7 +112,7 @@ describe.runIf(isInstalled('weed'))('with SeaweedFS', () => {
     expect((await verifyBackups({ from, env })).problems).toEqual([])
     bucket.fault = () => 'hang'
     await client.put('unsaved', '')
-    await runner.close()
-    expect(runner.events.at(-1)?.message).toContain('closed before saving all changes')
+    await agent.close()
+    expect(agent.events.at(-1)?.message).toContain('closed before saving all changes')
   })
 })

@@ -14,7 +14,7 @@ export function list(store: Store, options: ListOptions = {}): Promise<StoredFil
   return Readable.from(store.list(options, NEVER)).toArray()
 }
 
-/** Serves on loopback until the test finishes. Resolves with the URL. */
+/** Starts a local HTTP server for the current test and returns its URL. */
 export async function startMock(
   listener: (...exchange: Parameters<RequestListener>) => unknown,
 ): Promise<string> {
@@ -24,8 +24,8 @@ export async function startMock(
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-export async function openBucket(variables: Variables, silenceMs?: number): Promise<Store> {
-  const store = await s3Store(resolveS3('s3://bucket/p', variables), silenceMs)
+export async function openBucket(variables: Variables, idleTimeoutMs?: number): Promise<Store> {
+  const store = await s3Store(resolveS3('s3://bucket/p', variables), idleTimeoutMs)
   onTestFinished(() => store[Symbol.dispose]())
   return store
 }

@@ -20,8 +20,9 @@ import { schedule, type ScheduleOptions } from './schedule.ts'
  */
 export interface Coordination {
   /**
-   * Acquires the lock in FIFO order and holds it until the callback settles. The lock is not
-   * reentrant. Calls from the same client queue locally and join the cluster's queue one at a time.
+   * Acquires the lock, runs the callback, and releases the lock when the callback settles. The lock
+   * is not reentrant. Clients acquire the lock in FIFO order. If one client makes several calls, it
+   * sends them to the cluster one at a time.
    *
    * Returns the callback's result, or rejects with a {@link LockLostError} if the lock was lost
    * while the callback ran. If the cluster is unreachable or rejects the request, rejects with the
@@ -37,12 +38,13 @@ export interface Coordination {
     <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Attempt<Result>>
   }
   /**
-   * Campaigns for leadership and runs the callback each time this process is elected. Retries
-   * indefinitely during outages and while the database is full. If leadership is lost, waits for
-   * the callback to settle and campaigns again.
+   * Joins the leader election and runs the callback each time this process is elected. If
+   * leadership is lost, waits for the callback to settle and then rejoins the election. Retries
+   * indefinitely if the cluster is unavailable or full.
    *
-   * Resolves when the signal aborts or the callback returns while still leader. Rejects if the
-   * callback throws while still leader, or if the cluster rejects a request.
+   * If the callback returns or throws while this process is still the leader, the returned promise
+   * resolves or rejects accordingly. The promise also resolves when the signal aborts, and rejects
+   * if a request fails permanently.
    */
   readonly lead: {
     (name: string, callback: Holder<unknown>): Promise<void>
@@ -69,8 +71,8 @@ export type Attempt<Result> =
 type Arguments<Result> = [Holder<Result>] | [LeadOptions, Holder<Result>]
 
 /**
- * Creates the coordination API for a client. No resources are held between calls. Close the client
- * after all calls settle.
+ * Creates the lock, election and scheduling functions for a client. The returned object needs no
+ * cleanup. Wait for all calls to settle before closing the client.
  *
  * @example
  * ```ts
@@ -89,9 +91,9 @@ export function coordination(etcd: EtcdClient, options: CoordinationOptions = {}
     },
     async tryLock<Result>(name: string, ...rest: Arguments<Result>): Promise<Attempt<Result>> {
       const [given, callback] = split(rest, ['signal'])
-      const ticket = await tryAcquire(lockOf(name), given)
-      if (ticket === null) return { acquired: false }
-      return { acquired: true, result: await hold(ticket, callback) }
+      const entry = await tryAcquire(lockOf(name), given)
+      if (entry === null) return { acquired: false }
+      return { acquired: true, result: await hold(entry, callback) }
     },
     async lead(name: string, ...rest: Arguments<unknown>) {
       await lead(lockOf(name), ...split(rest, ['signal', 'value']))

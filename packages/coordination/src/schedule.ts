@@ -4,17 +4,17 @@ import { lead } from './lead.ts'
 import { checkChoice, checkOptions, checkType, type LeadOptions, type Lock } from './options.ts'
 import { runJob, type ScheduledRun } from './run.ts'
 import { MAX_SKEW_MS, nextStep, type Rules } from './step.ts'
-import { fingerprint, type Missed, ticksOf, type Timetable } from './ticks.ts'
+import { fingerprint, type Missed, parseSchedule, type Timetable } from './ticks.ts'
 import { pause } from './waiting.ts'
 
 export type ScheduleOptions = Timetable &
   LeadOptions & {
     /**
-     * The guarantee for runs interrupted by a crash, leadership loss or abort. With
+     * What happens when a run is interrupted by a crash, loss of leadership or an abort. With
      * `at-least-once`, the next leader retries the run. With `at-most-once`, the run is not
      * retried.
      *
-     * A run is complete when the job returns, except in these cases:
+     * A run also counts as interrupted if the job returns normally in one of these cases:
      * - The job accessed `signal`, and the signal aborted.
      * - The job accessed `held` or `token`, and leadership was lost.
      */
@@ -28,7 +28,10 @@ export type ScheduleOptions = Timetable &
     readonly maxAttempts?: number
   }
 
-/** Caps each sleep, because timers ignore wall-clock adjustments and overflow after 24 days. */
+/**
+ * Maximum time to sleep before checking the clock again. A single long timer would not notice
+ * system clock changes, and would overflow after 24 days.
+ */
 const MAX_PAUSE_MS = 10_000
 
 export function schedule(
@@ -51,13 +54,14 @@ export function schedule(
         await cursor.move(step.to)
         continue
       }
-      const { tick, attempt, timetable } = step
+      const { tick, attempt, scheduleHash } = step
       if (!(await pauseUntil(lock, tick, grant.signal))) continue
-      if (!(await cursor.move({ tick, timetable, attempts: isRepeatable ? attempt : 0 }))) continue
+      if (!(await cursor.move({ tick, scheduleHash, attempts: isRepeatable ? attempt : 0 })))
+        continue
       const outcome = await runJob(lock, job, { ...grant, tick: new Date(tick), attempt })
       if (isRepeatable && outcome !== 'interrupted')
         await cursor.finish(
-          { tick, timetable, attempts: 0 },
+          { tick, scheduleHash, attempts: 0 },
           outcome === 'finished' ? [] : [grant.held],
         )
     }
@@ -81,7 +85,12 @@ function parseRules(options: ScheduleOptions): Rules {
   checkType('maxAttempts', maxAttempts, 'number')
   if (maxAttempts < 1 || Math.floor(maxAttempts) !== maxAttempts)
     throw new RangeError(`maxAttempts must be a positive integer or Infinity, not ${maxAttempts}`)
-  return { ticks: ticksOf(options), timetable: fingerprint(options), missed, maxAttempts }
+  return {
+    nextRunAfter: parseSchedule(options),
+    scheduleHash: fingerprint(options),
+    missed,
+    maxAttempts,
+  }
 }
 
 /**

@@ -22,7 +22,7 @@ let reported: string[]
 beforeAll(async () => {
   server = await startServer({ listen: ['127.0.0.1:0'] })
   etcd = server.client
-  locks = over({})
+  locks = withStubs({})
 })
 beforeEach(async () => {
   reported = []
@@ -39,19 +39,24 @@ const LOST_RESPONSE = new ClientError(
 )
 
 /** Creates a coordination instance with some client methods stubbed. */
-function over(replaced: Partial<EtcdClient>): Coordination {
+function withStubs(replaced: Partial<EtcdClient>): Coordination {
   return coordination(
     { ...etcd, ...replaced },
     { ttl: 600, onError: ({ message }) => reported.push(message) },
   )
 }
 
-/** Applies every transaction, but drops every second response. */
+/**
+ * Creates a coordination instance that loses every second transaction response. The transactions
+ * are still applied.
+ */
 function droppingResponses(): Coordination {
   let count = 0
-  return over({
+  return withStubs({
     txn: (txn) =>
-      etcd.txn(txn).then((answer) => (count++ % 2 === 0 ? Promise.reject(LOST_RESPONSE) : answer)),
+      etcd
+        .txn(txn)
+        .then((response) => (count++ % 2 === 0 ? Promise.reject(LOST_RESPONSE) : response)),
   })
 }
 
@@ -72,14 +77,14 @@ function take(): Promise<() => Promise<void>> {
   })
 }
 
-/** Makes lock key reads and lease revocations hang. */
+/** Creates a coordination instance whose `get` and lease `revoke` requests never get a response. */
 function unableToRelease(): Coordination {
-  const silence = new Promise<never>(() => {})
-  return over({
+  const pending = new Promise<never>(() => {})
+  return withStubs({
     get: (_, options) => setTimeout(1e9, null, options),
     lease: async (ttl) => {
       const lease = await etcd.lease(ttl)
-      return { ...lease, revoke: () => lease.revoke().then(() => silence) }
+      return { ...lease, revoke: () => lease.revoke().then(() => pending) }
     },
   })
 }
@@ -89,7 +94,7 @@ function lose({ key, signal }: Grant): Promise<unknown> {
 }
 
 describe('lock', () => {
-  test('serialises callbacks from one client and issues increasing tokens', async () => {
+  test('runs concurrent callbacks one at a time with increasing fencing tokens', async () => {
     const { signal } = new AbortController()
     const tokens: number[] = []
     const increment = async ({ token }: Grant): Promise<void> => {
@@ -104,7 +109,7 @@ describe('lock', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  test("serves a client's waiters in FIFO order, with one request to the cluster at a time", async () => {
+  test('grants the lock to calls from the same client in FIFO order', async () => {
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease)
     const client = { ...etcd, lease }
     const release = await take()
@@ -125,14 +130,14 @@ describe('lock', () => {
     expect(lease).toHaveBeenCalledTimes(4)
   })
 
-  test("when a call is aborted, the same client's next call takes over its queue position", async () => {
+  test('a client keeps its queue position when one of its calls is aborted', async () => {
     const release = await take()
     const giveUp = new AbortController()
     const order: string[] = []
     const first = locks.lock('a', { signal: giveUp.signal }, () => order.push('first'))
     const second = locks.lock('a', () => order.push('second'))
     await queued(2)
-    const other = over({}).lock('a', () => order.push('other'))
+    const other = withStubs({}).lock('a', () => order.push('other'))
     await queued(3)
     giveUp.abort()
     await expect(first).rejects.toBe(giveUp.signal.reason)
@@ -140,7 +145,7 @@ describe('lock', () => {
     expect(order).toEqual(['second', 'other'])
   })
 
-  test("a call does not take over an aborted call's queue position if their `value` options differ", async () => {
+  test('a leader does not publish the value of an earlier, aborted campaign', async () => {
     const release = await take()
     const giveUp = new AbortController()
     let shown: string | undefined
@@ -154,9 +159,9 @@ describe('lock', () => {
     expect(shown).toBe('second')
   })
 
-  test("rejects all of a client's waiters together during an outage", async () => {
+  test('rejects all queued calls together when the cluster is unavailable', async () => {
     const lease = vi.fn<EtcdClient['lease']>().mockRejectedValue(LOST_RESPONSE)
-    const { lock } = over({ lease })
+    const { lock } = withStubs({ lease })
     const calls = Array.from({ length: 100 }, () => lock('a', () => {}).catch((error) => error))
     expect(new Set(await Promise.all(calls))).toEqual(new Set([LOST_RESPONSE]))
     expect(lease).toHaveBeenCalledTimes(2)
@@ -164,7 +169,7 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('unblocks waiters in the same process if the holder loses the lock during its callback', async () => {
+  test('grants a lost lock to the next waiter before the old callback finishes', async () => {
     const outer = locks.lock('a', async (grant) => {
       const inner = locks.lock('a', () => etcd.put('inner', ''))
       await lose(grant)
@@ -174,7 +179,7 @@ describe('lock', () => {
     expect(await etcd.get('inner')).not.toBeNull()
   })
 
-  test('propagates callback errors, and tryLock returns without waiting', async () => {
+  test('releases the lock when the callback throws', async () => {
     await expect(locks.lock('a', () => Promise.reject(new Error('own')))).rejects.toThrow('own')
     expect(await locks.lock('a', () => locks.tryLock('a', () => 1))).toEqual({ acquired: false })
     expect(await locks.lock('ab', () => locks.tryLock('a', () => 1))).toEqual({
@@ -183,13 +188,13 @@ describe('lock', () => {
     })
   })
 
-  test('does not grant a held lock to a waiter when the preceding waiter aborts', async () => {
+  test('a waiter keeps waiting when the waiter ahead of it aborts', async () => {
     const release = await take()
     const giveUp = new AbortController()
     const second = locks.lock('a', { signal: giveUp.signal }, () => {})
     await queued(2)
     const watch = vi.fn<EtcdClient['watch']>(etcd.watch)
-    const third = over({ watch }).lock('a', () => 'third')
+    const third = withStubs({ watch }).lock('a', () => 'third')
     await until(
       'the third waiter watches its own key and its predecessor',
       async () => watch.mock.calls[1] ?? null,
@@ -214,10 +219,10 @@ describe('lock', () => {
     expect(await waiting).toBe(again!.createRevision)
   })
 
-  test('re-reads the queue after the cluster is restored to an earlier revision', async () => {
+  test('a waiter still acquires the lock after the cluster is restored', async () => {
     const release = await take()
     const [holder] = await queued(1)
-    const { lock } = over({
+    const { lock } = withStubs({
       async *watch(keys, options) {
         if (typeof keys === 'string') return yield* etcd.watch(keys, options)
         await release()
@@ -227,7 +232,7 @@ describe('lock', () => {
     expect(await lock('a', ({ token }) => token)).toBeGreaterThan(holder!.createRevision)
   })
 
-  test('reports aborts and lock loss even if the cluster is unresponsive', async () => {
+  test('an aborted call does not hang when the cluster is unresponsive', async () => {
     const { lock } = unableToRelease()
     const release = await take()
     const giveUp = new AbortController()
@@ -244,7 +249,7 @@ describe('lock', () => {
   test('detects that the lock was released even if the delete event was compacted', async () => {
     const release = await take()
     let compacted: Promise<unknown> | undefined
-    const { lock } = over({
+    const { lock } = withStubs({
       async *watch(keys, options) {
         await (compacted ??= release().then(async () =>
           etcd.compact((await etcd.put('x', '')).revision),
@@ -255,9 +260,9 @@ describe('lock', () => {
     expect(await lock('a', () => 'held')).toBe('held')
   })
 
-  test('rejects with LOCK_LOST even if the watch misses the deletion', async () => {
+  test('rejects with LOCK_LOST if the lock key is deleted', async () => {
     await expect(locks.lock('a', lose)).rejects.toMatchObject({ code: 'LOCK_LOST' })
-    const { lock } = over({ watch: (_, options) => etcd.watch('other', options) })
+    const { lock } = withStubs({ watch: (_, options) => etcd.watch('other', options) })
     await expect(lock('a', ({ key }) => etcd.delete(key))).rejects.toMatchObject({
       code: 'LOCK_LOST',
     })
@@ -266,7 +271,7 @@ describe('lock', () => {
     await expect(failing).rejects.toMatchObject({ code: 'LOCK_LOST', cause })
   })
 
-  test('fences a late write from a holder paused by SIGSTOP', async () => {
+  test('rejects a write from a paused process whose lock has expired', async () => {
     const fixture = join(import.meta.dirname, 'paused-holder.fixture.js')
     const holder = startProgram(process.execPath, [...FROM_SOURCES, fixture, server.addresses[0]!])
     await holder.printed('holds')
@@ -294,7 +299,7 @@ describe('lock', () => {
 })
 
 describe('lead', () => {
-  test('campaigns again after losing leadership, once the callback settles', async () => {
+  test('campaigns again after losing leadership', async () => {
     const leaders: unknown[] = []
     await locks.lead('a', { value: 'me' }, async (grant) => {
       if (leaders.length === 0) await lose(grant)
@@ -304,10 +309,10 @@ describe('lead', () => {
     expect(reported).toEqual([expect.stringContaining('lost leadership')])
   })
 
-  test('retries after an outage and resolves on abort', async () => {
+  test('retries the campaign after a transient error', async () => {
     const stop = new AbortController()
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_RESPONSE)
-    await over({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
+    await withStubs({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
       stop.abort()
       return setTimeout(1e9, null, { signal })
     })
@@ -326,7 +331,7 @@ describe('lead', () => {
 
   test('rejects when the client is closed', async () => {
     const client = server.connect()
-    await expect(over(client).lead('a', () => client.close())).rejects.toMatchObject({
+    await expect(withStubs(client).lead('a', () => client.close())).rejects.toMatchObject({
       code: Code.CANCELLED,
     })
     await server.reset()
@@ -344,7 +349,7 @@ describe('schedule', () => {
     ['at-least-once', [1, 2, 2, 3]],
     ['at-most-once', [1, 2, 3]],
   ] as const)(
-    'in %s mode, losing leadership during the second run results in the run sequence %j',
+    'applies the %s guarantee when leadership is lost during a run',
     async (runs, expected) => {
       const options = await overdue(runs)
       const ticks: number[] = []
@@ -381,7 +386,7 @@ describe('schedule', () => {
       'is retried',
       (_, stop) => (stop(), Promise.reject(new Error('own'))),
     ],
-  ])('if the job %s, the run %s', async (_, verdict, first) => {
+  ])('if the job %s, the run %s', async (_, outcome, first) => {
     const options = await overdue('at-least-once')
     const stop = new AbortController()
     const runs: string[] = []
@@ -391,13 +396,13 @@ describe('schedule', () => {
     await locks.schedule('a', options, job)
     expect(runs).toEqual([
       '1.1',
-      ...(verdict === 'is marked complete' ? [] : ['1.2']),
+      ...(outcome === 'is marked complete' ? [] : ['1.2']),
       '2.1',
       '3.1',
     ])
   })
 
-  test("an old leader that finishes a run late does not overwrite the new leader's progress", async () => {
+  test("a former leader cannot overwrite the new leader's progress", async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     const note = ({ tick, attempt }: ScheduledRun) => runs.push(`${+tick}.${attempt}`)
@@ -409,7 +414,7 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.1', '1.2', '2.1', '3.1'])
   })
 
-  test('an old leader can mark a run complete while the new leader is retrying that run', async () => {
+  test('a former leader can mark its run as complete', async () => {
     const options = await overdue('at-least-once')
     const runs: string[] = []
     let successor: Promise<void> | undefined
@@ -427,9 +432,9 @@ describe('schedule', () => {
     expect(runs).toEqual(['1.2', '2.1', '3.1'])
   })
 
-  test('shuts down even if recording a completed run hangs', async () => {
+  test("shutdown does not hang if a run's completion cannot be saved", async () => {
     const stop = new AbortController()
-    const { schedule } = over({
+    const { schedule } = withStubs({
       txn: (txn, options) =>
         stop.signal.aborted ? setTimeout(1e9, null as never, options) : etcd.txn(txn, options),
     })
@@ -438,7 +443,7 @@ describe('schedule', () => {
     expect(reported).toEqual([expect.stringContaining('completed, but may be retried')])
   })
 
-  test('skips a run and reports an error after maxAttempts interruptions', async () => {
+  test('gives up on a run after maxAttempts interrupted attempts', async () => {
     const options = { ...(await overdue('at-least-once')), maxAttempts: 3 }
     const runs: string[] = []
     await locks.schedule('a', options, (run) => {
@@ -452,7 +457,7 @@ describe('schedule', () => {
   })
 
   /** Runs the job once and returns its scheduled time. */
-  async function firstTick(cron: string): Promise<number> {
+  async function firstRunTime(cron: string): Promise<number> {
     const stop = new AbortController()
     const options = { cron, runs: 'at-least-once', missed: 'all', signal: stop.signal } as const
     let first = NaN
@@ -460,18 +465,18 @@ describe('schedule', () => {
     return first
   }
 
-  test('does not catch up on earlier run times after the cron expression changes', async () => {
+  test('changing the cron expression does not trigger catch-up runs', async () => {
     await overdue('at-least-once')
-    expect(await firstTick('@daily')).toBe(86_400_000)
-    expect(await firstTick('@daily')).toBe(2 * 86_400_000)
+    expect(await firstRunTime('@daily')).toBe(86_400_000)
+    expect(await firstRunTime('@daily')).toBe(2 * 86_400_000)
     const changedAt = Date.now()
-    expect(await firstTick('* * * * * *')).toBeGreaterThan(changedAt)
+    expect(await firstRunTime('* * * * * *')).toBeGreaterThan(changedAt)
   })
 
-  test('reports an error and resumes from now if the stored last run time is in the future', async () => {
+  test('restarts the schedule if the last run time is in the future', async () => {
     const future = new Date(Date.now() + 86_400_000).toISOString()
     await etcd.put('a.cursor', `${future} passed 1`)
-    expect(await firstTick('* * * * * *')).toBeLessThanOrEqual(Date.now())
+    expect(await firstRunTime('* * * * * *')).toBeLessThanOrEqual(Date.now())
     expect(reported).toEqual([expect.stringContaining(`its cursor is in the future, at ${future}`)])
   })
 
@@ -508,7 +513,7 @@ describe('schedule', () => {
     )
   })
 
-  test('executes each scheduled run once despite lost responses and job errors', async () => {
+  test('executes each scheduled run once even if responses are lost', async () => {
     await droppingResponses().schedule('a', await overdue('at-most-once'), () =>
       Promise.reject(new Error('own')),
     )
@@ -519,7 +524,7 @@ describe('schedule', () => {
     )
   })
 
-  test('starts a new schedule from the current time and never runs early', async () => {
+  test('a new schedule waits until its first run time', async () => {
     const stop = new AbortController()
     const times = [Date.now() + 100]
     const next = (after: Date): Date => new Date(+after + 100)

@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest'
-import { dueTick, fingerprint, type Missed, ticksOf, type Timetable } from '../src/ticks.ts'
+import {
+  selectNextRun,
+  fingerprint,
+  type Missed,
+  parseSchedule,
+  type Timetable,
+} from '../src/ticks.ts'
 
 function following(timetable: Timetable, start: string, count: number): readonly string[] {
-  const ticks = ticksOf(timetable)
+  const nextRunAfter = parseSchedule(timetable)
   let at = Date.parse(start)
-  return Array.from({ length: count }, () => new Date((at = ticks(at))).toISOString().slice(5, 16))
+  return Array.from({ length: count }, () =>
+    new Date((at = nextRunAfter(at))).toISOString().slice(5, 16),
+  )
 }
 
 test('evaluates cron expressions in UTC by default', () => {
@@ -27,14 +35,14 @@ test.each([
   ['2025-10-25T20:00Z', ['10-26T00:30', '10-26T13:30', '10-27T01:30']],
   ['2025-10-26T01:10Z', ['10-26T13:30']],
 ])(
-  'neither repeats nor skips a fixed-time run at the DST transition near %s',
+  'a twice-daily job is neither repeated nor skipped at the DST change near %s',
   (start, expected) => {
     const twice = { cron: '30 2,14 * * *', timeZone: 'Europe/Berlin' }
     expect(following(twice, start, expected.length)).toEqual(expected)
   },
 )
 
-test('the schedule hash depends on the cron expression and time zone, but ignores whitespace', () => {
+test('the schedule hash changes only when the cron fields or time zone change', () => {
   const daily = fingerprint({ cron: '0 9 * * *' })
   expect(fingerprint({ cron: ' 0  9 * * *', timeZone: 'UTC' })).toBe(daily)
   expect(fingerprint({ cron: '0 8 * * *' })).not.toBe(daily)
@@ -49,10 +57,10 @@ test.each([
 ])(
   'the next run time is always in the future during a DST transition (%s, %s)',
   (timeZone, start) => {
-    const ticks = ticksOf({ cron: '*/20 * * * *', timeZone })
+    const nextRunAfter = parseSchedule({ cron: '*/20 * * * *', timeZone })
     for (let minutes = 0; minutes < 240; minutes += 7) {
       const at = Date.parse(start) + minutes * 60_000
-      expect(ticks(at)).toBeGreaterThan(at)
+      expect(nextRunAfter(at)).toBeGreaterThan(at)
     }
   },
 )
@@ -67,10 +75,10 @@ test.each<[Missed, number, number]>([
   ['skip', 15, 20],
   ['skip', 0, 20],
 ])(
-  'with catch-up policy %s and current time %d, the next run is scheduled for time %d',
+  'selects the next run according to the catch-up policy (policy: %s, now: %d, expected: %d)',
   (missed, now, due) => {
     const everyTen = (after: number): number => after - (after % 10) + 10
-    expect(dueTick(everyTen, { last: 10, now, missed })).toBe(due)
+    expect(selectNextRun(everyTen, { last: 10, now, missed })).toBe(due)
   },
 )
 
@@ -83,5 +91,5 @@ test.each([
   [{ next: (after: Date) => after }, 'next must return null or a Date after'],
   [{ next: () => 5 }, 'next must return null or a Date after'],
 ])('rejects the invalid schedule %j', (timetable, message) => {
-  expect(() => ticksOf(timetable as Timetable)(0)).toThrow(message)
+  expect(() => parseSchedule(timetable as Timetable)(0)).toThrow(message)
 })

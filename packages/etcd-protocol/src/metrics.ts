@@ -1,7 +1,7 @@
 /**
- * Helpers for the Prometheus text format. They are needed because prom-client, which the server
- * uses, cannot render synchronously or merge metrics from other sources. This module has no
- * dependencies.
+ * Formats and merges metrics in the Prometheus text format, without any dependencies. The server
+ * also uses prom-client, but that library cannot render synchronously or merge text from other
+ * sources.
  *
  * @internal
  * @packageDocumentation
@@ -24,10 +24,10 @@ export interface Family {
 }
 
 /**
- * Matches the part that identifies a line: `# HELP name`, `# TYPE name`, or a series name with its
- * labels.
+ * Matches the start of a metrics line, without its value or description. Examples: `# HELP name`,
+ * `# TYPE name` and `name{label="a"}`. Lines with the same match are duplicates.
  */
-const SUBJECT = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
+const LINE_KEY = /^(?:# (?:HELP|TYPE) (\S+)|[^#].*\}|[^#]\S*)/
 const LABEL = /\w+="(?:[^"\\]|\\.)*"/g
 const SEVERAL_LABELS = /(?<=^\w+\{).*",.*(?=\} \S+$)/gm
 
@@ -50,21 +50,20 @@ function formatLabels(labels: Labels): string {
 }
 
 /**
- * Merges Prometheus text from several sources, which may report the same metrics. The format
- * requires lines to be grouped by metric and forbids duplicates, so only the first occurrence of
- * each header or series is kept.
+ * Merges several Prometheus text outputs into one. Lines are grouped by metric, as the format
+ * requires. If a header or series appears more than once, only the first occurrence is kept.
  */
 export function mergeMetrics(texts: readonly string[]): string {
   const metrics = new Map<string, Map<string, string>>()
   for (const text of texts) {
     let name = ''
     for (const line of text.split('\n')) {
-      const [subject, described] = SUBJECT.exec(line) ?? []
-      if (subject === undefined) continue
+      const [key, described] = LINE_KEY.exec(line) ?? []
+      if (key === undefined) continue
       name = described ?? name
       const lines = metrics.get(name) ?? new Map<string, string>()
       metrics.set(name, lines)
-      if (!lines.has(subject)) lines.set(subject, `${line}\n`)
+      if (!lines.has(key)) lines.set(key, `${line}\n`)
     }
   }
   return [...metrics.values()].flatMap((lines) => [...lines.values()]).join('')

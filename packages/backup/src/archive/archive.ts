@@ -1,6 +1,6 @@
 /**
- * Archive file format (persistent). Each file is a one-line JSON header followed by a body,
- * gzip-compressed and optionally encrypted. A full backup's body is an etcd snapshot.
+ * The storage format of archive files. Each file is a one-line JSON header followed by a body. The
+ * file is gzip-compressed and optionally encrypted. A full backup's body is an etcd snapshot.
  */
 import type { KeyObject } from 'node:crypto'
 import { pipeline } from 'node:stream'
@@ -22,7 +22,7 @@ import {
   sharedMarkerName,
 } from './names.ts'
 
-/** Identifies the source cluster. Identical in every file of a timeline. */
+/** Identifies the cluster that was backed up. All files in a timeline have the same origin. */
 export interface Origin extends Pick<BackupStatus, 'parent'> {
   readonly lineage: string
   /** Hex-encoded cluster ID. */
@@ -30,22 +30,27 @@ export interface Origin extends Pick<BackupStatus, 'parent'> {
 }
 
 /**
- * A sampled write, used to check that the cluster's history still matches the archive. Consists of
- * the base64 key, its revision and a digest of the value (empty for a deletion).
+ * A sample of a backed-up write: the base64 key, the revision and a hash of the value (empty for a
+ * deletion). If the cluster later has a different value at that revision, its history has diverged
+ * from the backup.
  */
-export type Witness = readonly [key: string, revision: number, digest: string]
+export type WriteSample = readonly [key: string, revision: number, digest: string]
 
 export interface Header {
   readonly origin: Origin
   /** Name of the preceding file, used to detect and report missing files. */
   readonly previous: string | null
-  /** The next agent uses these two fields to detect history divergence and auth changes. */
-  readonly witnesses: readonly Witness[]
+  /**
+   * Samples of recent writes. The next backup agent checks them against the cluster before it
+   * resumes the backup.
+   */
+  readonly witnesses: readonly WriteSample[]
+  /** Fingerprint of the users and roles, used to detect changes to them. */
   readonly usersMark: string
   /**
-   * The range of timestamps that occurred twice because a clock moved backwards, or null if there
-   * is no such range. Undefined for timelines written by release 0.4, which did not track clock
-   * changes.
+   * The time range that occurred twice because the system clock was set back. For example, setting
+   * the clock from 10:30 to 10:15 repeats 10:15 to 10:30. Null if the clock was never set back.
+   * Undefined if release 0.4 started the timeline.
    */
   readonly repeatedTimes?: readonly [earliest: number, latest: number] | null | undefined
 }
@@ -56,7 +61,7 @@ export interface OpenFile extends AsyncDisposable {
   readonly body: AsyncIterable<Uint8Array>
 }
 
-export interface Reading {
+export interface ReadOptions {
   readonly signal: AbortSignal
   /** Called with the size of each chunk read from the store. */
   readonly count?: (bytes: number) => void
@@ -70,19 +75,25 @@ interface Content {
 interface FileRange {
   readonly signal: AbortSignal
   readonly kind?: FileMetadata['kind']
-  /** Omits the files that end before this revision. */
+  /** Lists only files whose last revision is at least this value. */
   readonly fromRevision?: number
   readonly onForeign?: (name: string) => void
 }
 
 const FORMAT = 1
-/** Higher levels use several times more CPU on the cluster host and save only about 10%. */
+/**
+ * Use the fastest compression level. Higher levels need several times more CPU and make files only
+ * about 10% smaller.
+ */
 const GZIP = { level: 1, chunkSize: 256 << 10 }
 
-/** Reads and writes archive files. Methods reject with `Store` errors, `DAMAGED` or `WRONG_KEY`. */
+/**
+ * Reads and writes archive files. Methods reject with `DAMAGED` if a file is corrupt, or with
+ * `WRONG_KEY` if it cannot be decrypted. Storage errors are passed through.
+ */
 export class Archive implements Disposable {
   readonly address: string
-  /** Problems with the configured location. */
+  /** Warnings about the archive's path or URL, such as a suspected typo. */
   readonly warnings: readonly string[]
   readonly #store: Store
   readonly #key: KeyObject | null
@@ -119,8 +130,8 @@ export class Archive implements Disposable {
       ...(kind && { suffix: `.${kind}` }),
     }
     for await (const file of this.#store.list(selection, signal)) {
-      const facts = parseName(file.name)
-      if (facts !== null) yield Object.assign(facts, file)
+      const metadata = parseName(file.name)
+      if (metadata !== null) yield Object.assign(metadata, file)
       else if (![heartbeatName(timeline), sharedMarkerName(timeline)].includes(file.name))
         onForeign?.(file.name)
     }
@@ -132,19 +143,21 @@ export class Archive implements Disposable {
     return file?.name === name ? file.bytes : undefined
   }
 
-  /** Rejects unless this process can write, read and list files. */
+  /**
+   * Tests access to the archive by writing a file, reading it back and listing the root directory.
+   */
   async probe(signal: AbortSignal): Promise<void> {
     await this.#store.write(PROBE_NAME, [Buffer.from('\n')], signal)
     for await (const _ of this.#store.read(PROBE_NAME, signal));
     await this.listTimelines(signal)
   }
 
-  async write(facts: FileMetadata, content: Content, signal: AbortSignal): Promise<ArchiveFile> {
-    const name = formatName(facts)
-    return { ...facts, name, bytes: await this.writeAs(name, content, signal) }
+  async write(metadata: FileMetadata, content: Content, signal: AbortSignal): Promise<ArchiveFile> {
+    const name = formatName(metadata)
+    return { ...metadata, name, bytes: await this.writeAs(name, content, signal) }
   }
 
-  /** Resolves with the stored size. */
+  /** Writes a file with the given name. Returns the number of bytes stored. */
   async writeAs(name: string, { header, body }: Content, signal: AbortSignal): Promise<number> {
     const line = Buffer.from(`${JSON.stringify({ format: FORMAT, name, ...header })}\n`)
     const packed = compress(concat(line, body))
@@ -152,7 +165,7 @@ export class Archive implements Disposable {
     return await this.#store.write(name, chunks, signal)
   }
 
-  async open(name: string, { signal, count }: Reading): Promise<OpenFile> {
+  async open(name: string, { signal, count }: ReadOptions): Promise<OpenFile> {
     const stored = counted(this.#store.read(name, signal), count)
     const reader = new ByteReader(decompress(name, decrypt(name, stored, this.#key)))
     const close = (): Promise<void> => reader[Symbol.asyncDispose]()
@@ -191,7 +204,10 @@ export class Archive implements Disposable {
   }
 }
 
-/** Extends `repeatedTimes` if the clock moved backwards between two consecutive files. */
+/**
+ * Records a backward clock jump in the header. `previous` and `next` are the timestamps of two
+ * consecutive files. Returns the header unchanged if they are in order.
+ */
 export function trackClock(header: Header, previous: number, next: number): Header {
   if (next >= previous || header.repeatedTimes === undefined) return header
   const [earliest, latest] = header.repeatedTimes ?? [next, previous]
@@ -203,18 +219,19 @@ function parseHeader(name: string, line: string): Header {
   try {
     header = Object(JSON.parse(line)) as typeof header
   } catch (cause) {
-    throw damaged(name, 'is damaged: its header is invalid', cause)
+    throw damaged(name, 'is corrupt: its header is invalid', cause)
   }
-  if (header.format !== FORMAT) throw damaged(name, 'is foreign, or was written by a newer release')
+  if (header.format !== FORMAT)
+    throw damaged(name, 'has an unknown format, and may have been written by a newer release')
   if (header.name !== name)
-    throw damaged(name, `is foreign: it was written as ${String(header.name)}`)
+    throw damaged(name, `is misnamed: it was written as ${String(header.name)}`)
   const { origin, previous, witnesses, usersMark, repeatedTimes } = header
   return { origin, previous, witnesses, usersMark, repeatedTimes }
 }
 
 /**
- * `pipeline` propagates errors to the last stream. zlib runs in the thread pool, off the event
- * loop.
+ * Compresses a stream with gzip, which runs in the thread pool. The `pipeline` callback can ignore
+ * errors, because the output stream also throws them.
  */
 async function* compress(chunks: Chunks): AsyncGenerator<Uint8Array> {
   yield* pipeline(chunks, createGzip(GZIP), () => {})
@@ -226,11 +243,11 @@ async function* decompress(name: string, chunks: Chunks): AsyncGenerator<Uint8Ar
   } catch (cause) {
     const { code, message } = Object(cause) as NodeJS.ErrnoException
     if (!String(code).startsWith('Z_')) throw cause
-    throw damaged(name, `is damaged: gzip reports ${message}`, cause)
+    throw damaged(name, `is corrupt: gzip reports ${message}`, cause)
   }
 }
 
-async function* counted(chunks: Chunks, count: Reading['count']): AsyncGenerator<Uint8Array> {
+async function* counted(chunks: Chunks, count: ReadOptions['count']): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     count?.(chunk.length)
     yield chunk

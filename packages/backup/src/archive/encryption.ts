@@ -1,7 +1,10 @@
 /**
- * Encrypted file format (persistent): a signature, key ID and salt, followed by AES-256-GCM blocks.
- * A per-file key is derived using the salt and file name. Each nonce encodes the block number and a
- * final-block flag, so reordering and truncation are detected.
+ * The storage format of encrypted files: magic bytes, a key ID and a salt, followed by AES-256-GCM
+ * blocks.
+ *
+ * Each file has its own key, derived using the salt and the file name. Each block's nonce encodes
+ * the block number and whether it is the last block, so decryption detects reordering and
+ * truncation.
  */
 import {
   createCipheriv,
@@ -20,7 +23,7 @@ const CIPHER = 'aes-256-gcm'
 const KEY_ID_BYTES = 8
 const SALT_BYTES = 32
 const TAG_BYTES = 16
-/** The last block is shorter, and may be empty. */
+/** Plaintext bytes per encrypted block. A file's last block is always shorter, and may be empty. */
 const BLOCK_BYTES = 64 << 10
 
 export async function* encrypt(
@@ -41,8 +44,9 @@ export async function* encrypt(
 }
 
 /**
- * Rejects unencrypted files if a key is configured, because anyone with write access to the store
- * could forge them.
+ * Decrypts a file, or passes it through if encryption is disabled. When encryption is enabled,
+ * unencrypted files are rejected, because anyone with write access to the archive could have forged
+ * them.
  */
 export async function* decrypt(
   name: string,
@@ -54,13 +58,13 @@ export async function* decrypt(
     new BackupError('WRONG_KEY', `${name} ${problem}`)
   const head = await reader.take(SIGNATURE.length)
   if (head.subarray(0, GZIP_SIGNATURE.length).equals(GZIP_SIGNATURE)) {
-    if (key !== null) throw wrongKey('is not encrypted, but a key is given')
+    if (key !== null) throw wrongKey('is not encrypted, but a key file was specified')
     return yield* concat(head, reader.rest())
   }
-  if (!head.equals(SIGNATURE)) throw damaged(name, 'is damaged: its file signature is invalid')
-  if (key === null) throw wrongKey('is encrypted: give its key file')
+  if (!head.equals(SIGNATURE)) throw damaged(name, 'is corrupt: its file signature is invalid')
+  if (key === null) throw wrongKey('is encrypted: specify its key file')
   const keyId = await reader.take(KEY_ID_BYTES)
-  if (keyId.length < KEY_ID_BYTES) throw damaged(name, 'is damaged: it is truncated')
+  if (keyId.length < KEY_ID_BYTES) throw damaged(name, 'is corrupt: it is truncated')
   if (!toKeyId(key).equals(keyId)) throw wrongKey('is encrypted with another key')
   const fileKey = deriveKey(key, await reader.take(SALT_BYTES), name)
   for (let number = 0, isLast = false; !isLast; number++) {
@@ -80,11 +84,14 @@ function openBlock(
     decipher.setAuthTag(block.subarray(-TAG_BYTES))
     return Buffer.concat([decipher.update(block.subarray(0, -TAG_BYTES)), decipher.final()])
   } catch (cause) {
-    throw damaged(name, 'is damaged or was renamed: it fails authentication', cause)
+    throw damaged(name, 'is corrupt or was renamed: it fails authentication', cause)
   }
 }
 
-/** The key ID distinguishes a wrong key from file corruption. */
+/**
+ * Computes a short fingerprint of the key. Each file stores the fingerprint, so that using the
+ * wrong key is not reported as file corruption.
+ */
 function toKeyId(key: KeyObject): Buffer {
   return createHmac('sha256', key).update('key id').digest().subarray(0, KEY_ID_BYTES)
 }

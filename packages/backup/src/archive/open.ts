@@ -12,20 +12,21 @@ export interface ArchiveOptions {
    */
   readonly keyFile?: string | undefined
   /**
-   * Directory for the unlinked, unencrypted temporary files that hold a full backup during upload
-   * or restore. Defaults to the system temporary directory.
+   * Directory for temporary files, which hold a full backup during an upload or restore. The files
+   * are not encrypted, and are unlinked as soon as they are opened. Defaults to the system
+   * temporary directory.
    */
   readonly scratch?: string | undefined
   /**
-   * The `AWS_*` environment variables for an s3:// address. They must include an access key.
-   * Defaults to `process.env`, with a fallback to the AWS SDK's credential providers.
+   * The `AWS_*` environment variables to use for S3. If you set this option, it must include an
+   * access key. By default, credentials come from `process.env` or the AWS SDK's provider chain.
    */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
 }
 
 /**
- * Throws a TypeError or RangeError for invalid options. `names` lists additional allowed options.
- * Its first element is the option that holds the archive location.
+ * Validates the common archive options, and throws a TypeError or RangeError if any are invalid.
+ * `names` lists the caller's own options, starting with the location option (`to` or `from`).
  */
 export function checkArchiveOptions(
   options: ArchiveOptions,
@@ -35,7 +36,7 @@ export function checkArchiveOptions(
   const known = [...names, 'keyFile', 'scratch', 'env']
   const unknown = Object.keys(options).find((name) => !known.includes(name))
   if (unknown !== undefined)
-    throw new TypeError(`unknown option ${unknown}: there are ${known.join(', ')}`)
+    throw new TypeError(`unknown option ${unknown}: valid options are ${known.join(', ')}`)
   for (const name of [names[0], 'keyFile', 'scratch']) {
     const value: unknown = Reflect.get(options, name)
     if (name === names[0] || value !== undefined) checkString(name, value)
@@ -44,7 +45,10 @@ export function checkArchiveOptions(
   if (options.env !== undefined) checkObject('env', options.env)
 }
 
-/** Opens an archive. Does not access the store unless the location looks mistyped. */
+/**
+ * Opens an archive. Normally this makes no storage requests. The exception is an address that looks
+ * mistyped, which is checked for existing backups.
+ */
 export async function openArchive(address: string, options: ArchiveOptions): Promise<Archive> {
   const { keyFile, env = process.env } = options
   const key = keyFile === undefined ? null : await readKey(keyFile)

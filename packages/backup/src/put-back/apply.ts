@@ -8,7 +8,7 @@ import {
 } from '@coracle/etcd-client'
 import { BACKUP_KEYS, CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { BackupError, describe } from '../base/error.ts'
-import { isClosed, toText } from './databases.ts'
+import { isLocked, toText } from './databases.ts'
 
 export interface ApplyOptions {
   /** Aborts the restore after the current transaction. */
@@ -23,7 +23,10 @@ export interface Step {
   readonly value: Uint8Array | undefined
   /** The key's modification revision at planning time, or 0 if it did not exist. */
   readonly modRevision: number
-  /** Latin-1 prefix of the database that contains the key, if any. */
+  /**
+   * The prefix of the database that contains the key, as a Latin-1 string. Null if the key is not
+   * in a database.
+   */
   readonly database: string | null
 }
 
@@ -32,30 +35,37 @@ export interface Plan {
   readonly revision: number
   /** Prefixes of the affected databases. */
   readonly databases: readonly string[]
-  /** Recomputes the steps for one database against the current cluster state. */
+  /** Compares a database with the backup again, and returns the writes that are still needed. */
   compareAgain(database: string, signal: AbortSignal | undefined): Promise<readonly Step[]>
 }
 
-/** etcd's default transaction limits, with headroom for the conditions. */
+/**
+ * Maximum writes per transaction. etcd allows 128 conditions by default. Each write needs one
+ * condition, and the database lock needs one more.
+ */
 const TXN_STEPS = 127
 const TXN_BYTES = 1 << 20
 /**
- * Maximum number of restore passes. Clients are locked out during a restore, so only requests
- * already in flight can force another pass. Exceeding the limit means that another tool is writing.
+ * Maximum number of times to compare a database with the backup and write the differences. The
+ * database is locked, so it should stop changing once in-flight requests finish. If it keeps
+ * changing, another tool is writing to it.
  */
-const ROUNDS = 10
+const MAX_PASSES = 10
 const CHANGED = 'a key has changed since the preview'
 
-/** One attempt to apply a plan. */
+/** Writes the changes in a restore plan to the cluster. Each instance is used once. */
 export class Writer {
   readonly #client: EtcdClient
   readonly #plan: Plan
   readonly #options: ApplyOptions
-  /** Number of data transactions that committed or have an unknown outcome. */
+  /** Number of transactions that changed data, or may have done so. */
   #commits = 0
   #firstRevision: number | null = null
-  /** The database that this restore may have left locked against client requests. */
-  #closed: string | null = null
+  /**
+   * The prefix of the database that is currently locked for the restore. Also set if the lock
+   * request had an unknown outcome.
+   */
+  #lockedDatabase: string | null = null
 
   constructor(client: EtcdClient, plan: Plan, options: ApplyOptions) {
     this.#client = client
@@ -63,13 +73,13 @@ export class Writer {
     this.#options = options
   }
 
-  /** Applies the plan and returns the revision before the first write. */
+  /** Applies the plan. Returns the cluster's revision from just before the first write. */
   async run(): Promise<number> {
     const { steps, databases, revision } = this.#plan
     try {
       if (!(await this.#write(steps.filter(({ database }) => database === null))))
         throw new Conflict(CHANGED)
-      for (const database of databases) await this.#putBackDatabase(database)
+      for (const database of databases) await this.#restoreDatabase(database)
     } catch (error) {
       throw this.#explain(error)
     }
@@ -77,62 +87,65 @@ export class Writer {
   }
 
   /**
-   * A database may be too large to restore in one transaction. To hide the partial state even after
-   * a crash, this locks clients out by marking the catalog as closed, and restores the catalog
-   * last.
+   * Restores one database, which may take several transactions.
+   *
+   * Clients must not see a partially restored database, even if this process crashes. The method
+   * therefore locks the database by replacing its catalog with a placeholder. The last transaction
+   * restores the catalog, which unlocks the database.
    */
-  async #putBackDatabase(database: string): Promise<void> {
+  async #restoreDatabase(database: string): Promise<void> {
     const key = Buffer.from(new TablesLayout(database).catalog, 'latin1')
     const commits = this.#commits
     this.#options.signal?.throwIfAborted()
-    await this.#setRestoreMarker(database, { isClosed: true })
-    this.#closed = database
-    // Writes are not abortable, because aborting would leave their outcome unknown.
+    await this.#setRestoreMarker(database, { isLocked: true })
+    this.#lockedDatabase = database
+    // Do not pass the abort signal. An aborted write may or may not have been applied.
     const { revision, previous } = await this.#client
       .put(key, CLOSED_CATALOG, { previous: true })
       .catch((error: unknown) => {
-        if (isNotApplied(error)) this.#closed = null
+        if (isNotApplied(error)) this.#lockedDatabase = null
         throw error
       })
-    this.#firstRevision ??= await this.#findClosing(key, revision, previous)
+    this.#firstRevision ??= await this.#findLockRevision(key, revision, previous)
     const own = { key, modRevision: revision }
     try {
       await this.#reconcile(database, own)
     } catch (error) {
-      if (this.#commits === commits && !isClosed(previous?.value)) {
+      if (this.#commits === commits && !isLocked(previous?.value)) {
         const success = [toOperation({ key, value: previous?.value })]
-        // If unlocking the database also fails, the thrown error says that it is still locked.
+        // No data was changed, so try to unlock the database. If that fails, the caller is told to
+        // retry the restore.
         const [opened] = await Promise.allSettled([this.#client.txn({ compare: [own], success })])
-        if (opened.status === 'fulfilled' && opened.value.succeeded) this.#closed = null
+        if (opened.status === 'fulfilled' && opened.value.succeeded) this.#lockedDatabase = null
       }
       throw error
     }
-    this.#closed = null
-    await this.#setRestoreMarker(database, { isClosed: false })
+    this.#lockedDatabase = null
+    await this.#setRestoreMarker(database, { isLocked: false })
   }
 
   /**
-   * Sets or clears the key that lets `coracle status` report a database as locked by a restore.
+   * Creates or deletes the marker key that `coracle status` uses to report a restore in progress.
    * Errors are ignored, because the user may lack permission to write the key.
    */
-  async #setRestoreMarker(database: string, state: { readonly isClosed: boolean }): Promise<void> {
+  async #setRestoreMarker(database: string, state: { readonly isLocked: boolean }): Promise<void> {
     const key = Buffer.from(BACKUP_KEYS.putBack + database, 'latin1')
     const client = this.#client
-    await Promise.allSettled([state.isClosed ? client.put(key, '') : client.delete(key)])
+    await Promise.allSettled([state.isLocked ? client.put(key, '') : client.delete(key)])
   }
 
   /**
-   * Finds the revision at which a restore first locked the database. That may have been an earlier,
-   * interrupted restore.
+   * Returns the revision at which the database was locked. If an interrupted restore had already
+   * locked the database, returns the revision of that earlier lock.
    */
-  async #findClosing(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
-    if (!previous || !isClosed(previous.value)) return revision
+  async #findLockRevision(key: Buffer, revision: number, previous?: Pair | null): Promise<number> {
+    if (!previous || !isLocked(previous.value)) return revision
     const [before] = await Promise.allSettled([
       this.#client.get(key, { revision: previous.modRevision - 1 }),
     ])
     // If older history was compacted, use the earliest known revision.
     const earlier = before.status === 'fulfilled' ? before.value : null
-    return await this.#findClosing(key, previous.modRevision, earlier)
+    return await this.#findLockRevision(key, previous.modRevision, earlier)
   }
 
   /**
@@ -140,25 +153,28 @@ export class Writer {
    * may be stale, because clients could write until the database was locked.
    */
   async #reconcile(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < MAX_PASSES; round++) {
       const steps = await this.#plan.compareAgain(database, this.#options.signal)
       const catalog = steps.find(({ key }) => key.equals(own.key))
       if (catalog?.modRevision !== own.modRevision) break
       const others = steps.filter((step) => step !== catalog)
       if (others.length > 0) await this.#write(others, [own])
       else {
-        // Transactions use deletion marker keys to validate their range reads. Removing the markers
-        // invalidates range reads made before the restore.
+        // Also delete the marker keys that transactions use for conflict detection. A transaction
+        // that read a range before the restore will then fail its conflict check.
         const markers = {
           prefix: Buffer.from(new TablesLayout(database).deletionMarkers, 'latin1'),
         }
         if (await this.#commit([own], [toOperation(catalog), { delete: markers }])) return
       }
     }
-    throw new Conflict('another put-back, or another tool, writes to the database')
+    throw new Conflict('another restore or another tool is writing to the database')
   }
 
-  /** Writes the steps in batches. Returns false on the first conflict. */
+  /**
+   * Writes the planned changes in batches. Stops and returns false if a key was modified
+   * concurrently.
+   */
   async #write(steps: readonly Step[], conditions: readonly Condition[] = []): Promise<boolean> {
     for (const batch of splitIntoTransactions(steps)) {
       const compare = batch.map(({ key, modRevision }) => ({ key, modRevision }))
@@ -181,15 +197,16 @@ export class Writer {
   }
 
   #explain(cause: unknown): unknown {
-    if (this.#commits > 0 || this.#closed !== null) {
-      const closed = this.#closed && toText(this.#closed)
-      const urgency = closed === null ? '' : `. Calls of the database ${closed} may wait until then`
-      const message = `only some keys may have been put back (${describe(cause)}): retry with the same restore point${urgency}`
+    if (this.#commits > 0 || this.#lockedDatabase !== null) {
+      const closed = this.#lockedDatabase && toText(this.#lockedDatabase)
+      const urgency =
+        closed === null ? '' : `. Requests to the database ${closed} may block until then`
+      const message = `the restore may be only partially applied (${describe(cause)}): retry with the same restore point${urgency}`
       return new BackupError('UNFINISHED', message, { cause })
     }
     if (!(cause instanceof Conflict)) return cause
     const advice = 'stop all writers under the prefix and retry'
-    return new BackupError('CHANGED', `${cause.message}, so nothing was put back: ${advice}`)
+    return new BackupError('CHANGED', `${cause.message}, so nothing was restored: ${advice}`)
   }
 }
 

@@ -9,14 +9,20 @@ import { nullIf } from '../follow/source.ts'
 import type { BackupState } from '../restore/open-state.ts'
 import { fetchStatus } from '../run/status.ts'
 import { type ApplyOptions, type Plan, type Step, Writer } from './apply.ts'
-import { checkOpen, checkPart, findDatabase, listOuterDatabases, toText } from './databases.ts'
+import {
+  checkUnlocked,
+  checkPartialRestore,
+  findDatabase,
+  listOuterDatabases,
+  toText,
+} from './databases.ts'
 
 export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
   /** The key prefix to restore. An empty prefix selects all keys. */
   readonly prefix: Bytes
   /**
-   * Allows a backup that may be missing writes from before the requested time. Applying the plan
-   * reverts those writes.
+   * Allows the restore even if the backup may not be complete up to the requested time. Any writes
+   * that are missing from the backup will be lost.
    */
   readonly allowStale?: boolean | undefined
 }
@@ -29,20 +35,28 @@ export interface PutBack {
     readonly key: Uint8Array
     readonly type: 'create' | 'change' | 'delete'
   }[]
-  /** Number of differing keys that are skipped because they are attached to a lease. */
+  /**
+   * Number of keys that differ from the backup but will not be restored, because they are attached
+   * to a lease.
+   */
   readonly leased: number
   /**
-   * Prefixes of the affected `@coracle/tables` databases. Each is restored completely, which also
-   * reverts writes made after planning. Requests to a database block while it is being restored.
+   * Prefixes of the affected `@coracle/tables` databases. Each database is reset to its backed-up
+   * state, so writes made after planning are also reverted. Requests to a database block while it
+   * is being restored.
    */
   readonly databases: readonly string[]
   /**
-   * Applies the plan in one or more transactions. Resolves with the cluster's revision just before
-   * the first write. To undo the restore, restore to that revision once it is backed up.
+   * Applies the plan in one or more transactions. Returns `revisionBefore`, the cluster's revision
+   * just before the first write. To undo the operation, wait until that revision is backed up and
+   * then restore it.
    *
-   * Rejects with `CHANGED` if a key outside `databases` changed after planning, or with
-   * `UNFINISHED` if the plan may be partially applied. After `UNFINISHED` or a crash, create a new
-   * plan for the remaining changes. All other errors leave the data unchanged.
+   * Rejects with:
+   * - `CHANGED` if a key was modified after planning. Keys in `databases` are exempt.
+   * - `UNFINISHED` if the plan may be partially applied. Create and apply a new plan to finish the
+   *   restore. Do the same after a crash.
+   *
+   * All errors except `UNFINISHED` leave the data unchanged.
    */
   apply(options?: ApplyOptions): Promise<{ readonly revisionBefore: number }>
 }
@@ -53,9 +67,10 @@ type Saved = ReadonlyMap<string, Pick<KeyValue, 'value' | 'lease'>>
  * Plans an in-place restore of a key prefix without modifying the cluster. The backed-up values are
  * held in memory.
  *
- * Rejects with `PART_OF_DATABASE`, with `NOT_FOUND` if `state.mayBeStale` is set, with `AMBIGUOUS`
- * if the state comes from a clone of the cluster and no timeline was specified, or with a client
- * error.
+ * Rejects with a client error if a request fails, or with:
+ * - `PART_OF_DATABASE` if the restore would leave a database inconsistent.
+ * - `NOT_FOUND` if `state.mayBeStale` is true and `allowStale` is not set.
+ * - `AMBIGUOUS` if the backup was written by a clone of this cluster and no timeline was specified.
  *
  * @example
  * const plan = await planPutBack(etcd, state, { prefix: 'shop/' })
@@ -80,16 +95,20 @@ export async function planPutBack(
     (key) => key.startsWith(prefix) || outer.includes(key),
   )
   for (const key of outer) {
-    checkPart(prefix, key, saved.get(key)?.value)
-    checkPart(prefix, key, (await client.get(Buffer.from(key, 'latin1'), { signal }))?.value)
+    checkPartialRestore(prefix, key, saved.get(key)?.value)
+    checkPartialRestore(
+      prefix,
+      key,
+      (await client.get(Buffer.from(key, 'latin1'), { signal }))?.value,
+    )
     if (!key.startsWith(prefix)) saved.delete(key)
   }
-  for (const [key, { value }] of saved) checkOpen(key, value)
+  for (const [key, { value }] of saved) checkUnlocked(key, value)
   const { steps, leased, revision } = await compare(client, saved, prefix, signal)
   if (state.mayBeStale === true && !allowStale && steps.length > 0)
     throw new BackupError(
       'NOT_FOUND',
-      'the archive does not cover the requested time, so a put-back could revert writes from before it. Choose a revision, or accept the older state with --allow-stale (the option allowStale)',
+      'the archive does not cover the requested time, so an in-place restore could revert writes made before that time. Choose a revision, or accept the older state with --allow-stale (the option allowStale)',
       { lastWhole: state.moment },
     )
   const databases = [...new Set(steps.flatMap(({ database }) => database ?? []))]
@@ -137,8 +156,8 @@ async function compare(
     const database = findDatabase(name, then?.value) ?? findDatabase(name, now?.value)
     if (database?.startsWith(prefix)) databases.add(database)
     if (now && then?.lease === now.lease && Buffer.compare(then.value, now.value) === 0) return
-    // Skip leased keys, because recreating or deleting a lock or session would break its holder's
-    // guarantees.
+    // Skip keys that are attached to a lease. They usually represent locks or sessions, which are
+    // unsafe to recreate or delete.
     if ((then ?? now)?.lease !== 0n) leased++
     else
       differences.set(name, {
@@ -168,8 +187,11 @@ async function compare(
 }
 
 /**
- * Checks that the selected timeline belongs to this cluster. A newer timeline may have been written
- * by a clone, which the archive alone cannot show while the backup agent is down.
+ * Guards against restoring another cluster's data.
+ *
+ * By default, a restore uses the newest timeline in the archive. That timeline may belong to a
+ * clone, such as a staging cluster. Throws `AMBIGUOUS` if this cluster is still on an older
+ * timeline.
  */
 async function checkTimeline(
   client: EtcdClient,
@@ -183,6 +205,6 @@ async function checkTimeline(
   if (own && presumedEnded.includes(own))
     throw new BackupError(
       'AMBIGUOUS',
-      `this cluster's timeline is ${own}, but another cluster has since begun ${moment.timeline}: choose one of them`,
+      `this cluster's timeline is ${own}, but another cluster has since started timeline ${moment.timeline}: choose one of them`,
     )
 }

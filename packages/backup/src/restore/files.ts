@@ -1,11 +1,11 @@
 /** Reads archive files. Each file is fully verified before any of its contents are used. */
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
-import type { Archive, Header, Reading } from '../archive/archive.ts'
+import type { Archive, Header, ReadOptions } from '../archive/archive.ts'
 import type { ArchiveFile } from '../archive/names.ts'
 import { type ChangeRecord, decodeRecords } from '../archive/records.ts'
 import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'
-import { BackupError, damaged, describe, isOfFile } from '../base/error.ts'
+import { BackupError, damaged, describe, isFileError } from '../base/error.ts'
 import type { SourceOptions } from './target.ts'
 
 /** An archive that is open for a restore. */
@@ -26,9 +26,12 @@ export interface Changes {
   readonly body: Buffer
 }
 
-/** A `catch` handler that returns single-file errors and rethrows all others. */
-export function asDamage(error: unknown): BackupError {
-  if (isOfFile(error)) return error
+/**
+ * A `catch` handler that returns the error if a file is missing, corrupt or cannot be decrypted.
+ * All other errors are rethrown.
+ */
+export function catchFileError(error: unknown): BackupError {
+  if (isFileError(error)) return error
   throw error
 }
 
@@ -39,18 +42,18 @@ export async function readFull(reader: Reader, file: ArchiveFile): Promise<Full>
   const snapshot = await spoolSnapshot(open.body, scratch).catch((error: unknown) => {
     // System errors, such as a full disk, do not indicate corruption.
     if (signal.aborted || error instanceof BackupError || 'syscall' in Object(error)) throw error
-    throw damaged(file.name, `is damaged: ${describe(error)}`, error)
+    throw damaged(file.name, `is corrupt: ${describe(error)}`, error)
   })
   if (snapshot.contents.revision === file.revision)
     return { ...snapshot, file, header: open.header }
   await snapshot[Symbol.asyncDispose]()
-  throw damaged(file.name, `is foreign: it has revision ${snapshot.contents.revision}`)
+  throw damaged(file.name, `is misnamed: it contains revision ${snapshot.contents.revision}`)
 }
 
 export async function readChanges(
   archive: Archive,
   file: ArchiveFile,
-  reading: Reading,
+  reading: ReadOptions,
 ): Promise<Changes> {
   await using open = await archive.open(file.name, reading)
   const chunks: Uint8Array[] = []
@@ -75,7 +78,7 @@ export function decodeChanges(file: ArchiveFile, { body }: Changes): readonly Ch
     if (last !== file.revision) throw new RangeError(`it ends at revision ${last}`)
     return records
   } catch (error) {
-    throw damaged(file.name, `is damaged: ${describe(error)}`, error)
+    throw damaged(file.name, `is corrupt: ${describe(error)}`, error)
   }
 }
 

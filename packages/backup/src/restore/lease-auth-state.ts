@@ -1,16 +1,17 @@
 /**
- * Tracks lease and auth state during replay. Leases are removed only by records, never by timers.
+ * Tracks leases, users and roles while a backup is replayed. Leases do not time out during replay.
+ * A lease is removed only if the backup recorded its removal.
  */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import type { AuthState, Lease } from '@coracle/kv-state-machine'
 import type { ChangeRecord } from '../archive/records.ts'
-import { FORMER_TTL_SECONDS } from '../follow/leases.ts'
+import { FALLBACK_TTL_SECONDS } from '../follow/leases.ts'
 
 export class LeaseAuthState {
   auth: AuthState
   readonly #ttls: Map<bigint, number>
-  /** The last revision that attached a key to each lease. */
+  /** Maps each lease ID to the revision of the last write that used the lease. */
   readonly #usedAt = new Map<bigint, number>()
 
   constructor(auth: AuthState, leases: readonly Lease[]) {
@@ -18,7 +19,10 @@ export class LeaseAuthState {
     this.#ttls = new Map(leases.map(({ id, ttl }) => [id, ttl]))
   }
 
-  /** Restored leases start with their full TTL, because keep-alives are not archived. */
+  /**
+   * Returns the restored leases. Each lease starts with its full TTL, because keep-alives are not
+   * backed up.
+   */
   leases(): readonly Lease[] {
     return [...this.#ttls]
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -31,17 +35,18 @@ export class LeaseAuthState {
     for (const { kv } of events) {
       const id = toBigInt(kv?.lease)
       if (id === 0n) continue
-      this.#ttls.set(id, ttls.get(id) ?? this.#ttls.get(id) ?? FORMER_TTL_SECONDS)
+      this.#ttls.set(id, ttls.get(id) ?? this.#ttls.get(id) ?? FALLBACK_TTL_SECONDS)
       this.#usedAt.set(id, toSafeInteger(kv?.mod_revision))
     }
   }
 
   /**
-   * Applies the lease and auth changes of a record that ends at `revision`. Later revisions may
-   * already have been replayed from an overlapping file. A lease used by those revisions is not
-   * revoked, because its ID may have been reused.
+   * Applies a record's lease and auth changes. `revision` is the record's last revision.
+   *
+   * Records can arrive out of order when change files overlap. A revocation is therefore ignored if
+   * a later write has already used the same lease ID.
    */
-  applyRest({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
+  applyLeasesAndAuth({ granted, ended, leases, auth }: ChangeRecord, revision: number): void {
     const end = (id: bigint): void => {
       if ((this.#usedAt.get(id) ?? 0) > revision) return
       this.#ttls.delete(id)

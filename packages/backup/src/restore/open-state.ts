@@ -5,12 +5,12 @@ import type { KvContents } from '@coracle/kv-state-machine'
 import { checkInteger, checkObject } from '@coracle/raft-core/checks'
 import { scanTimeline, type Timeline } from '../archive/timelines.ts'
 import { BackupError, type Moment } from '../base/error.ts'
-import { build, type Built } from './build.ts'
+import { build, type RebuiltState } from './build.ts'
 import { chooseTimeline } from './choose-timeline.ts'
 import { describeSharing } from './concurrent.ts'
 import { coveredUntil, describeLostTail, describeLostTimelines } from './coverage.ts'
 import { dropCompacted } from './compact.ts'
-import { asDamage, type Full, readFull, type Reader } from './files.ts'
+import { catchFileError, type Full, readFull, type Reader } from './files.ts'
 import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
 import { describeForeign, withReader } from './reader.ts'
 import { RevisionConflict } from './replay.ts'
@@ -19,9 +19,11 @@ import { type MomentOptions, resolveTarget, type Target, toMoment } from './targ
 
 export interface BumpOptions {
   /**
-   * Amount to add to the revision. Earlier history is marked as compacted; 0 keeps the revision and
-   * history. By default the revision is raised at least one billion above every archived revision,
-   * so that fencing tokens stay monotonic.
+   * Amount to add to the restored revision. All earlier history is then marked as compacted. Pass 0
+   * to keep the revision and its history.
+   *
+   * By default, the new revision is at least one billion higher than any archived revision, so that
+   * fencing tokens never decrease.
    */
   readonly bumpRevision?: number | undefined
 }
@@ -29,8 +31,8 @@ export interface BumpOptions {
 export interface BackupState extends AsyncDisposable {
   readonly moment: Moment
   /**
-   * Warnings about possibly missing writes, and about corrupt files that this restore does not
-   * need.
+   * Problems that did not prevent the restore. For example, recent writes may be missing, or an
+   * unneeded file may be corrupt.
    */
   readonly warnings: readonly string[]
   /** True if the state may be missing writes from before the requested time. */
@@ -46,7 +48,7 @@ export interface BackupState extends AsyncDisposable {
    */
   readonly contents: KvContents
   /**
-   * The timelines that were skipped only because a newer one had begun.
+   * Names of older timelines that are assumed to have ended, because a newer timeline exists.
    *
    * @internal
    */
@@ -60,13 +62,15 @@ export interface BackupState extends AsyncDisposable {
 }
 
 /**
- * Downloads all files needed for a restore point to `scratch` and verifies them. If the point
- * cannot be restored, rejects with a {@link BackupError} whose `lastWhole` is the nearest earlier
- * restore point.
+ * Opens a backup at the requested restore point. All required files are downloaded to the `scratch`
+ * directory and verified.
+ *
+ * Rejects with a {@link BackupError} if the point cannot be restored. The error's `lastWhole`
+ * property gives the nearest earlier point that can be restored.
  *
  * @example
- * await using state = await openBackup({ from: 's3://bucket/prod', at: new
- * Date('2026-12-24T17:59Z') })
+ * const at = new Date('2026-12-24T17:59Z')
+ * await using state = await openBackup({ from: 's3://bucket/prod', at })
  * await writeFile('snapshot.db', state.snapshot())
  */
 export async function openBackup(options: MomentOptions): Promise<BackupState> {
@@ -79,9 +83,9 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
     if (mixed.length > 0 && !isNamed)
       throw new BackupError('AMBIGUOUS', `${mixed.join()}: name the timeline to use it anyway`)
     const isByTime = !isNamed && target.revision === Infinity
-    const { timeline, full, damage } = await findBase(reader, chosen, target)
+    const { timeline, full, fileErrors } = await findBase(reader, chosen, target)
     try {
-      const built = await buildWhole(reader, { timeline, full, damage }, target)
+      const built = await buildToTarget(reader, { timeline, full, fileErrors }, target)
       const staleness = [
         ...describeStaleness(timeline, built, target),
         ...(isByTime ? describeLostTimelines(listing, target.time) : []),
@@ -89,7 +93,7 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
       const warnings = [
         ...reader.archive.warnings,
         ...describeForeign(listing),
-        ...describeDoubts(built, damage),
+        ...describeUnneededFiles(built, fileErrors),
         ...staleness,
         ...mixed,
         ...describeClock(timeline, target),
@@ -112,34 +116,34 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
 interface Base {
   readonly timeline: Timeline
   readonly full: Full
-  /** Errors from newer full backups that were skipped. */
-  readonly damage: readonly BackupError[]
+  /** Errors from newer full backups that could not be read. */
+  readonly fileErrors: readonly BackupError[]
 }
 
 /**
- * Finds the full backup to restore from. Lists the entire timeline only if the backup nearest to
- * the target cannot be found or read.
+ * Finds the full backup to restore from. Tries the latest backup before the target first. If that
+ * fails, lists the entire timeline to look for another backup.
  */
 async function findBase(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
   if (!timeline.isPartial) return await findFull(reader, timeline, target)
   const file = await seekFull(reader, timeline, target)
-  const full = file && (await readFull(reader, file).catch(asDamage))
-  if (full && !(full instanceof BackupError)) return { timeline, full, damage: [] }
+  const full = file && (await readFull(reader, file).catch(catchFileError))
+  if (full && !(full instanceof BackupError)) return { timeline, full, fileErrors: [] }
   const complete = await scanTimeline(reader.archive, timeline.name, { signal: reader.signal })
   return await findFull(reader, complete ?? timeline, target)
 }
 
 /** Finds the newest intact full backup before the target, skipping corrupt backups. */
 async function findFull(reader: Reader, timeline: Timeline, target: Target): Promise<Base> {
-  const damage: BackupError[] = []
+  const fileErrors: BackupError[] = []
   for (const file of timeline.fulls.toReversed()) {
     if (file.revision > target.revision || file.time > target.time) continue
-    const full = await readFull(reader, file).catch(asDamage)
-    if (!(full instanceof BackupError)) return { timeline, full, damage }
-    damage.push(full)
+    const full = await readFull(reader, file).catch(catchFileError)
+    if (!(full instanceof BackupError)) return { timeline, full, fileErrors }
+    fileErrors.push(full)
   }
   const [first] = timeline.fulls
-  if (damage[0] !== undefined) throw damage[0]
+  if (fileErrors[0] !== undefined) throw fileErrors[0]
   if (first === undefined)
     throw new BackupError(
       'DAMAGED',
@@ -151,7 +155,7 @@ async function findFull(reader: Reader, timeline: Timeline, target: Target): Pro
   )
 }
 
-async function buildWhole(reader: Reader, base: Base, target: Target): Promise<Built> {
+async function buildToTarget(reader: Reader, base: Base, target: Target): Promise<RebuiltState> {
   const { name: timeline, last } = base.timeline
   let disagreement: RevisionConflict | undefined
   const built = await build(reader, base, target).catch((error: unknown) => {
@@ -159,13 +163,13 @@ async function buildWhole(reader: Reader, base: Base, target: Target): Promise<B
     disagreement = error
     return build(reader, base, { ...target, revision: error.revision - 1 })
   })
-  const { isWhole, revision, time } = built.replay
-  if (isWhole && disagreement === undefined) return built
+  const { isComplete, revision, time } = built.replay
+  if (isComplete && disagreement === undefined) return built
   await built[Symbol.asyncDispose]()
   const lastWhole = toMoment({ timeline, revision, time })
-  const damage = [disagreement ?? [], base.damage, built.replay.damage].flat()
-  if (damage.length > 0)
-    throw new BackupError('DAMAGED', listMessages(damage).join('; '), { lastWhole })
+  const fileErrors = [disagreement ?? [], base.fileErrors, built.replay.fileErrors].flat()
+  if (fileErrors.length > 0)
+    throw new BackupError('DAMAGED', listMessages(fileErrors).join('; '), { lastWhole })
   const problem =
     revision === last.revision
       ? `timeline ${timeline} ends at revision ${revision}`
@@ -173,14 +177,17 @@ async function buildWhole(reader: Reader, base: Base, target: Target): Promise<B
   throw new BackupError('NOT_FOUND', problem, { lastWhole })
 }
 
-function* describeDoubts({ replay }: Built, damage: readonly BackupError[]): Iterable<string> {
-  for (const message of listMessages([...damage, ...replay.damage]))
+function* describeUnneededFiles(
+  { replay }: RebuiltState,
+  fileErrors: readonly BackupError[],
+): Iterable<string> {
+  for (const message of listMessages([...fileErrors, ...replay.fileErrors]))
     yield `${message}, but this restore does not need it`
 }
 
 function describeStaleness(
   timeline: Timeline,
-  { replay }: Built,
+  { replay }: RebuiltState,
   target: Target,
 ): readonly string[] {
   if (replay.isApproximate)
@@ -211,7 +218,7 @@ function listMessages(errors: readonly Error[]): readonly string[] {
 
 function toState(parts: {
   readonly full: Full
-  readonly built: Built
+  readonly built: RebuiltState
   readonly warnings: readonly string[]
   readonly safeRevision: number
 }): BackupState {
@@ -224,7 +231,7 @@ function toState(parts: {
     const marked = markRestored(contents, moment, full.header.origin.lineage)
     if (bumpRevision === undefined) return dropCompacted(toFirstContents(marked, safeRevision))
     checkInteger('bumpRevision', bumpRevision)
-    checkInteger('the raised revision', marked.revision + bumpRevision)
+    checkInteger('the bumped revision', marked.revision + bumpRevision)
     return dropCompacted(toFirstContents(marked, marked.revision + bumpRevision))
   }
   const close = async (): Promise<void> => {

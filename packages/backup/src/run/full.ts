@@ -1,4 +1,4 @@
-/** Full backups. */
+/** Takes snapshots and uploads them as full backups. */
 import type { Header } from '../archive/archive.ts'
 import type { ArchiveFile, FileMetadata } from '../archive/names.ts'
 import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'
@@ -6,37 +6,41 @@ import { fetchRevision } from '../follow/source.ts'
 import type { AgentContext } from './options.ts'
 
 export interface TakenSnapshot extends Snapshot {
-  /** Upper bound on the time of any write in the snapshot. */
+  /**
+   * When the first snapshot chunk arrived. Every write in the snapshot was committed before this
+   * time.
+   */
   readonly time: number
 }
 
 /**
- * Spools a snapshot to local disk, so that a slow archive does not prolong the transfer from the
- * cluster.
+ * Downloads a snapshot to a temporary file. Streaming directly to a slow archive would keep the
+ * snapshot open on the server for longer.
  */
 export async function takeSnapshot(
-  runner: AgentContext,
+  context: AgentContext,
   signal: AbortSignal,
 ): Promise<TakenSnapshot> {
-  const { client, scratch, now } = runner
-  // Snapshots reflect a member's local state, so record the current revision to detect a stale
-  // member.
-  const least = await fetchRevision(runner, signal)
+  const { client, scratch, now } = context
+  // A lagging member can return a stale snapshot. Read the cluster's current revision first, so
+  // that the snapshot can be checked against it.
+  const minRevision = await fetchRevision(context, signal)
   let time = 0
   async function* receive(): AsyncGenerator<Uint8Array> {
-    // Disable the timeout, because the member computes the snapshot size before sending any data.
+    // Disable the timeout. The first chunk can take a long time, because the server must first
+    // compute the snapshot size.
     for await (const chunk of client.snapshot({ signal, timeoutMs: Infinity })) {
       time ||= now()
       yield chunk
     }
   }
   const snapshot = await spoolSnapshot(receive(), scratch)
-  if (snapshot.contents.revision >= least) return { ...snapshot, time }
+  if (snapshot.contents.revision >= minRevision) return { ...snapshot, time }
   await snapshot[Symbol.asyncDispose]()
-  throw new Error(`the snapshot comes from a member that lacks revision ${least}`)
+  throw new Error(`the snapshot comes from a member that lacks revision ${minRevision}`)
 }
 
-export function toFullFacts(timeline: string, { time, contents }: TakenSnapshot): FileMetadata {
+export function toFullMetadata(timeline: string, { time, contents }: TakenSnapshot): FileMetadata {
   return { timeline, kind: 'full', after: contents.revision, revision: contents.revision, time }
 }
 
@@ -48,7 +52,7 @@ export async function writeFull(
 ): Promise<ArchiveFile> {
   const { revision } = snapshot.contents
   const file = await archive.write(
-    toFullFacts(timeline, snapshot),
+    toFullMetadata(timeline, snapshot),
     { header, body: snapshot.read() },
     signal,
   )
@@ -61,7 +65,7 @@ export async function writeFull(
   if (header.previous === null) {
     const { parent } = header.origin
     const after = parent && `, after revision ${parent.revision} of ${parent.timeline}`
-    const message = `began timeline ${timeline}${after ?? ''}`
+    const message = `started timeline ${timeline}${after ?? ''}`
     log({ level: 'info', type: 'backup-timeline', message, fields: { timeline } })
   }
   return file

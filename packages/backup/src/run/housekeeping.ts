@@ -1,6 +1,6 @@
 /**
- * Heartbeats and retention. Failures are reported as warnings, because the archive remains
- * restorable.
+ * Background tasks that write heartbeats and delete expired backups. Their failures are only
+ * warnings, because they do not prevent a restore.
  */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
@@ -9,38 +9,43 @@ import type { ChainManager } from './chain-manager.ts'
 import type { Journal } from './journal.ts'
 import type { AgentContext } from './options.ts'
 import { Ownership } from './ownership.ts'
-import { Problems } from './problems.ts'
+import { ProblemTracker } from './problems.ts'
 import { removeExpired } from './retention.ts'
 import { fetchStandbyWarnings } from './standby.ts'
 import type { StatusKey } from './status.ts'
 
 /**
- * Maximum retry delay for deleting old files, in backup intervals. It is long because each attempt
- * lists the archive, and permission errors are rarely fixed quickly.
+ * Maximum delay before retrying the deletion of expired files, as a multiple of `intervalMs`. The
+ * delay is long because each attempt lists the archive, and permission errors are rarely fixed
+ * quickly.
  */
-const INTERVALS_PER_DELETION = 720
+const MAX_DELETE_BACKOFF = 720
 
 export class Housekeeping {
-  /** Describes another cluster that writes to the archive. */
+  /** An error message if another cluster is writing to the same archive, otherwise null. */
   conflict: string | null = null
-  readonly #runner: AgentContext
-  readonly #keeper: ChainManager
+  readonly #context: AgentContext
+  readonly #chainManager: ChainManager
   readonly #ownership: Ownership
-  readonly #problems: Problems
+  readonly #problems: ProblemTracker
   readonly #onChange: () => void
   readonly #events = new EventEmitter()
   #standbyWarnings: readonly string[] = []
   #expireFrom: ArchiveFile | null = null
 
   constructor(
-    runner: AgentContext,
-    session: { readonly key: StatusKey; readonly journal: Journal; readonly keeper: ChainManager },
+    context: AgentContext,
+    session: {
+      readonly key: StatusKey
+      readonly journal: Journal
+      readonly chainManager: ChainManager
+    },
     onChange: () => void,
   ) {
-    this.#runner = runner
-    this.#keeper = session.keeper
-    this.#ownership = new Ownership(runner, session.key, session.journal)
-    this.#problems = new Problems(runner, onChange)
+    this.#context = context
+    this.#chainManager = session.chainManager
+    this.#ownership = new Ownership(context, session.key, session.journal)
+    this.#problems = new ProblemTracker(context, onChange)
     this.#onChange = onChange
   }
 
@@ -48,56 +53,62 @@ export class Housekeeping {
     return [...this.#problems.all, ...this.#standbyWarnings]
   }
 
-  /** Runs the tasks in separate loops, so that a long listing cannot delay a heartbeat. */
+  /** Runs the background tasks concurrently, so that a slow task cannot delay heartbeats. */
   run(signal: AbortSignal): Promise<never> {
     const repeat =
       (what: string, task: Task<void>): Task<never> =>
       async (ended) => {
         for (;;) {
-          await this.#problems.persist(what, ended, task)
-          await sleep(this.#runner.verifyIntervalMs, ended)
+          await this.#problems.retry(what, ended, task)
+          await sleep(this.#context.verifyIntervalMs, ended)
         }
       }
     const loops = [
       repeat('writing the heartbeat', (ended) => this.#renew(false, ended)),
       repeat('checking for other agents', (ended) => this.#checkOthers(ended)),
     ]
-    return alongside(loops, signal, (ended) => this.#keepExpiring(ended))
+    return alongside(loops, signal, (ended) => this.#retentionLoop(ended))
   }
 
-  /** Records a clean shutdown, so that no restore has to wait for the heartbeat to expire. */
+  /**
+   * Writes a final heartbeat with a TTL of 0 at shutdown. A restore can then start without waiting
+   * for the heartbeat to expire.
+   */
   release(signal: AbortSignal): Promise<void> {
     return this.#renew(true, signal)
   }
 
-  /** Schedules the removal of expired files. `previous` is the second-newest full backup. */
+  /**
+   * Schedules the deletion of expired files. The retention period is counted back from the given
+   * full backup.
+   */
   expire(previous: ArchiveFile): void {
-    if (this.#runner.keepMs === Infinity) return
+    if (this.#context.keepMs === Infinity) return
     this.#expireFrom = previous
     this.#events.emit('expire')
   }
 
-  async #keepExpiring(signal: AbortSignal): Promise<never> {
+  async #retentionLoop(signal: AbortSignal): Promise<never> {
     for (;;) {
       while (this.#expireFrom === null) await once(this.#events, 'expire', { signal })
       const previous = this.#expireFrom
       this.#expireFrom = null
-      const remove = (): Promise<void> => removeExpired(this.#runner, previous, signal)
-      await this.#problems.persist('removing old files', signal, remove, INTERVALS_PER_DELETION)
+      const remove = (): Promise<void> => removeExpired(this.#context, previous, signal)
+      await this.#problems.retry('removing old files', signal, remove, MAX_DELETE_BACKOFF)
     }
   }
 
   #renew(isLast: boolean, signal: AbortSignal): Promise<void> {
-    const fullRevision = this.#keeper.chain?.full.revision ?? 0
+    const fullRevision = this.#chainManager.chain?.full.revision ?? 0
     return this.#ownership.renew({ fullRevision, isLast }, signal)
   }
 
   async #checkOthers(signal: AbortSignal): Promise<void> {
     const conflict = await this.#ownership.findConflict(signal)
-    const warnings = await fetchStandbyWarnings(this.#runner, signal)
+    const warnings = await fetchStandbyWarnings(this.#context, signal)
     if (conflict === this.conflict && warnings.join() === this.#standbyWarnings.join()) return
     if (conflict !== null && conflict !== this.conflict)
-      this.#runner.log({ level: 'error', type: 'backup-conflict', message: conflict })
+      this.#context.log({ level: 'error', type: 'backup-conflict', message: conflict })
     this.conflict = conflict
     this.#standbyWarnings = warnings
     this.#onChange()

@@ -1,37 +1,41 @@
-/** Buffers records for the next change file. */
+/** Buffers changes in memory and writes them to the archive as change files. */
 import { EventEmitter, once } from 'node:events'
 import { Event_EventType } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
-import { type Header, trackClock, type Witness } from '../archive/archive.ts'
+import { type Header, trackClock, type WriteSample } from '../archive/archive.ts'
 import type { ArchiveFile, FileMetadata } from '../archive/names.ts'
-import { encodeBatch, encodeNote, type Times } from '../archive/records.ts'
+import { encodeBatch, encodeState, type Times } from '../archive/records.ts'
 import type { Batch } from '../follow/copy.ts'
 import type { Revision } from '../follow/revisions.ts'
 import type { StartPoint } from './start-point.ts'
-import { toWitness } from './history.ts'
+import { toWriteSample } from './history.ts'
 import type { AgentContext } from './options.ts'
 import { STATUS_KEY } from './status.ts'
 
 /** An immutable file awaiting upload. Retries write identical contents. */
-interface Sealed {
-  readonly facts: FileMetadata
+interface PendingFile {
+  readonly metadata: FileMetadata
   readonly header: Header
   readonly body: Uint8Array
   readonly currentAt: number
 }
 
-/** Buffer size that triggers an immediate flush. Backpressure starts at twice this size. */
+/**
+ * The buffer is flushed as soon as it reaches this size. At twice this size, new changes must wait
+ * for the flush.
+ */
 const FILE_BYTES = 4 << 20
-const RECENT_WITNESSES = 8
+const RECENT_SAMPLES = 8
 
 export class Journal {
-  /** The last buffered revision and the set of live leases. */
+  /** The last revision added to the buffer. */
   revision: number
   readonly leases: Set<bigint> = new Set()
-  /** The most recently saved file. All writes made before `savedUntil` are in the archive. */
+  /** The most recently saved file. */
   last: StartPoint['last']
+  /** All writes made before this time are in the archive. */
   savedUntil: number
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #onSaved: (file: ArchiveFile) => void
   readonly #changes = new EventEmitter()
   #header: Header
@@ -39,30 +43,27 @@ export class Journal {
   #bytes = 0
   #time = 0
   /**
-   * Whether a flush is needed. Updates of the backup status key do not set this flag. Every flush
-   * updates that key, so flushing would never stop.
+   * Whether the buffer has changes that need flushing. Backup status updates do not count. Each
+   * flush updates the status, so counting those updates would cause an endless loop of flushes.
    */
   #isDirty = false
-  #sealed: Sealed | null = null
+  #sealed: PendingFile | null = null
   #saving: Promise<unknown> = Promise.resolve()
   /**
-   * Null unless replication is lagging. `since` is when replication was last up to date, and
-   * `until` is when it was last blocked.
+   * Set while the backup is lagging behind the cluster. `since` is the last time that the backup
+   * was up to date. The lag ends once all writes up to the `until` timestamp have been received.
    */
   #lag: { readonly since: number; readonly until: number } | null
-  /**
-   * All writes made before `time` have been received. The next `confirm` call is due by
-   * `overdueAt`.
-   */
+  /** The arguments of the most recent `confirm` call. */
   #confirmed = { time: 0, overdueAt: Infinity }
 
   constructor(
-    runner: AgentContext,
+    context: AgentContext,
     { last, header, savedUntil }: StartPoint,
     onSaved: (file: ArchiveFile) => void,
   ) {
     this.#onSaved = onSaved
-    this.#runner = runner
+    this.#context = context
     this.#header = header
     this.last = last
     this.revision = last.revision
@@ -84,39 +85,43 @@ export class Journal {
     for (const id of ended) this.leases.delete(id)
     this.revision += revisions.length
     for (const revision of revisions)
-      if (revision === revisions.at(-1) || isOfStatus(revision)) this.#witness(revision)
-    this.#add(record, leaseCount > 0 || !revisions.every(isOfStatus))
+      if (revision === revisions.at(-1) || isStatusUpdate(revision)) this.#sampleWrite(revision)
+    this.#add(record, leaseCount > 0 || !revisions.every(isStatusUpdate))
     while (this.#bytes >= 2 * FILE_BYTES) {
-      this.fallBehind()
+      this.markLagging()
       await once(this.#changes, 'sealed', { signal })
-      this.fallBehind()
+      this.markLagging()
     }
   }
 
-  /** Records the complete lease set, superseding any leases recorded by the previous agent. */
-  noteLeases(): void {
-    this.#add(encodeNote({ leases: Array.from(this.leases, String) }, this.#times()), true)
+  /**
+   * Records the IDs of all current leases. A restore drops any other leases, such as leases that
+   * expired while no agent was running.
+   */
+  recordLeases(): void {
+    this.#add(encodeState({ leases: Array.from(this.leases, String) }, this.#times()), true)
   }
 
-  noteUsers(auth: AuthState, usersMark: string): void {
+  recordUsers(auth: AuthState, usersMark: string): void {
     this.#header = { ...this.#header, usersMark }
-    this.#add(encodeNote({ auth }, this.#times()), true)
+    this.#add(encodeState({ auth }, this.#times()), true)
   }
 
   /**
-   * Marks replication as lagging: incoming revisions may have been committed well before they
-   * arrive.
+   * Marks the backup as lagging behind the cluster. While it lags, a write's arrival time is not a
+   * good estimate of its commit time.
    */
-  fallBehind(): void {
+  markLagging(): void {
     const { since, time } = this.#times()
     this.#lag = { since, until: time }
   }
 
   /**
-   * Confirms that all writes before `time` were received. The next call is expected by `overdueAt`.
+   * Records that all writes committed before `time` have been received. If this method is not
+   * called again by `overdueAt`, the backup is considered to be lagging.
    */
   confirm(time: number, overdueAt: number): void {
-    this.#noteStall(this.#runner.now())
+    this.#detectStall(this.#context.now())
     this.#confirmed = { time, overdueAt }
     if (this.#lag !== null && time >= this.#lag.until) this.#lag = null
     if (!this.#isDirty && this.#sealed === null) this.savedUntil = time
@@ -124,7 +129,7 @@ export class Journal {
 
   /** Resolves when there are changes to flush. */
   async untilDirty(signal: AbortSignal): Promise<void> {
-    while (!this.#isDirty) await once(this.#changes, 'news', { signal })
+    while (!this.#isDirty) await once(this.#changes, 'dirty', { signal })
   }
 
   /** Resolves when the buffer reaches the flush threshold. */
@@ -132,7 +137,10 @@ export class Journal {
     while (this.#bytes < FILE_BYTES) await once(this.#changes, 'full', { signal })
   }
 
-  /** Flushes buffered records, but creates no new file with a timestamp after `endTime`. */
+  /**
+   * Writes the buffered records to the archive. The buffer is not written if its newest record is
+   * later than `endTime`.
+   */
   save(signal: AbortSignal, endTime: number = Infinity): Promise<void> {
     const saved = this.#saving.then(async () => {
       await this.#writeSealed(signal)
@@ -146,11 +154,12 @@ export class Journal {
   #seal(): void {
     if (this.#records.length === 0) return
     const { revision, last } = this
-    // Files without new revisions need distinct timestamps to have unique names.
+    // File names consist of revisions and a timestamp. If the revision has not changed, use a later
+    // timestamp to keep the name unique.
     const time = Math.max(this.#time, revision === last.revision ? last.time + 1 : 0)
     this.#header = trackClock(this.#header, last.time, time)
     this.#sealed = {
-      facts: { timeline: last.timeline, kind: 'changes', after: last.revision, revision, time },
+      metadata: { timeline: last.timeline, kind: 'changes', after: last.revision, revision, time },
       header: this.header,
       body: Buffer.concat(this.#records),
       currentAt: this.#times().since,
@@ -163,59 +172,61 @@ export class Journal {
 
   async #writeSealed(signal: AbortSignal): Promise<void> {
     if (this.#sealed === null) return
-    const { facts, header, body, currentAt } = this.#sealed
-    const file = await this.#runner.archive.write(facts, { header, body: [body] }, signal)
+    const { metadata, header, body, currentAt } = this.#sealed
+    const file = await this.#context.archive.write(metadata, { header, body: [body] }, signal)
     this.last = file
     this.savedUntil = currentAt
     this.#sealed = null
     this.#onSaved(file)
   }
 
-  #add(record: Uint8Array, isNews: boolean): void {
+  #add(record: Uint8Array, needsFlush: boolean): void {
     this.#records.push(record)
     this.#bytes += record.length
-    this.#time = this.#runner.now()
-    this.#isDirty ||= isNews || this.#bytes >= FILE_BYTES
-    if (this.#isDirty) this.#changes.emit('news')
+    this.#time = this.#context.now()
+    this.#isDirty ||= needsFlush || this.#bytes >= FILE_BYTES
+    if (this.#isDirty) this.#changes.emit('dirty')
     if (this.#bytes >= FILE_BYTES) this.#changes.emit('full')
   }
 
   #times(): Times {
-    const time = this.#runner.now()
-    this.#noteStall(time)
+    const time = this.#context.now()
+    this.#detectStall(time)
     return { since: this.#lag?.since ?? time, time }
   }
 
   /**
-   * Detects replication lag that raises no error, such as after a process pause or a network stall.
+   * Marks the backup as lagging if a `confirm` call is overdue. This detects process pauses and
+   * network stalls, which do not raise errors.
    */
-  #noteStall(now: number): void {
+  #detectStall(now: number): void {
     const { time, overdueAt } = this.#confirmed
     if (now > overdueAt) this.#lag = { since: this.#lag?.since ?? time, until: now }
   }
 
   /**
-   * Samples a write, to detect later whether the cluster was restored. The latest write to the
-   * status key is always the first sample, because compaction does not remove it.
+   * Keeps a sample of recent writes, which is used to detect that the cluster has been restored.
+   * The sample always includes the latest backup status update, because compaction never removes a
+   * key's latest value.
    */
-  #witness(revision: Revision): void {
+  #sampleWrite(revision: Revision): void {
     const event = revision.events.at(-1)
     if (!event?.kv) return
     const value = event.type === Event_EventType.DELETE ? null : event.kv.value
-    const witness = toWitness(event.kv.key, revision.number, value)
-    const [ofStatus = witness, ...recent] = this.#header.witnesses
-    const witnesses: readonly Witness[] = isOfStatus(revision)
-      ? [witness, ...recent]
-      : [ofStatus, ...recent.slice(1 - RECENT_WITNESSES), witness]
+    const sample = toWriteSample(event.kv.key, revision.number, value)
+    const [statusSample = sample, ...recent] = this.#header.witnesses
+    const witnesses: readonly WriteSample[] = isStatusUpdate(revision)
+      ? [sample, ...recent]
+      : [statusSample, ...recent.slice(1 - RECENT_SAMPLES), sample]
     this.#header = { ...this.#header, witnesses }
   }
 }
 
 /**
- * Whether the revision only updates the backup status key. Returns false for a deletion, so that
- * the agent recreates the key.
+ * Whether the revision's only change is a put to the backup status key. Deleting that key counts as
+ * an ordinary change, so it triggers a flush that recreates the key.
  */
-function isOfStatus({ events: [event, other] }: Revision): boolean {
+function isStatusUpdate({ events: [event, other] }: Revision): boolean {
   if (other !== undefined || event?.type === Event_EventType.DELETE) return false
   return event?.kv?.key.length === STATUS_KEY.length && STATUS_KEY.equals(event.kv.key)
 }

@@ -1,4 +1,7 @@
-/** Claims a timeline with heartbeats, and detects other clusters that write to the archive. */
+/**
+ * Writes heartbeats to show that this cluster owns its timeline, and detects other clusters that
+ * write to the same archive.
+ */
 import {
   type Heartbeat,
   isShared,
@@ -17,27 +20,30 @@ import type { StatusKey } from './status.ts'
 const SLACK_MS = 2_000
 
 export class Ownership {
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #key: StatusKey
   readonly #journal: Journal
   readonly #timeline: string
   readonly #ttlMs: number
-  /** The last known revision of each of the other timelines. The next listing starts there. */
+  /**
+   * The last revision seen in each of the other timelines. Later checks skip the files before that
+   * revision.
+   */
   readonly #lastRevisions = new Map<string, number>()
-  /** The monotonic time of the session's first heartbeat. */
+  /** When this session wrote its first heartbeat, from `performance.now()`. */
   #claimedAtMs: number | null = null
   /**
-   * The most recent heartbeat from a previous agent that arrived late and overwrote this agent's
-   * heartbeat.
+   * The last delayed heartbeat seen from a previous agent. Such a write can arrive after failover
+   * and overwrite this agent's heartbeat.
    */
   #delayed: Heartbeat | null = null
 
-  constructor(runner: AgentContext, key: StatusKey, journal: Journal) {
-    this.#runner = runner
+  constructor(context: AgentContext, key: StatusKey, journal: Journal) {
+    this.#context = context
     this.#key = key
     this.#journal = journal
     this.#timeline = journal.last.timeline
-    this.#ttlMs = 2 * runner.verifyIntervalMs + SLACK_MS
+    this.#ttlMs = 2 * context.verifyIntervalMs + SLACK_MS
   }
 
   /**
@@ -48,7 +54,7 @@ export class Ownership {
     { fullRevision, isLast }: { readonly fullRevision: number; readonly isLast: boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    const { archive, client, agent, now } = this.#runner
+    const { archive, client, agent, now } = this.#context
     const timeline = this.#timeline
     const wasShared = await isShared(archive, timeline, signal)
     const stored = await readHeartbeat(archive, timeline, signal)
@@ -56,18 +62,19 @@ export class Ownership {
     await this.#key.checkHeld(signal)
     const storedMs = stored === null ? 0 : (stored.keepMs ?? Infinity)
     if (wasShared || (stored !== null && this.#isForeign(stored))) {
-      // Both clusters must abandon the timeline, because their files conflict.
+      // Two clusters have written conflicting files to this timeline. Mark it as shared, so that
+      // each cluster starts a new timeline.
       await markShared(archive, { timeline, header: this.#journal.header }, signal)
       await this.#key.leaveTimeline(signal)
       throw new HistoryError('shared')
     }
     const claimedAtMs = this.#claimedAtMs ?? performance.now()
-    // Do not shorten the stored retention period immediately. This cluster may be a clone, and
-    // detecting the original cluster takes time.
+    // Wait two heartbeat TTLs before shortening the retention period. That allows time to detect
+    // whether this cluster is a clone, which must not delete the original cluster's backups.
     const isOwner =
-      storedMs <= this.#runner.keepMs ||
+      storedMs <= this.#context.keepMs ||
       (performance.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
-    const keepMs = isOwner ? this.#runner.keepMs : storedMs
+    const keepMs = isOwner ? this.#context.keepMs : storedMs
     const { header, last, savedUntil } = this.#journal
     const heartbeat: Heartbeat = {
       agent,
@@ -84,9 +91,12 @@ export class Ownership {
     this.#claimedAtMs = claimedAtMs
   }
 
-  /** Describes any other timeline that was active after this timeline started. */
+  /**
+   * Returns an error message if another cluster has written to the archive since this timeline
+   * started. Otherwise returns null.
+   */
   async findConflict(signal: AbortSignal): Promise<string | null> {
-    const { archive } = this.#runner
+    const { archive } = this.#context
     const own = this.#timeline
     for (const other of await archive.listTimelines(signal))
       if (other !== own && (await this.#isConcurrent(other, signal)))
@@ -95,11 +105,11 @@ export class Ownership {
   }
 
   /**
-   * Whether another cluster wrote the stored heartbeat. One unexpected heartbeat per previous agent
-   * is tolerated, because it may have been in flight during failover.
+   * Whether the stored heartbeat was written by another cluster. A single heartbeat from a previous
+   * agent does not count, because that write may have been in flight during failover.
    */
   #isForeign(stored: Heartbeat): boolean {
-    if (this.#claimedAtMs === null || stored.agent === this.#runner.agent) return false
+    if (this.#claimedAtMs === null || stored.agent === this.#context.agent) return false
     if (stored.token >= this.#key.token) return true
     if (stored.token === this.#delayed?.token) return stored.time !== this.#delayed.time
     this.#delayed = stored
@@ -107,9 +117,10 @@ export class Ownership {
   }
 
   async #isConcurrent(other: string, signal: AbortSignal): Promise<boolean> {
-    const { archive } = this.#runner
+    const { archive } = this.#context
     const heartbeat = await readHeartbeat(archive, other, signal)
-    // Also check the files, because agents running release 0.4 write no heartbeats.
+    // Check the timestamps of the backup files as well, because release 0.4 does not write
+    // heartbeats.
     const fromRevision = this.#lastRevisions.get(other) ?? heartbeat?.fullRevision ?? 0
     let last: ArchiveFile | undefined
     for await (const file of archive.listFiles(other, { fromRevision, signal })) last = file

@@ -8,12 +8,12 @@ import type { Settings } from './options.ts'
 const FIRST_PAUSE_MS = 100
 const STALL_SECONDS = 120
 
-/** Exponential backoff, capped at `mostMs`. */
-export function toPauseMs(failures: number, mostMs: number): number {
-  return Math.min(FIRST_PAUSE_MS * 2 ** failures, mostMs)
+/** Exponential backoff, capped at `maxMs`. */
+export function backoffMs(failures: number, maxMs: number): number {
+  return Math.min(FIRST_PAUSE_MS * 2 ** failures, maxMs)
 }
 
-export class Problems {
+export class ProblemTracker {
   readonly #settings: Settings
   readonly #onChange: () => void
   readonly #current = new Map<string, string>()
@@ -29,11 +29,11 @@ export class Problems {
   }
 
   /**
-   * Retries a task until it succeeds. Gives up if the cluster's history has diverged or was
-   * compacted. `what` names the task in log messages. `intervals` is the maximum backoff, as a
-   * multiple of the backup interval.
+   * Retries a task with exponential backoff until it succeeds. Errors caused by compacted or
+   * diverged history are rethrown. `what` is the task's name in log messages. The delay is capped
+   * at `intervals * intervalMs`.
    */
-  async persist<Result>(
+  async retry<Result>(
     what: string,
     signal: AbortSignal,
     task: Task<Result>,
@@ -42,17 +42,20 @@ export class Problems {
     for (let failures = 0; ; failures++) {
       try {
         const result = await task(signal)
-        this.solve(what)
+        this.clear(what)
         return result
       } catch (error) {
         if (signal.aborted || isEndOfHistory(error)) throw error
         this.#report(what, `${what} failed: ${describe(error)}`)
       }
-      await sleep(toPauseMs(failures, intervals * this.#settings.intervalMs), signal)
+      await sleep(backoffMs(failures, intervals * this.#settings.intervalMs), signal)
     }
   }
 
-  /** Reports the task if it stalls, since a call to a hung file system neither fails nor aborts. */
+  /**
+   * Wraps a task so that a problem is reported if it takes too long. Otherwise a hung file system
+   * call would go unnoticed, because it never fails and cannot be aborted.
+   */
   watch<Result>(what: string, task: Task<Result>): Task<Result> {
     return (signal) => {
       const problem = `${what} has not completed in ${STALL_SECONDS} seconds`
@@ -61,9 +64,13 @@ export class Problems {
     }
   }
 
-  solve(what: string): void {
+  clear(what: string): void {
     if (!this.#current.delete(what)) return
-    this.#settings.log({ level: 'info', type: 'backup-resumed', message: `${what} works again` })
+    this.#settings.log({
+      level: 'info',
+      type: 'backup-resumed',
+      message: `${what} succeeded after an earlier failure`,
+    })
     this.#onChange()
   }
 

@@ -7,14 +7,16 @@ import { checkMethods, checkObject } from '@coracle/raft-core/checks'
 import { BackupError } from '../base/error.ts'
 import { fetchStatus } from './status.ts'
 
-/** A full backup is due if this key was modified after the latest full backup. */
+/** Clients write to this key to request a full backup. */
 export const FULL_REQUEST_KEY: Buffer = Buffer.from(`${BACKUP_KEYS.prefix}full`)
 
 const POLL_MS = 200
 
 /**
- * Requests a full backup from the cluster's active agent, and resolves with its revision once it is saved.
- * Rejects with `UNAVAILABLE` if no agent is running or the agent is failing; the request then remains pending.
+ * Requests a full backup and waits until it is saved. Returns the backup's revision.
+ *
+ * Rejects with `UNAVAILABLE` if no healthy backup agent is running. The request stays pending, and
+ * is handled when an agent becomes available.
  *
  * @example
  * const { revision } = await requestFullBackup(etcd)

@@ -1,4 +1,7 @@
-/** Determines where an agent resumes: after the last file, after a gap, or in a new timeline. */
+/**
+ * Decides how a newly elected agent starts. It can resume the existing backup, take a new full
+ * backup, or start a new timeline.
+ */
 import { randomBytes } from 'node:crypto'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
@@ -7,13 +10,18 @@ import { type ArchiveFile, formatName, formatTimeline } from '../archive/names.t
 import { lastActiveTime, readOrigin, scanTimeline, type Timeline } from '../archive/timelines.ts'
 import { BackupError, describe, isUnreadable } from '../base/error.ts'
 import type { ChainFiles } from './chain.ts'
-import { type TakenSnapshot, takeSnapshot, toFullFacts } from './full.ts'
+import { type TakenSnapshot, takeSnapshot, toFullMetadata } from './full.ts'
 import { compareHistory, fetchPosition, fetchVoters, type HistoryComparison } from './history.ts'
 import type { AgentContext } from './options.ts'
 import type { StatusKey } from './status.ts'
-import { fetchUsersMark } from './users.ts'
+import { fetchAuthFingerprint } from './users.ts'
 
-/** A session's starting point. Exactly one of `chain`, `damage` and `snapshot` is set. */
+/**
+ * The initial state of a backup session. Exactly one of these fields is set:
+ * - `chain`, if an intact backup can be resumed.
+ * - `damage`, if the existing backup is unusable and must be replaced.
+ * - `snapshot`, if the session starts with a new full backup.
+ */
 export interface StartPoint {
   readonly last: Omit<ArchiveFile, 'bytes'>
   readonly header: Header
@@ -23,8 +31,8 @@ export interface StartPoint {
   /** Why the existing backup cannot be restored, if it is unusable. */
   readonly damage: string | null
   /**
-   * A new snapshot. The session must upload it as the file described by `last`, and then dispose
-   * it.
+   * A new snapshot, if the session starts with a full backup. The session must upload the snapshot
+   * and then dispose it.
    */
   readonly snapshot: TakenSnapshot | null
   /** The timeline's newest existing full backup. */
@@ -37,37 +45,41 @@ export interface StartPoint {
 type Position = Omit<StartPoint, 'intactTime' | 'gapTime'>
 
 /**
- * A revision jump this large is treated as a restore. A false positive only starts an extra
- * timeline.
+ * If the cluster is this many revisions ahead of the backup, assume that it was restored with a
+ * revision bump. A wrong guess is harmless, because it only starts a new timeline.
  */
 const RESTORE_JUMP = 1_000_000
 const MAX_CLOCK_SKEW_MS = 300_000
-/** Full backups up to this size are re-verified on every start, even if their size matches. */
+/**
+ * Full backups up to this size are read completely at startup to verify them. For larger backups, a
+ * size check is sufficient.
+ */
 const REREAD_BYTES = 16 << 20
 
 /**
- * Rejects with `OTHER_CLUSTER`, without writing anything, if the archive belongs to another
- * cluster.
+ * Compares the cluster with the archive to find where the backup should resume. If the archive
+ * belongs to another cluster, rejects with `OTHER_CLUSTER` and writes nothing.
  */
-export async function begin(
-  runner: AgentContext,
+export async function findStartPoint(
+  context: AgentContext,
   key: StatusKey,
   signal: AbortSignal,
 ): Promise<StartPoint> {
-  const { client, archive, now } = runner
+  const { client, archive, now } = context
   const status = await key.read(signal)
-  const timeline = await findTimeline(runner, status, signal)
-  const times = { intactTime: status.time, gapTime: noteLoss(runner, status, timeline) }
+  const timeline = await findTimeline(context, status, signal)
+  const times = { intactTime: status.time, gapTime: detectLostTimeline(context, status, timeline) }
   if (timeline === null)
-    return { ...(await beginTimeline(runner, key, { status, timeline }, signal)), ...times }
+    return { ...(await beginTimeline(context, key, { status, timeline }, signal)), ...times }
   const isOwn = timeline.name === status.timeline
   const last = timeline.spans.at(-1)?.last ?? timeline.last
-  const header = await readLastHeader(runner, last, signal)
-  const verdict = header && (await compareHistory(client, { ...header, ...last }, signal))
+  const header = await readLastHeader(context, last, signal)
+  const comparison = header && (await compareHistory(client, { ...header, ...last }, signal))
   const origin = header?.origin ?? (await readOrigin(archive, timeline, signal))
-  // If the backup status key was deleted, take the cluster's identity from the archive, provided
-  // that their histories match.
-  const lineage = status.lineage ?? (verdict === 'diverged' ? null : header?.origin.lineage) ?? null
+  // The lineage ID links a cluster to its archive, and is stored in the backup status key. If that
+  // key was deleted, recover the ID from the archive, unless the histories have diverged.
+  const lineage =
+    status.lineage ?? (comparison === 'diverged' ? null : header?.origin.lineage) ?? null
   if (lineage === null && header === null)
     throw new BackupError(
       'DAMAGED',
@@ -78,24 +90,28 @@ export async function begin(
       'OTHER_CLUSTER',
       `${archive.address} has the backups of another cluster, and is unchanged: restore from it, or back up to another location`,
     )
-  if (isOwn && (header === null || verdict === 'compacted')) times.gapTime = now()
-  if (header && verdict && (await isSameCluster(runner, timeline, verdict, signal))) {
+  if (isOwn && (header === null || comparison === 'compacted')) times.gapTime = now()
+  if (header && comparison && (await isSameCluster(context, timeline, comparison, signal))) {
     const end = { timeline, last, header }
-    if (verdict === 'continues' && (isOwn || status.lineage === null))
-      return { ...(await resume(runner, status, end, signal)), ...times }
-    if (isOwn) return { ...(await bridgeGap(runner, end, signal)), ...times }
+    if (comparison === 'continues' && (isOwn || status.lineage === null))
+      return { ...(await resume(context, status, end, signal)), ...times }
+    if (isOwn) return { ...(await bridgeGap(context, end, signal)), ...times }
   }
   const parent = isOwn ? { timeline: timeline.name, revision: status.revision } : status.parent
   const before = { status: { ...status, lineage, parent }, timeline }
-  return { ...(await beginTimeline(runner, key, before, signal)), ...times }
+  return { ...(await beginTimeline(context, key, before, signal)), ...times }
 }
 
 /**
- * Returns the time of the latest gap in the backup. That is the current time if this cluster's
- * timeline has disappeared from the archive.
+ * Checks whether this cluster's timeline has disappeared from the archive. If so, logs a warning
+ * and returns the current time as the new `gapTime`. Otherwise returns the existing `gapTime`.
  */
-function noteLoss(runner: AgentContext, status: BackupStatus, found: Timeline | null): number {
-  const { archive, log, now } = runner
+function detectLostTimeline(
+  context: AgentContext,
+  status: BackupStatus,
+  found: Timeline | null,
+): number {
+  const { archive, log, now } = context
   const { to, revision, timeline, gapTime } = status
   if (to !== archive.address || revision === 0 || found?.name === timeline) return gapTime
   const message = `${archive.address} no longer contains timeline ${timeline}: it was deleted, or the agents do not share this directory`
@@ -117,7 +133,10 @@ async function findTimeline(
   return null
 }
 
-/** Returns null if the file is unreadable, so that one bad file cannot block future backups. */
+/**
+ * Reads the header of the last backup file. Returns null if the file is unreadable, so that a
+ * corrupt file does not prevent new backups.
+ */
 async function readLastHeader(
   { archive, log }: AgentContext,
   { name }: ArchiveFile,
@@ -133,24 +152,26 @@ async function readLastHeader(
 }
 
 /**
- * Returns false for a cluster created by disaster recovery. Such a cluster has the same ID and
- * history as the original, which may still be running.
+ * Whether this is the cluster that wrote the timeline, rather than a copy created by disaster
+ * recovery. A copy can have the same cluster ID and history, so this function also compares the
+ * membership and revision.
  */
 async function isSameCluster(
   { client, agent, now }: AgentContext,
   { heartbeat, last }: Timeline,
-  verdict: HistoryComparison,
+  comparison: HistoryComparison,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (verdict === 'diverged') return false
+  if (comparison === 'diverged') return false
   if (heartbeat !== null) {
     const voters = await fetchVoters(client, signal)
     const dropped = heartbeat.voters.filter((id) => !voters.includes(id))
     if (dropped.length > 0 && 2 * dropped.length >= heartbeat.voters.length) return false
   }
-  if (verdict === 'continues') return true
-  // If another agent is still writing heartbeats, the original cluster is alive. The skipped
-  // revisions then result from a recovery, not from compaction.
+  if (comparison === 'continues') return true
+  // Revisions are missing, because of either a compaction or a restore. If another agent's
+  // heartbeat is still valid, assume that the original cluster is running and this cluster is a
+  // restored copy.
   if (heartbeat?.agent !== agent && remainingMs(heartbeat, now()) > 0) return false
   return (await fetchPosition(client, signal)).revision - last.revision < RESTORE_JUMP
 }
@@ -186,15 +207,15 @@ async function resume(
 }
 
 async function bridgeGap(
-  runner: AgentContext,
+  context: AgentContext,
   { timeline, last, header }: TimelineEnd,
   signal: AbortSignal,
 ): Promise<Position> {
   const next = { timeline: timeline.name, header: { ...header, previous: last.name } }
-  const position = await beginWithSnapshot(runner, next, signal)
+  const position = await beginWithSnapshot(context, next, signal)
   const [from, to] = [last.revision + 1, position.last.revision - 1]
   const message = `the cluster has compacted its history before it was saved: revisions ${from} to ${to} cannot be restored`
-  runner.log({ level: 'warn', type: 'backup-gap', message, fields: { from, to } })
+  context.log({ level: 'warn', type: 'backup-gap', message, fields: { from, to } })
   return {
     ...position,
     header: trackClock(position.header, last.time, position.last.time),
@@ -203,17 +224,19 @@ async function bridgeGap(
 }
 
 /**
- * Starts a new timeline. The ID that links the cluster to its archive (`lineage`) is stored in the
- * cluster first. Otherwise the next agent could mistake the files for another cluster's.
+ * Starts a new timeline. The lineage ID, which links a cluster to its archive, is saved in the
+ * cluster before any files are written. Otherwise, after a crash, the next agent would not
+ * recognise the files as this cluster's backups.
  */
 async function beginTimeline(
-  runner: AgentContext,
+  context: AgentContext,
   key: StatusKey,
   before: { readonly status: BackupStatus; readonly timeline: Timeline | null },
   signal: AbortSignal,
 ): Promise<Position> {
-  const { client, archive, now } = runner
-  // Compensate for clock skew so that the new timeline does not appear to overlap the previous one.
+  const { client, archive, now } = context
+  // Make the new timeline start after the previous timeline ended, even if this agent's clock is
+  // slightly behind.
   const ended = before.timeline
     ? Math.max(lastActiveTime(before.timeline), before.timeline.began)
     : 0
@@ -225,19 +248,20 @@ async function beginTimeline(
   const empty = { lineage, timeline, to: archive.address, revision: 0, fullRevision: 0 }
   const witnesses = [await key.write({ ...before.status, ...empty }, signal)]
   const header = { origin, previous: null, witnesses, repeatedTimes: null }
-  return await beginWithSnapshot(runner, { timeline, header }, signal)
+  return await beginWithSnapshot(context, { timeline, header }, signal)
 }
 
 async function beginWithSnapshot(
-  runner: AgentContext,
+  context: AgentContext,
   { timeline, ...next }: { readonly timeline: string; readonly header: Omit<Header, 'usersMark'> },
   signal: AbortSignal,
 ): Promise<Position> {
-  // Read the auth fingerprint first, so that changes during the snapshot are detected.
-  const header = { ...next.header, usersMark: await fetchUsersMark(runner, signal) }
-  const snapshot = await takeSnapshot(runner, signal)
-  const facts = toFullFacts(timeline, snapshot)
-  const last = { ...facts, name: formatName(facts) }
+  // Read the auth fingerprint before taking the snapshot. If a user or role changes in between, the
+  // next poll detects the change.
+  const header = { ...next.header, usersMark: await fetchAuthFingerprint(context, signal) }
+  const snapshot = await takeSnapshot(context, signal)
+  const metadata = toFullMetadata(timeline, snapshot)
+  const last = { ...metadata, name: formatName(metadata) }
   return {
     last,
     header,

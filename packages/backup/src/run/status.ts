@@ -3,8 +3,8 @@ import { setTimeout } from 'node:timers/promises'
 import type { Grant } from '@coracle/coordination'
 import type { CallOptions, Condition, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
-import type { Witness } from '../archive/archive.ts'
-import { HistoryError, toWitness } from './history.ts'
+import type { WriteSample } from '../archive/archive.ts'
+import { HistoryError, toWriteSample } from './history.ts'
 import type { AgentContext } from './options.ts'
 
 export const STATUS_KEY: Buffer = Buffer.from(BACKUP_KEYS.status)
@@ -22,8 +22,11 @@ export async function fetchStatus(
 }
 
 /**
- * Writes a marker key and waits until it is backed up. Waiting for the current revision instead
- * could hang, because an update of the status key alone is never flushed.
+ * Waits until all earlier writes are backed up, by writing a marker key and waiting for its
+ * revision.
+ *
+ * Without the marker, the latest revision could be a backup status update. Those updates do not
+ * trigger a flush, so the wait might never end.
  */
 export async function untilSaved(
   { client }: AgentContext,
@@ -41,37 +44,37 @@ export async function untilSaved(
 }
 
 export class StatusKey {
-  /** Identifies this agent in the election. */
+  /** This agent's fencing token from the leader election. */
   readonly token: number
-  readonly #runner: AgentContext
+  readonly #context: AgentContext
   readonly #held: Condition
   /** The status as last read or written by this agent. */
   #known = { modRevision: 0, timeline: null as string | null }
 
   /** `held` is a transaction condition that is true while this agent is the leader. */
-  constructor(runner: AgentContext, { held, token }: Pick<Grant, 'held' | 'token'>) {
+  constructor(context: AgentContext, { held, token }: Pick<Grant, 'held' | 'token'>) {
     this.token = token
-    this.#runner = runner
+    this.#context = context
     this.#held = held
   }
 
   async read(signal: AbortSignal): Promise<BackupStatus> {
-    const { status, modRevision } = await fetchStatus(this.#runner.client, { signal })
+    const { status, modRevision } = await fetchStatus(this.#context.client, { signal })
     this.#known = { modRevision, timeline: status?.timeline ?? null }
-    const { archive, now } = this.#runner
+    const { archive, now } = this.#context
     const none = { revision: 0, fullRevision: 0, time: now(), gapTime: 0, problem: null }
     return status ?? { lineage: null, timeline: null, parent: null, to: archive.address, ...none }
   }
 
   /**
-   * Writes the status key, recreating it if it was deleted. If the cluster was restored since
-   * `read`, rejects with a HistoryError and leaves the key unchanged, so that the next session also
-   * detects the restore.
+   * Writes the backup status key. Rejects with a HistoryError if the cluster has been restored
+   * since the last read. In that case the key is left unchanged, because the next session needs it
+   * to detect the restore.
    */
-  async write(next: BackupStatus, signal: AbortSignal): Promise<Witness> {
+  async write(next: BackupStatus, signal: AbortSignal): Promise<WriteSample> {
     const modRevision = await this.#checkHistory(signal)
     const value = Buffer.from(JSON.stringify(next))
-    const { succeeded, revision } = await this.#runner.client.txn(
+    const { succeeded, revision } = await this.#context.client.txn(
       {
         compare: [this.#held, { key: STATUS_KEY, modRevision }],
         success: [{ put: STATUS_KEY, value }],
@@ -80,13 +83,16 @@ export class StatusKey {
     )
     if (!succeeded) throw new Error(TAKEN_OVER)
     this.#known = { modRevision: revision, timeline: next.timeline }
-    return toWitness(STATUS_KEY, revision, value)
+    return toWriteSample(STATUS_KEY, revision, value)
   }
 
-  /** Performs the same checks as `write` without creating a revision. */
+  /**
+   * Rejects if this agent has lost leadership or the cluster has been restored. Does not write to
+   * the cluster.
+   */
   async checkHeld(signal: AbortSignal): Promise<void> {
     await this.#checkHistory(signal)
-    const { succeeded } = await this.#runner.client.txn({ compare: [this.#held] }, { signal })
+    const { succeeded } = await this.#context.client.txn({ compare: [this.#held] }, { signal })
     if (!succeeded) throw new Error(TAKEN_OVER)
   }
 
@@ -103,9 +109,9 @@ export class StatusKey {
    * revision.
    */
   async #checkHistory(signal: AbortSignal): Promise<number> {
-    // Capture this before the read, because a concurrent write may update it.
+    // Copy the expected state before the request, because a concurrent `write` call may replace it.
     const known = this.#known
-    const { status, modRevision } = await fetchStatus(this.#runner.client, { signal })
+    const { status, modRevision } = await fetchStatus(this.#context.client, { signal })
     if (status !== null && (status.timeline !== known.timeline || modRevision < known.modRevision))
       throw new HistoryError('diverged')
     return modRevision

@@ -12,34 +12,37 @@ const PART_BYTES = 8 << 20
 /** Maximum attempts per request. The SDK backs off between attempts. */
 const ATTEMPTS = 4
 /** Idle timeout. There is no limit on total request duration. */
-const SILENCE_MS = 15_000
+const IDLE_TIMEOUT_MS = 15_000
 /**
- * Kernel and proxy buffers accept megabytes of an upload immediately, and the socket appears idle while they
- * drain. Large uploads therefore get a longer idle timeout: an entire part takes 42 s at 1.6 Mbit/s.
+ * Large uploads use a longer idle timeout. Kernel and proxy buffers can hold megabytes of data, and
+ * the socket appears idle while they drain. For example, draining one 8 MiB part takes 42 seconds
+ * at 1.6 Mbit/s.
  */
 const LARGE_UPLOAD = { minBytes: 512 << 10, timeoutFactor: 4 }
 const WRITE_BYTES = 64 << 10
 
 export async function s3Store(
   settings: S3Settings,
-  silenceMs: number = SILENCE_MS,
+  idleTimeoutMs: number = IDLE_TIMEOUT_MS,
 ): Promise<Store> {
   const { S3 } = await loadLibrary()
   const configure = (socketTimeout: number): Library.S3ClientConfig => ({
     ...settings.client,
     maxAttempts: ATTEMPTS,
-    requestHandler: { connectionTimeout: silenceMs, socketTimeout },
+    requestHandler: { connectionTimeout: idleTimeoutMs, socketTimeout },
   })
-  const s3 = new S3(configure(silenceMs))
-  const uploader = new S3(configure(LARGE_UPLOAD.timeoutFactor * silenceMs))
+  const s3 = new S3(configure(idleTimeoutMs))
+  const uploader = new S3(configure(LARGE_UPLOAD.timeoutFactor * idleTimeoutMs))
   streamRequestBodies(uploader)
-  return new S3Store({ s3, uploader }, settings, silenceMs)
+  return new S3Store({ s3, uploader }, settings, idleTimeoutMs)
 }
 
 /**
- * Sends request bodies in small chunks. Node does not reset the idle timer during a single TLS
- * write, so a slow upload of one large buffer would time out. The SDK cannot sign or retry streams,
- * so the body is converted just before it is sent.
+ * Adds middleware that streams request bodies in small chunks. Node.js does not reset the idle
+ * timer during a single TLS write, so a slow upload of one large buffer would time out.
+ *
+ * The middleware runs last, because the SDK needs the original buffer to sign and retry the
+ * request.
  */
 function streamRequestBodies(client: Library.S3): void {
   client.middlewareStack.add(
@@ -77,19 +80,19 @@ class S3Store implements Store {
   readonly #uploader: Library.S3
   readonly #bucket: string
   readonly #prefix: string
-  readonly #silenceMs: number
+  readonly #idleTimeoutMs: number
 
   constructor(
     { s3, uploader }: Readonly<Record<'s3' | 'uploader', Library.S3>>,
     { bucket, prefix }: S3Settings,
-    silenceMs: number,
+    idleTimeoutMs: number,
   ) {
     this.address = `s3://${bucket}/${prefix}`.slice(0, -1)
     this.#s3 = s3
     this.#uploader = uploader
     this.#bucket = bucket
     this.#prefix = prefix
-    this.#silenceMs = silenceMs
+    this.#idleTimeoutMs = idleTimeoutMs
   }
 
   async *list(
@@ -99,7 +102,7 @@ class S3Store implements Store {
     const StartAfter = after === '' ? undefined : this.#prefix + after
     for await (const page of this.#listPages({ Prefix: this.#prefix + prefix, StartAfter }, signal))
       for (const { Key = '', Size = 0 } of page.Contents ?? [])
-        // Web consoles create an empty object for each directory.
+        // Skip the empty placeholder objects that S3 web consoles create for directories.
         if (!Key.endsWith('/') && Key.endsWith(suffix))
           yield { name: this.#toName(Key), bytes: Size }
   }
@@ -125,7 +128,7 @@ class S3Store implements Store {
         throw (error.cause as Error)?.name === 'NoSuchKey' ? damaged(name, 'is missing') : error
       })
       try {
-        for await (const chunk of untilSilent(Body as Readable, this.#silenceMs)) {
+        for await (const chunk of withIdleTimeout(Body as Readable, this.#idleTimeoutMs)) {
           at += chunk.length
           failures = 0
           yield chunk
@@ -166,12 +169,16 @@ class S3Store implements Store {
       if (page.IsTruncated !== true) return
       if (!page.NextContinuationToken)
         this.#fail(new Error('a truncated listing has no continuation token'), signal)
-      // S3Proxy rejects a request that has both parameters.
+      // Omit `StartAfter` on later pages, because S3Proxy rejects it in combination with
+      // `ContinuationToken`.
       request = { ...request, StartAfter: undefined, ContinuationToken: page.NextContinuationToken }
     }
   }
 
-  /** Copies the name: in V8, a substring would keep the entire XML page in memory. */
+  /**
+   * Strips the prefix from an object key. The result is copied, because in V8 a substring would
+   * keep the entire XML response in memory.
+   */
   #toName(key: string): string {
     return Buffer.from(key.slice(this.#prefix.length)).toString()
   }
@@ -202,9 +209,9 @@ class S3Store implements Store {
       )
       return bytes
     } catch (error) {
-      // If the abort also fails, cleanup is left to the bucket's lifecycle rule for incomplete
-      // uploads.
-      const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#silenceMs)
+      // Try to abort the multipart upload. If that fails, the uploaded parts remain until a bucket
+      // lifecycle rule removes them.
+      const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#idleTimeoutMs)
       await Promise.allSettled([this.#s3.abortMultipartUpload(upload, { abortSignal })])
       throw error
     }
@@ -221,7 +228,10 @@ class S3Store implements Store {
     return request({ abortSignal: signal }).catch((error: unknown) => this.#fail(error, signal))
   }
 
-  /** Replaces the SDK error, whose fields may contain the access key ID and session token. */
+  /**
+   * Throws a sanitised copy of an SDK error. The original error may contain the access key ID and
+   * session token.
+   */
   #fail(error: unknown, signal: AbortSignal): never {
     signal.throwIfAborted()
     const { name } = error as Error
@@ -240,10 +250,13 @@ function toBody(Body: Buffer): { readonly Body: Buffer; readonly ContentMD5: str
   return { Body, ContentMD5: createHash('md5').update(Body).digest('base64') }
 }
 
-/** Applies an idle timeout that runs only while the consumer is waiting for data. */
-async function* untilSilent(body: Readable, silenceMs: number): AsyncGenerator<Uint8Array> {
+/**
+ * Reads a response body, and fails if no data arrives within the idle timeout. Time that the caller
+ * spends processing a chunk does not count.
+ */
+async function* withIdleTimeout(body: Readable, idleTimeoutMs: number): AsyncGenerator<Uint8Array> {
   const wait = (): NodeJS.Timeout =>
-    setTimeout(() => body.destroy(new Error(`no data for ${silenceMs} ms`)), silenceMs)
+    setTimeout(() => body.destroy(new Error(`no data for ${idleTimeoutMs} ms`)), idleTimeoutMs)
   let timer = wait()
   try {
     for await (const chunk of body) {

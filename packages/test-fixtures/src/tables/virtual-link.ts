@@ -19,28 +19,42 @@ import type { Methods } from '@coracle/etcd-protocol/wire'
 import { steadyEnvironment } from '@coracle/simulator/world'
 import type { VirtualCluster, World } from './virtual-cluster.ts'
 
-/** `refused` resets existing connections and refuses new ones. `silent` black-holes all traffic. */
-type Reach = 'open' | 'refused' | 'silent'
+/**
+ * The state of the simulated network:
+ * - `open`: traffic flows normally.
+ * - `refused`: existing connections are reset, and new connections are refused.
+ * - `silent`: no traffic is delivered, so requests hang.
+ */
+type NetworkState = 'open' | 'refused' | 'silent'
 
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
 /** Time after which the client closes an unresponsive connection. */
 const KEEPALIVE_MS = 20_000
-/** Probability that the simulated lagging member catches up each time it is accessed. */
-const CATCHING_UP = 0.02
+/**
+ * The simulated local replica lags behind the cluster. On each access, it catches up with this
+ * probability.
+ */
+const CATCH_UP_PROBABILITY = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 
 export class VirtualLink implements Carrier, Connection {
   readonly endpoint = 'virtual'
   readonly client: EtcdClient
-  /** One-way latency, to which up to 20% jitter is added. */
+  /** One-way network latency. Each message gets up to 20% additional jitter. */
   readonly delayMs: number
-  /** Fraction of requests affected by a fault. */
+  /** The probability of injecting a fault into each request, from 0 to 1. */
   faults = 0
-  /** Offset added to the process's wall clock. */
+  /** Simulated clock skew, added to the client's wall clock. */
   skewMs = 0
-  /** Set to false to simulate a crash, which stops all responses and timers. */
+  /**
+   * Set to false to simulate a client crash. The client then receives no responses, and its timers
+   * stop firing.
+   */
   isAlive = true
-  /** Enables the local read fast path, simulating a lagging in-process member. */
+  /**
+   * If true, the client can read directly from a simulated in-process replica, which lags behind
+   * the cluster.
+   */
   hasLocalMember = false
   onRequest = (_fault: (typeof FAULTS)[number] | null): void => {}
   /** If set, the next commit request is delayed until this hook resolves. */
@@ -48,27 +62,30 @@ export class VirtualLink implements Carrier, Connection {
   readonly #world: World
   readonly #cluster: VirtualCluster
   readonly #streams = new Set<() => void>()
-  #reach: Reach = 'open'
-  #turn: number
-  /** The local member's applied revision and the cluster instance that it belongs to. */
+  #reach: NetworkState = 'open'
+  #memberIndex: number
+  /**
+   * The last revision applied by the simulated local replica. `running` identifies the cluster
+   * instance, so that the revision can be reset after a restore.
+   */
   #applied: { readonly running: unknown; readonly revision: number } | null = null
 
   constructor(world: World, cluster: VirtualCluster, delayMs: number) {
     this.#world = world
     this.#cluster = cluster
-    this.#turn = world.random.whole(0, 8)
+    this.#memberIndex = world.random.whole(0, 8)
     this.delayMs = delayMs
     const steady = steadyEnvironment(world.clock, world.random)
     const environment: Environment = {
       ...steady,
       date: () => Math.floor(steady.now()) + this.skewMs,
-      schedule: (turn) => steady.schedule(() => this.isAlive && turn()),
-      every: (intervalMs, beat) => steady.every(intervalMs, () => this.isAlive && beat()),
+      schedule: (task) => steady.schedule(() => this.isAlive && task()),
+      every: (intervalMs, task) => steady.every(intervalMs, () => this.isAlive && task()),
     }
     this.client = clientOver(this, { environment })
   }
 
-  set reach(reach: Reach) {
+  set reach(reach: NetworkState) {
     this.#reach = reach
     if (reach === 'refused') for (const cancel of this.#streams) cancel()
   }
@@ -86,7 +103,8 @@ export class VirtualLink implements Carrier, Connection {
       this.#applied = { running, revision: member.revision ?? 0 }
       return this.#applied.revision
     }
-    if (this.#applied?.running !== running || this.#world.random.chance(CATCHING_UP)) apply()
+    if (this.#applied?.running !== running || this.#world.random.chance(CATCH_UP_PROBABILITY))
+      apply()
     const findRevision = (): number | null =>
       this.#cluster.running === running ? (this.#applied?.revision ?? 0) || null : null
     return {
@@ -96,7 +114,7 @@ export class VirtualLink implements Carrier, Connection {
       isCurrent: false,
       catchUp: async () => {
         const travel = (): Promise<boolean> =>
-          this.#travel().then(
+          this.#networkDelay().then(
             () => true,
             () => false,
           )
@@ -113,7 +131,7 @@ export class VirtualLink implements Carrier, Connection {
   }
 
   abandon(): void {
-    this.#turn++
+    this.#memberIndex++
   }
 
   async close(): Promise<void> {}
@@ -124,8 +142,9 @@ export class VirtualLink implements Carrier, Connection {
 
   open(method: Method, metadata: Metadata): Stream {
     const { client } = this.findMember() as ClusterMember
-    const opened = this.#travel().then(() => client.raw.open(toPath(method), once(metadata)))
-    // Ignore errors here, because `next` reports them.
+    const opened = this.#networkDelay().then(() => client.raw.open(toPath(method), once(metadata)))
+    // Runs an action once the stream is open. Errors are ignored here, because the caller receives
+    // them from `next()`.
     const use = (action: (stream: Awaited<typeof opened>) => void): void => {
       opened.then(action).catch(() => {})
     }
@@ -140,7 +159,7 @@ export class VirtualLink implements Carrier, Connection {
         try {
           return await (await opened).next()
         } finally {
-          await this.#travel()
+          await this.#networkDelay()
         }
       },
       cancel,
@@ -166,7 +185,7 @@ export class VirtualLink implements Carrier, Connection {
       this.beforeCommit = null
       await beforeCommit()
     }
-    await this.#travel()
+    await this.#networkDelay()
     try {
       if (fault === null) return await deliver()
       if (fault === 'request late')
@@ -175,14 +194,15 @@ export class VirtualLink implements Carrier, Connection {
         })
       else if (fault !== 'request lost') await Promise.allSettled([deliver()])
       if (fault !== 'request repeated') throw LOST
-      // Report a failed retry as a lost connection, because the first attempt may have succeeded.
+      // Deliver the request a second time. If the duplicate fails, report a lost connection instead
+      // of the error, because the first delivery may have succeeded.
       return await deliver().catch(() => Promise.reject(LOST))
     } finally {
-      await this.#travel()
+      await this.#networkDelay()
     }
   }
 
-  async #travel(): Promise<void> {
+  async #networkDelay(): Promise<void> {
     const { clock, random } = this.#world
     await clock.sleep(this.delayMs * (1 + random.next() / 5))
     for (const since = clock.now; this.#reach === 'silent' && clock.now < since + KEEPALIVE_MS;)
@@ -194,14 +214,14 @@ export class VirtualLink implements Carrier, Connection {
   /** Returns the member that will receive the next request. */
   findMember(): ClusterMember | undefined {
     const members = this.#cluster.running?.members.filter(({ isRunning }) => isRunning) ?? []
-    return this.#reach === 'refused' ? undefined : members[this.#turn % members.length]
+    return this.#reach === 'refused' ? undefined : members[this.#memberIndex % members.length]
   }
 }
 
 function isCommit({ route }: Method, request: Uint8Array): boolean {
   const has = (text: string): boolean => Buffer.from(request).includes(text)
-  // Recognise a commit by its session key. Commits that delete expired rows have no session key, so
-  // match their expiry index keys instead.
+  // Most commit requests contain a session key. The exception is the deletion of expired rows,
+  // which is recognised by its expiry index keys.
   return route.endsWith('/Txn') && (has('/.sessions/') || (has('._expiry/') && has('/.deleted/')))
 }
 

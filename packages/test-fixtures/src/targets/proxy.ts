@@ -8,16 +8,19 @@ export interface Proxy extends AsyncDisposable {
   readonly address: string
   /** The latency in each direction. */
   delayMs: number
-  /** Total bytes received from the member. */
+  /** Total bytes received from the upstream server. */
   readonly answeredBytes: number
   /** Closes all connections. */
   drop(): void
   /**
-   * Stops forwarding without closing connections. The returned function resumes forwarding,
-   * including buffered data.
+   * Pauses all traffic but keeps the connections open. Returns a function that resumes traffic and
+   * delivers the buffered data.
    */
   blackHole(): () => void
-  /** Drops the next response that contains these bytes and closes its connection. */
+  /**
+   * Simulates a lost response. When a response next contains these bytes, the proxy closes the
+   * connection instead of forwarding it.
+   */
   dropAnswerWith(bytes: string): void
 }
 
@@ -40,7 +43,7 @@ export async function startProxy(port: number): Promise<Proxy> {
       to,
     )
 
-  const inspectAnswer = (chunk: Buffer): void => {
+  const inspectResponse = (chunk: Buffer): void => {
     proxy.answeredBytes += chunk.length
     if (fatal === null || !chunk.includes(fatal)) return
     fatal = null
@@ -54,7 +57,7 @@ export async function startProxy(port: number): Promise<Proxy> {
     const close = (): void => {
       for (const socket of both) sockets.delete(socket.destroy())
     }
-    Promise.all([pass(client, member, () => {}), pass(member, client, inspectAnswer)]).then(
+    Promise.all([pass(client, member, () => {}), pass(member, client, inspectResponse)]).then(
       close,
       close,
     )

@@ -1,5 +1,6 @@
 /**
- * Client test targets: an in-process cluster, Coracle servers and, if installed, etcd and proxies.
+ * The clusters that client tests run against: an in-process cluster and Coracle server processes.
+ * Tests also use etcd and reverse proxies if they are installed.
  */
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
@@ -14,16 +15,21 @@ type Heal = () => void | Promise<void>
 
 export interface Fault {
   readonly name: string
-  /** Injects the fault. Clients can still reach a majority. */
+  /**
+   * Injects the fault and returns a function that undoes it. A majority of members stays reachable
+   * during the fault.
+   */
   inject(): Promise<Heal>
 }
 
 export interface Cluster extends AsyncDisposable {
   /** Creates a client for all endpoints. It is closed when the test finishes. */
   connect(options?: ClientOptions): EtcdClient
-  /** One proxy per member. Empty for in-process clusters. */
+  /**
+   * The fault-injecting TCP proxies, one in front of each member. Empty for an in-process cluster.
+   */
   readonly proxies: readonly Proxy[]
-  /** The available faults. They require a three-member cluster. */
+  /** The faults that a test can inject. Use them only with a three-member cluster. */
   readonly faults: readonly Fault[]
 }
 
@@ -37,7 +43,10 @@ export interface Target {
 export interface Product {
   readonly name: string
   readonly canRun: boolean
-  /** Starts a cluster. Peer traffic is routed through `links`, if given. */
+  /**
+   * Starts a cluster. Pass `links` to route traffic between members through proxies that can
+   * simulate partitions.
+   */
   start(options: processes.ClusterOptions, links?: processes.Links): Promise<processes.Cluster>
 }
 
@@ -64,7 +73,7 @@ export const TARGETS: readonly Target[] = [
   {
     name: 'nginx',
     canRun: isInstalled('nginx'),
-    start: (size = 3) => overNetwork(CORACLE, size, { startFront: startNginx }),
+    start: (size = 3) => overNetwork(CORACLE, size, { startReverseProxy: startNginx }),
   },
 ]
 
@@ -79,22 +88,24 @@ export const PARTITIONED_TARGETS: readonly Target[] = [
 ]
 
 /**
- * Runs the API tests through etcd's gRPC proxy, which handles some requests itself instead of
- * forwarding them.
+ * A Coracle cluster behind `etcd grpc-proxy`. Unlike nginx, this proxy handles some requests itself
+ * instead of forwarding them.
  */
 export const GRPC_PROXY: Target = {
   name: 'etcd grpc-proxy',
   canRun: ETCD.canRun,
-  start: (size = 3) => overNetwork(CORACLE, size, { startFront: startGrpcProxies }),
+  start: (size = 3) => overNetwork(CORACLE, size, { startReverseProxy: startGrpcProxies }),
 }
 
 /** Starts a reverse proxy for the given member ports. */
-type Front = (
+type StartReverseProxy = (
   directory: string,
   upstreams: readonly number[],
 ) => Promise<AsyncDisposable & { readonly ports: readonly number[] }>
 
-async function startGrpcProxies(...[directory, upstreams]: Parameters<Front>): ReturnType<Front> {
+async function startGrpcProxies(
+  ...[directory, upstreams]: Parameters<StartReverseProxy>
+): ReturnType<StartReverseProxy> {
   const proxies = await Promise.all(upstreams.map((port) => startGrpcProxy(directory, port)))
   return {
     ports: proxies.map(({ port }) => port),
@@ -104,8 +115,8 @@ async function startGrpcProxies(...[directory, upstreams]: Parameters<Front>): R
   }
 }
 
-/** Long enough for a machine under load. */
-const PATIENT = { timeoutMs: 30_000 }
+/** A generous request timeout, so that tests pass on a heavily loaded machine. */
+const LONG_TIMEOUT = { timeoutMs: 30_000 }
 
 function closedWithTest(client: EtcdClient): EtcdClient {
   onTestFinished(() => client.close())
@@ -119,14 +130,14 @@ async function inProcess(size = 3): Promise<Cluster> {
     await leader.stop()
     return () => leader.restart()
   }
-  const cutOff = cluster.members.map((member) => ({
-    name: `${member.name} is cut off`,
+  const partitions = cluster.members.map((member) => ({
+    name: `${member.name} is partitioned`,
     inject: () => cluster.partition([member]).then(() => () => cluster.heal()),
   }))
   return {
-    connect: (options) => closedWithTest(cluster.connect({ ...PATIENT, ...options })),
+    connect: (options) => closedWithTest(cluster.connect({ ...LONG_TIMEOUT, ...options })),
     proxies: [],
-    faults: [...cutOff, { name: 'the leader is killed', inject: killLeader }],
+    faults: [...partitions, { name: 'the leader is killed', inject: killLeader }],
     [Symbol.asyncDispose]: () => cluster.close(),
   }
 }
@@ -161,32 +172,41 @@ async function startProcesses(
 async function overNetwork(
   product: Product,
   size: number,
-  { startFront, links }: { startFront?: Front; links?: processes.Links } = {},
+  {
+    startReverseProxy,
+    links,
+  }: { startReverseProxy?: StartReverseProxy; links?: processes.Links } = {},
 ): Promise<Cluster> {
   const servers = await product.start({ size, flags: FLAGS }, links)
   const ports = servers.members.map(({ plan }) => plan.clientPort)
-  const front = await startFront?.(servers.directory, ports)
-  const proxies = await Promise.all((front?.ports ?? ports).map(startProxy))
+  const reverseProxy = await startReverseProxy?.(servers.directory, ports)
+  const proxies = await Promise.all((reverseProxy?.ports ?? ports).map(startProxy))
   const endpoints = proxies.map(({ address }) => address)
-  // Use short timeouts only with multiple members, where a premature failover is harmless.
-  const silenceMs = size > 1 ? 500 : PATIENT.timeoutMs
-  const network = { endpoints, connectTimeoutMs: silenceMs, keepaliveTimeoutMs: silenceMs }
+  // Short connection timeouts speed up failover, but can fire spuriously. Use them only if the
+  // client has another member to fail over to.
+  const connectionTimeoutMs = size > 1 ? 500 : LONG_TIMEOUT.timeoutMs
+  const network = {
+    endpoints,
+    connectTimeoutMs: connectionTimeoutMs,
+    keepaliveTimeoutMs: connectionTimeoutMs,
+  }
   const cluster: Cluster = {
-    connect: (options) => closedWithTest(etcdClient({ ...network, ...PATIENT, ...options })),
+    connect: (options) => closedWithTest(etcdClient({ ...network, ...LONG_TIMEOUT, ...options })),
     proxies,
     faults: [
       ...proxyFaults(proxies),
       { name: 'the leader is killed', inject: () => killLeaderOf(servers) },
       ...(links
-        ? [{ name: 'the leader is cut off', inject: () => cutLeaderOff(servers, links) }]
+        ? [{ name: 'the leader is partitioned', inject: () => partitionLeader(servers, links) }]
         : []),
     ],
     async [Symbol.asyncDispose]() {
-      for (const part of [...proxies, front, servers, links]) await part?.[Symbol.asyncDispose]()
+      for (const part of [...proxies, reverseProxy, servers, links])
+        await part?.[Symbol.asyncDispose]()
     },
   }
   try {
-    for (const endpoint of endpoints) await untilItServes(endpoint)
+    for (const endpoint of endpoints) await waitUntilServing(endpoint)
   } catch (error) {
     await cluster[Symbol.asyncDispose]()
     throw error
@@ -202,7 +222,8 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
     for (const proxy of proxies) proxy.drop()
   }
   return [
-    // This fault must be first, while new clients are still using the first endpoint.
+    // Keep this fault first in the list. It blocks the first endpoint, and other faults could make
+    // clients switch to a different endpoint.
     { name: 'an endpoint is a black hole', inject: async () => proxies[0]!.blackHole() },
     {
       name: 'the network is slow',
@@ -222,12 +243,12 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
 }
 
 async function fetchStatus({ address }: processes.Member): ReturnType<EtcdClient['status']> {
-  await using client = etcdClient({ endpoints: address, ...PATIENT })
+  await using client = etcdClient({ endpoints: address, ...LONG_TIMEOUT })
   return await client.status()
 }
 
 function findLeader(members: readonly processes.Member[]): Promise<processes.Member> {
-  return until('a member leads', async () => {
+  return until('a leader is elected', async () => {
     for (const member of members) {
       const { leader, memberId } = await fetchStatus(member)
       if (leader === memberId) return member
@@ -237,10 +258,13 @@ function findLeader(members: readonly processes.Member[]): Promise<processes.Mem
 }
 
 /**
- * Partitions the leader from its peers but not from clients. Resolves once the peers elect a new
- * leader.
+ * Isolates the leader from the other members, and waits until they elect a new leader. Clients can
+ * still reach the old leader.
  */
-async function cutLeaderOff({ members }: processes.Cluster, links: processes.Links): Promise<Heal> {
+async function partitionLeader(
+  { members }: processes.Cluster,
+  links: processes.Links,
+): Promise<Heal> {
   const leader = await findLeader(members)
   const others = members.filter((member) => member !== leader)
   const heals = others.flatMap(({ plan }) => [
@@ -254,10 +278,10 @@ async function cutLeaderOff({ members }: processes.Cluster, links: processes.Lin
 async function killLeaderOf({ members }: processes.Cluster): Promise<Heal> {
   const leader = await findLeader(members)
   await leader.kill()
-  return () => leader.restart().then(() => untilItServes(leader.address))
+  return () => leader.restart().then(() => waitUntilServing(leader.address))
 }
 
-async function untilItServes(endpoints: string): Promise<void> {
-  await using client = etcdClient({ endpoints, ...PATIENT })
+async function waitUntilServing(endpoints: string): Promise<void> {
+  await using client = etcdClient({ endpoints, ...LONG_TIMEOUT })
   await client.get('any')
 }
