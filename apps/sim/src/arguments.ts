@@ -6,14 +6,14 @@ export type Machine = (typeof MACHINES)[number]
 /** Parsed command-line arguments. */
 export interface Arguments {
   readonly from: number
-  /** The number of seeds; infinite if only `seconds` limits the run. */
+  /** Number of seeds to run. `Infinity` if the run has only a time limit. */
   readonly count: number
   /** Time limit after which no new seeds are started. */
   readonly seconds: number
   readonly workers: number
   /** Number of trace lines to print for a failing seed. */
   readonly lines: number
-  /** Continues after a failing seed. */
+  /** Whether to continue after a seed fails. */
   readonly keepGoing: boolean
   /** The simulation to run. See `USAGE` for the choices. */
   readonly machine: Machine
@@ -21,7 +21,7 @@ export interface Arguments {
   readonly memoryStorage: boolean
   /** Whether to use `@coracle/transport-memory` instead of the simulator's network. */
   readonly memoryTransport: boolean
-  /** Prints a table of all faults, events and outcomes. */
+  /** Whether to print how often each fault, event and outcome occurred. */
   readonly coverage: boolean
 }
 

@@ -17,7 +17,7 @@ import { drawKeyValue, type TestedMachine, type Workload } from '@coracle/simula
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Tiny limits, so that a few commands are enough to fill segments and files. */
+/** Very small storage limits, so that even a short run fills several segments and files. */
 const SMALL = {
   sweepAtOnce: 2,
   sweepPerCommand: 1,
@@ -27,12 +27,15 @@ const SMALL = {
 }
 /** Compaction interval, in log entries. */
 const COMPACT_EVERY = 16
-/** Interval between revision bumps (as with `--bump-revision`), in log entries. */
+/**
+ * The workload makes the store's revision number jump ahead once every this many log entries, as a
+ * restore with `--bump-revision` does.
+ */
 const JUMP_EVERY = 37
 
 /**
- * Runs puts, deletes, transactions and reads on a few keys of the server's state machine. Each
- * operation returns the previous value.
+ * Creates a workload that runs puts, deletes, transactions and reads against the key-value store.
+ * Each operation returns the value that its key had before the operation.
  */
 export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   return {
@@ -83,8 +86,8 @@ function subjectOf(
 }
 
 /**
- * Returns the compaction or revision bump to run at this log index, if any. Using the index keeps
- * the schedule independent of how entries are batched.
+ * Returns the maintenance command to run before this log entry, or null if there is none. The
+ * schedule depends only on the log index, so it is the same on every replica.
  */
 function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
   if (index % COMPACT_EVERY === 0) return { type: 'compact', request: { revision: revision - 1 } }

@@ -42,7 +42,10 @@ async function main(): Promise<number> {
   return BROKEN
 }
 
-/** A run with at least this many seeds must inject every type of fault at least once. */
+/**
+ * Minimum number of seeds for the fault coverage check, which fails the run if some fault type was
+ * never injected.
+ */
 const MANY_SEEDS = 200
 
 interface Outcome {
@@ -54,8 +57,8 @@ interface Outcome {
 }
 
 /**
- * Runs the seeds in ascending order, so the lowest failing seed does not depend on the thread
- * count.
+ * Runs the seeds in parallel. Seeds start in ascending order, so the lowest failing seed is found
+ * with any number of threads.
  */
 async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome> {
   const progress = new Progress(count)
@@ -86,8 +89,8 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   progress.end()
   if (how.coverage) console.log(coverage.toString())
   if (broken.length === 0) console.log(`all invariants held; fingerprint ${hash(prints.join(' '))}`)
-  // Some faults can only be injected with the simulator's own disks and network, and with a state
-  // machine that stores files.
+  // Check fault coverage only in the default configuration. The other configurations do not support
+  // every fault type.
   const isWhole =
     prints.length >= MANY_SEEDS &&
     how.machine === 'kv' &&
@@ -110,8 +113,8 @@ function tellFailure({ seed, violation, trace, plan }: Report, { machine }: Argu
 }
 
 /**
- * Combines the event hashes of all seeds. The result depends only on the seeds and the code, not on
- * the machine or the number of threads.
+ * Returns a short hash for comparing runs. The same seeds and code must produce the same hash on
+ * any computer and with any number of threads.
  */
 function hash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16)

@@ -28,11 +28,14 @@ const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
 export interface Mutation {
   /** The bug ID and a short name, such as `T5.1-figure-8`. */
   readonly name: string
-  /** The bug in the patched code. */
+  /** A description of the bug that the patch introduces. */
   readonly description: string
   /** The project that had this bug. */
   readonly origin: string
-  /** The simulation expected to detect the bug, selected by the first letter of the ID. */
+  /**
+   * The simulation that should detect the bug. The first letter of `name` determines it: for
+   * example, `L` means `liveness`.
+   */
   readonly machine: Machine
 }
 
@@ -54,7 +57,10 @@ async function readMutation(file: string): Promise<Mutation> {
   return { name: file.slice(0, -'.patch'.length), description, origin, machine }
 }
 
-/** A worker bundle that contains the bug. It is deleted on disposal. */
+/**
+ * A build of the simulator's worker script with a mutation applied. Disposing of this object
+ * deletes the build.
+ */
 export interface Mutant extends AsyncDisposable {
   readonly worker: URL
 }

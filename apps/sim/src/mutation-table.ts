@@ -32,7 +32,7 @@ export function nameIn(row: string): string {
 
 function rowOf({ mutation, found, seeds }: MutationResult): string {
   const [trap = '', ...words] = mutation.name.split('-')
-  // Omit the failing seed, because code changes would soon make it stale.
+  // The table does not list the failing seed, because that seed changes whenever the code changes.
   const outcome = found?.rule ?? `survived ${seeds} seeds`
   const cells = [trap, words.join(' '), mutation.description, mutation.origin, outcome]
   // Escape pipes, which delimit table cells.

@@ -1,11 +1,11 @@
-/** Simulates a seed on a worker thread. */
+/** Runs the simulation for one seed on a worker thread. */
 import type { Worker } from 'node:worker_threads'
 import type { Report } from './report.ts'
 
 /** Thrown when a worker thread crashes or times out before producing a report. */
 export class SeedFailure extends Error {
   override readonly name = 'SeedFailure'
-  /** The violation to report for this failure. */
+  /** The name of the invariant that is reported as violated. */
   readonly rule: 'no crash' | 'termination'
 
   constructor(seed: number, rule: SeedFailure['rule'], cause: unknown) {

@@ -5,14 +5,19 @@ import type { Mutant, Mutation } from './mutant.ts'
 
 export interface MutationResult {
   readonly mutation: Mutation
-  /** The seed that killed the mutant, and the violation; null if the mutant survived. */
+  /**
+   * The first failing seed and the invariant that it violated, or null if no seed detected the bug.
+   */
   readonly found: { readonly seed: number; readonly rule: string } | null
   /** How many seeds were run. */
   readonly seeds: number
   readonly seconds: number
 }
 
-/** A timeout is treated as an infinite loop and counts as killing the mutant. */
+/**
+ * Time limit per seed. A mutant that exceeds it is assumed to be in an infinite loop, and counts as
+ * killed.
+ */
 const SEED_TIMEOUT_MS = 120_000
 
 export async function simulateMutant(
@@ -44,7 +49,10 @@ export async function simulateMutant(
   return { mutation, found, seeds: next - 1, seconds }
 }
 
-/** Returns the invariant that a seed violates, or null. A worker crash counts as a violation. */
+/**
+ * Runs one seed and returns the name of the violated invariant, or null if the run passed. A worker
+ * crash counts as a violation.
+ */
 async function violationOf(thread: Worker, seed: number, limits: Limits): Promise<string | null> {
   try {
     const { violation } = await runSeed(thread, seed, limits)

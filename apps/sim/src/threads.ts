@@ -3,7 +3,10 @@ import type { Report } from './report.ts'
 import type { Machine } from './arguments.ts'
 import { runSeed } from './run-seed.ts'
 
-/** Detects infinite loops. Most seeds take under a second, and the slowest observed took 82 s. */
+/**
+ * Time limit per seed, to catch infinite loops. Most seeds take under a second, and the slowest so
+ * far took 82 s.
+ */
 const SEED_TIMEOUT_MS = 300_000
 
 /** Options that all seeds share. */

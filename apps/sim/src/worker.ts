@@ -1,4 +1,7 @@
-/** Worker thread that simulates each seed it receives and posts a report. */
+/**
+ * Worker thread entry point. It receives seeds from the parent thread, runs a simulation for each
+ * seed, and sends back a report.
+ */
 import { parentPort, workerData } from 'node:worker_threads'
 import { simulate, type StorageWorld, type TransportWorld } from '@coracle/simulator'
 import { memoryDisk } from '@coracle/storage-memory'

@@ -2,7 +2,7 @@ import type { Violation } from '@coracle/simulator'
 import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/world'
 import type { Report } from './report.ts'
 
-/** How long a fault-free cluster may take to make progress, in election timeouts. */
+/** Time limit for `eventually()`, in election timeouts. */
 const LIVENESS_TIMEOUTS = 100
 
 /** The clock, trace and statistics for one run. */

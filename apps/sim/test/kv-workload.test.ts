@@ -17,7 +17,8 @@ test('the store and its snapshots handle revision increases that exceed 32 bits'
   const machine = workload.open()
   const expected = new Map<string, string>()
   for (let index = 1; index <= 400; index++) {
-    // Write some keys rarely, so that several revision bumps occur between their versions.
+    // Update some keys only rarely, so that consecutive versions of a key have very distant
+    // revisions.
     const key = index % 2 === 0 ? 'frequent' : `rare ${index % 120}`
     const data = workload.encode({ type: 'put', key, value: `${index}` })
     expect(await machine.apply([{ index, term: 1, data }])).toEqual([expected.get(key) ?? null])

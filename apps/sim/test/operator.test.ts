@@ -45,10 +45,12 @@ test('preserves the quorum when a leader shuts down immediately after its electi
 
 test('a restarted voter is not demoted when another voter is replaced', () =>
   runScript(3, async (deployment, leader, [restarted, replaced]) => {
-    // A voter that is not an initial member (`founders`) is demoted as soon as it shuts down.
+    // Clear the `founders` option. A voter that is not listed there is demoted as soon as it shuts
+    // down.
     deployment.founders = []
     await restartEach(deployment, [restarted!])
-    // Add a learner, because otherwise a voter does not notify the leader when it shuts down.
+    // Add a learner. A voter announces its shutdown to the leader only if the cluster has a
+    // learner.
     const learners = deployment.addHosts(1)
     await deployment.startAll(learners)
     await deployment.retire(learners)

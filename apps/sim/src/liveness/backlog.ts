@@ -1,12 +1,15 @@
 import { type Deployment, failureOf } from './deployment.ts'
 
 /**
- * Enough writers to exceed the leader's limit on unacknowledged appends, and to send several
- * commands per tick.
+ * Number of concurrent writers. It is high enough to fill the leader's window of in-flight
+ * AppendEntries messages and to propose several commands per tick.
  */
 const WRITERS = 56
 const COMMAND = new Uint8Array(1_000)
-/** Two heartbeat intervals, expressed in election timeouts. */
+/**
+ * Maximum time for a new commit index to reach the followers, in election timeouts. This equals two
+ * heartbeat intervals.
+ */
 const MAX_COMMIT_DELAY = 0.4
 
 /**

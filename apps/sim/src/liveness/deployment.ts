@@ -25,7 +25,7 @@ export class Deployment {
     return this.#hosts.find(({ node }) => node?.status().role === 'leader')
   }
 
-  /** The highest term of a healthy member. */
+  /** The highest Raft term among the healthy members. */
   get term(): number {
     return Math.max(...this.healthy.map(({ node }) => node?.status().term ?? 0))
   }
@@ -52,7 +52,7 @@ export class Deployment {
     await world.pass(2)
   }
 
-  /** Retries a request until a leader completes it. */
+  /** Sends a request to the current leader, retrying until it succeeds. */
   async atLeader(request: (node: RaftNode) => Promise<unknown>): Promise<void> {
     await this.world.eventually('a leader completed a request', async () => {
       const node = this.leader?.node

@@ -18,8 +18,8 @@ import type { World } from './world.ts'
 
 const CHUNK = new Uint8Array(2_000)
 /**
- * Maximum number of pending incoming snapshot transfers per node, including one that the node is
- * about to reject.
+ * Maximum number of snapshot transfers that may be pending at a receiver. Exceeding it fails the
+ * simulation. A transfer counts even if the receiver is about to reject it.
  */
 const MAX_PENDING_OFFERS = 5
 
@@ -38,9 +38,9 @@ export class Host {
   transfers = 0
   /** If set, outgoing snapshot connections are reset after this delay. */
   resetsTransfersAfterMs: number | null = null
-  /** Awaited before each received chunk of a snapshot. A rejection fails the transfer. */
+  /** Hook that runs before each incoming snapshot chunk. If it throws, the transfer fails. */
   beforeChunk: () => Promise<void> = async () => {}
-  /** Selects outgoing messages to drop silently. */
+  /** Returns true if an outgoing message should be silently dropped. */
   loses: (message: Message) => boolean = () => false
   readonly #world: World
   readonly #founders: readonly string[]

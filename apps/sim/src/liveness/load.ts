@@ -24,7 +24,10 @@ export class SustainedLoad {
     world.spawn(this.#run('reads', healthy, ELECTION_MS, (node) => node.read()))
   }
 
-  /** Checks the liveness properties for this many election timeouts. */
+  /**
+   * Checks the liveness invariants periodically. `timeouts` is the duration of the check, in
+   * election timeouts.
+   */
   async check(timeouts: number, maxElections: number): Promise<void> {
     const { world, healthy, term } = this.#deployment
     this.#strictFromMs = world.clock.now

@@ -1,7 +1,10 @@
 import type { Random } from '@coracle/simulator/world'
 
 export const ELECTION_MS = 1_000
-/** Bandwidth and data sizes are scaled down together to keep simulations fast. */
+/**
+ * Link bandwidth. It is unrealistically low so that small payloads can saturate a link, which keeps
+ * the simulation fast.
+ */
 export const BYTES_PER_MS = 20
 export const SNAPSHOT_BYTES = 10_000
 export const KEEP_ENTRIES = 16
@@ -9,7 +12,7 @@ export const KEEP_ENTRIES = 16
 export interface Load {
   readonly writers: number
   readonly commandBytes: number
-  /** Minimum interval between a writer's requests, measured start to start. */
+  /** Each writer starts at most one request per interval. */
   readonly intervalMs: number
 }
 
@@ -26,12 +29,15 @@ export const LOADS: Readonly<
 
 export interface Plan {
   readonly scenario: string
-  /** Selects `startNode` from raft-core or `startMember` from cluster. */
+  /**
+   * The API under test: `startNode` from `@coracle/raft-core` or `startMember` from
+   * `@coracle/cluster`.
+   */
   readonly product: 'node' | 'cluster'
   readonly voters: number
   /** The initial role of the faulty member. */
   readonly victim: 'leader' | 'follower' | 'learner'
-  /** The leader priority of the faulty member, followed by the priority of every other member. */
+  /** Leader election priorities, as `[faulty member, healthy members]`. */
   readonly priorities: readonly [number, number]
   readonly tickMs: number
   readonly roundTripMs: number

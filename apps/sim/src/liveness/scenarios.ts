@@ -3,15 +3,21 @@ import { checkCommitDelay, createBacklog } from './backlog.ts'
 import { type Deployment, failureOf } from './deployment.ts'
 import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
 
-/** A persistent fault that leaves a healthy majority. Durations are in election timeouts. */
+/**
+ * A test scenario in which one member has a persistent fault while the majority stays healthy.
+ * Durations are measured in election timeouts.
+ */
 export interface Scenario {
   /** Simulation parameters that must have fixed values in this scenario. */
   readonly plan?: Partial<Plan>
-  /** Grace period before the checks start. Default: 15. */
+  /**
+   * Time that the cluster gets to stabilise before the liveness checks start. Default: 15 election
+   * timeouts.
+   */
   readonly settling?: number
-  /** Duration of the checks. Default: 20. */
+  /** How long the liveness checks run. Default: 20 election timeouts. */
   readonly duration?: number
-  /** Maximum number of elections during the checks. Default: 0. */
+  /** Maximum number of elections allowed while the liveness checks run. Default: 0. */
   readonly maxElections?: number
   inject(deployment: Deployment): Promise<void> | void
   /** Checks the final state of the faulty member. */
@@ -91,8 +97,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 
   /**
-   * Some elections are unavoidable, because the cluster cannot predict the crashes. Backing off
-   * between leadership transfers only makes elections less frequent.
+   * This scenario allows a few elections. The cluster keeps transferring leadership to the
+   * highest-priority member, which then crashes. Backoff slows this cycle down but cannot stop it.
    */
   'preferred member crashes whenever it leads': {
     plan: {

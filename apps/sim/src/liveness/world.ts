@@ -4,7 +4,7 @@ import { type Random, VirtualNetwork } from '@coracle/simulator/world'
 import { RecordedWorld } from '../world.ts'
 import { BYTES_PER_MS, ELECTION_MS, type Plan } from './plan.ts'
 
-/** A request between members needs a TCP and a TLS handshake first. */
+/** Round trips needed to open a connection: one for TCP and one for TLS. */
 const HANDSHAKE_ROUND_TRIPS = 2
 
 /**

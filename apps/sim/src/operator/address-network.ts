@@ -16,9 +16,12 @@ interface Listener {
 export class AddressNetwork {
   /** DNS names that resolve to multiple addresses. */
   readonly services: Map<string, () => readonly string[]> = new Map()
-  /** Stale DNS records, mapping a name to the wrong address. */
+  /** Stale DNS records. Each record maps a host name to an outdated address. */
   readonly staleNames: Map<string, string> = new Map()
-  /** Number of delivered requests. Each would cost a TLS handshake in production. */
+  /**
+   * Number of requests delivered. Scenarios check this count because each request costs a TLS
+   * handshake in production.
+   */
   requests = 0
   readonly #world: World
   readonly #listeners = new Map<string, Listener>()
@@ -71,7 +74,10 @@ export class AddressNetwork {
     const { clock, random, plan, tally } = this.#world
     let peers = new Map<NodeId, string>()
     const arrivalsMs = new Map<NodeId, number>()
-    /** Like a real transport handshake, reject a peer with an unexpected node ID. */
+    /**
+     * Treat the peer as unreachable if a different node is listening at its address. A real
+     * transport checks the node ID during the handshake.
+     */
     const reach = (id: NodeId): Listener | undefined => {
       const listener = this.#reach(own, peers.get(id) ?? '')
       return listener?.endpoint.id === id ? listener : undefined

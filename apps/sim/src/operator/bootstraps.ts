@@ -11,7 +11,10 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
     await found(deployment)
   },
 
-  /** The second member must remain a learner until a third member joins. */
+  /**
+   * Grows a cluster from one member to three. The second member must remain a learner until the
+   * third member joins.
+   */
   async 'grow from one'(deployment) {
     const { world } = deployment
     const [first] = deployment.addHosts(1) as [Host]
@@ -29,8 +32,9 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
   },
 
   /**
-   * Every host starts with data from a single-member cluster, which it either ran itself or got
-   * from a disk image. The cluster must not start until the operator wipes all hosts but one.
+   * Each host's disk already contains a single-member cluster, left over from a standalone run or
+   * copied from a disk image. The hosts must not form a cluster until the operator has wiped all
+   * disks except one.
    */
   async 'each ran alone'(deployment) {
     const { world } = deployment

@@ -5,10 +5,16 @@ import { Host } from './host.ts'
 import { encodeCall } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
-/** Request deadline, in election timeouts. Exceeding it indicates that the cluster lost quorum. */
+/**
+ * Request deadline during a rollout, in election timeouts. If a request takes longer, the cluster
+ * is assumed to have lost quorum.
+ */
 const CALL_TIMEOUTS = 4
 
-/** A group of hosts with shared options, and the invariant checks for that group. */
+/**
+ * The hosts of one simulated cluster. Provides methods to start and stop hosts and to check cluster
+ * invariants.
+ */
 export class Deployment {
   readonly name: string
   readonly world: World
@@ -18,7 +24,10 @@ export class Deployment {
   founders: readonly string[] = []
   /** The expected steady-state number of voters. */
   voters = 3
-  /** Options for members started from now on. */
+  /**
+   * Timeouts for replacing and removing unresponsive members. A change takes effect when a member
+   * next starts.
+   */
   policy: Pick<ClusterOptions, 'replaceAfterMs' | 'removeAfterMs'> = {}
   clusterId: number | null = null
   /** The highest sequence number issued so far. */
@@ -142,7 +151,7 @@ export class Deployment {
       world.violated('exact count', `${this.name} gave ${ticket.value} for ${this.tickets}`)
   }
 
-  /** Runs a rollout under load. */
+  /** Runs `steps` while a client keeps sending requests. */
   async rollOut(steps: () => Promise<void>): Promise<void> {
     const { world } = this
     const progress = { isOver: false }
@@ -155,7 +164,7 @@ export class Deployment {
     await Promise.all([load(), steps().then(() => (progress.isOver = true))])
   }
 
-  /** Checks that every voter is running at this stage of a rollout. */
+  /** Reports an invariant violation if any voter is not running. */
   checkVotersRun(moment: string): void {
     if (this.world.plan.loss > 0) return
     const { voters = [], peers = [] } = this.membership ?? {}

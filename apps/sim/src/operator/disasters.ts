@@ -1,7 +1,9 @@
 /**
- * In-place recovery and restore scenarios. The operator starts hosts in random order, and may
- * forget to wipe some or recover more than one. There must be no split brain, and the cluster must
- * eventually serve the chosen data.
+ * Disaster recovery scenarios. The operator recovers or restores the data on one host, wipes the
+ * other hosts, and starts all hosts in random order. The operator may also make mistakes, such as
+ * forgetting to wipe a host or recovering two hosts.
+ *
+ * The cluster must never suffer a split brain, and must eventually serve the recovered data.
  */
 import { recoverMember, restoreBackup } from '@coracle/cluster'
 import type { Deployment } from './deployment.ts'
@@ -50,8 +52,8 @@ async function survive(
   for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
   const order = await startInAnyOrder(deployment, chosen)
 
-  // If the host with the data starts late, the wiped initial members cannot detect its data and may
-  // bootstrap a new cluster.
+  // If the wiped hosts start before the recovered host, they may find no existing cluster and
+  // bootstrap a new one.
   const mayFound = founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
   if (forgotten.length + alsoChosen.length > 0 || mayFound) await followAdvice(deployment, chosen)
   for (const host of deployment.hosts) host.mayBeRefused = false
@@ -67,7 +69,8 @@ async function survive(
  * be promoted to replace them.
  */
 async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void> {
-  // Let every host catch up, so that any of them can be recovered without data loss.
+  // Wait until every host has all committed entries, because any host may later be chosen as the
+  // recovery source.
   for (const { member } of hosts)
     await world.eventually('a read', async () => {
       const [read] = await Promise.allSettled([member?.node.read()])
@@ -112,8 +115,8 @@ function checkOneCluster({ world, hosts }: Deployment): void {
 }
 
 /**
- * Wipes and restarts every host that is not in the same cluster as `chosen`, as the error message
- * instructs operators to do.
+ * Wipes and restarts every host that is not in the same cluster as `chosen`. This is the fix that
+ * the startup error message recommends.
  */
 async function followAdvice(deployment: Deployment, chosen: Host): Promise<void> {
   const { world, hosts } = deployment
@@ -132,8 +135,9 @@ async function followAdvice(deployment: Deployment, chosen: Host): Promise<void>
 }
 
 /**
- * Whether two hosts are in the same cluster. Comparing cluster IDs is not enough: recovery from
- * quorum loss keeps the ID and only removes the other members.
+ * Returns whether two hosts are in the same cluster. Matching cluster IDs are not sufficient,
+ * because disaster recovery creates a separate cluster with the same ID. The function therefore
+ * also checks that neither host lists the other as removed.
  */
 function serveTogether({ member: a }: Host, { member: b }: Host): boolean {
   if (a === null || b === null || a.health().clusterId !== b.health().clusterId) return false

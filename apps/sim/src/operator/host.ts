@@ -12,13 +12,13 @@ export class Host {
   zone: string | undefined
   /** The running member, or null while it is starting, closing or stopped. */
   member: RunningMember<number> | null = null
-  /** The error code from the last process exit. */
+  /** The error code that the member's process exited with, or null if it did not fail. */
   refusal: string | null = null
   /** Warnings and errors reported by the latest process. */
   warnings: string[] = []
   /**
-   * Set if the host is deliberately misconfigured, in which case the cluster is allowed to reject
-   * it.
+   * Whether the cluster is allowed to reject this host. Scenarios set this flag when they
+   * misconfigure the host on purpose.
    */
   mayBeRefused = false
   readonly #world: World
@@ -91,8 +91,8 @@ export class Host {
   }
 
   /**
-   * Simulates a blocked event loop. The caller resumes before any pending timer or message is
-   * processed.
+   * Simulates a blocked event loop by suspending the host's timers and incoming messages. Resolves
+   * just before the host resumes.
    */
   async stall(timeouts: number): Promise<void> {
     const world = this.#world
@@ -161,8 +161,8 @@ export class Host {
 }
 
 /**
- * Creates an environment whose timers first fire after a full interval, like real timers. Some
- * cluster logic depends on this timing.
+ * Creates a simulated environment for a member. As with `setInterval`, a periodic timer waits one
+ * full interval before it first fires. The cluster code relies on that delay.
  */
 export function createEnvironment(
   { clock, random }: Pick<World, 'clock' | 'random'>,

@@ -1,6 +1,6 @@
 /**
- * Operator errors. The affected member must fail or wait safely, and the recovery procedure must
- * work.
+ * Scenarios in which the operator makes a mistake. The misconfigured member must exit or wait
+ * without harming the cluster, and the recovery procedure must work.
  */
 import { recoverMember } from '@coracle/cluster'
 import { found, restore, runAlone } from './bootstraps.ts'
@@ -10,8 +10,8 @@ import type { Operation } from './rollouts.ts'
 
 export const MISTAKES: Readonly<Record<string, Operation>> = {
   /**
-   * Starts clones of some or all members while the originals are running, with the same or
-   * different options.
+   * Copies the data directories of one or more members to new hosts, and starts the copies while
+   * the originals are running. The copies must be rejected.
    */
   async 'copy directories'(deployment) {
     const { world, addresses } = deployment
@@ -27,7 +27,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     const founders = copies.map(({ address }) => address)
     const isCutOff = copies.length === 1 && world.plan.loss === 0 && world.random.chance(0.5)
     if (isCutOff) {
-      // Partition the clone from the original only. Both can still reach the other members.
+      // Block traffic between the clone and the original member. Both can still reach the rest of
+      // the cluster.
       addresses.cut(founders[0] ?? '', originals[0]?.address ?? '')
       await deployment.whole()
     }
@@ -40,7 +41,10 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await awaitRefusals(copies, deployment)
   },
 
-  /** A clone replaces a stopped member, and then the original restarts. */
+  /**
+   * A member is stopped and replaced by a host with a copy of its disk. When the original host
+   * restarts, it must be rejected.
+   */
   async 'return after a copy'(deployment) {
     const original = deployment.world.random.pick(deployment.hosts)
     await original.close()
@@ -81,8 +85,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Two of the initial members lose their data. At the same time, a stale DNS record for the
-   * remaining member points to a wiped member or to an extra pod.
+   * Two of the three members lose their data. Because of a stale DNS record, they reach an empty
+   * host when they try to contact the third member. They must not bootstrap a new cluster.
    */
   async 'lose a majority, with a stale name'(deployment) {
     const { world, addresses, hosts } = deployment
@@ -104,7 +108,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * The operator runs quorum-loss recovery on one member, although the cluster still has a quorum.
+   * The operator runs disaster recovery on one member by mistake, while the rest of the cluster is
+   * healthy.
    */
   async 'recover by mistake'(deployment) {
     const { world } = deployment
@@ -122,8 +127,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Two clusters use the same secret. Each starts a member at an address that the other cluster
-   * still lists as one of its own members.
+   * Two clusters share a secret, and one host from each swaps its address with the other. Each host
+   * then receives traffic meant for the other cluster, but must still join its own.
    */
   async 'swap addresses with another cluster'(deployment) {
     const { world, addresses } = deployment
@@ -152,7 +157,10 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     for (const host of other.hosts) other.drop(host)
   },
 
-  /** A restored cluster runs alongside the original, which must reject the restored members. */
+  /**
+   * Restores a backup as a second cluster. A member of that cluster then tries to join the original
+   * cluster and must be rejected.
+   */
   async 'restore a backup'(deployment) {
     if (deployment.world.plan.loss > 0) return false
     const restored = await restore(deployment, drawName(deployment))

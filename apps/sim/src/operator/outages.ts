@@ -6,8 +6,8 @@ import { ELECTION_MS } from './world.ts'
 
 export const OUTAGES: Readonly<Record<string, Operation>> = {
   /**
-   * After new hosts join, the old hosts shut down concurrently or sequentially, possibly after an
-   * event loop stall.
+   * Replaces all hosts. The new hosts join first, and then the old hosts shut down, either together
+   * or one by one. An old host may freeze briefly before it shuts down.
    */
   async 'switch to new machines'(deployment) {
     const { world } = deployment
@@ -17,8 +17,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     await deployment.startAll(deployment.addHosts(deployment.voters))
     const isAtOnce = world.random.chance(0.5)
     const end = async (host: Host): Promise<void> => {
-      // Use only short stalls if the hosts stop concurrently. If a majority stalled for long,
-      // graceful shutdown would legitimately time out.
+      // Keep the pauses short when all hosts stop together. A long pause would leave the cluster
+      // without a quorum, and graceful shutdown would time out.
       await host.stall(world.random.pick([0, 1.2, isAtOnce ? 1.2 : 4]))
       await deployment.retire([host])
     }
@@ -29,7 +29,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * All members shut down within half an election timeout, and only the initial members restart.
+   * All voters and learners shut down at almost the same time. The cluster must recover when only
+   * the original voters restart.
    */
   async 'stop all at once'(deployment) {
     const { world, founders, hosts } = deployment
@@ -67,8 +68,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Runs two hosts in each of three zones. One zone restarts for maintenance, and then a zone
-   * fails.
+   * Spreads six hosts over three availability zones and restarts the hosts in one zone. Afterwards,
+   * the cluster must still survive the loss of any zone.
    */
   async 'a zone fails'(deployment) {
     const { world, hosts } = deployment
@@ -101,7 +102,10 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** A dead host must be removed even if leaders change more often than `removeAfterMs`. */
+  /**
+   * A dead member must be removed after `removeAfterMs`, even if the leader changes several times
+   * during that period.
+   */
   async 'a machine is gone'(deployment) {
     const { world } = deployment
     if (world.plan.loss > 0) return false
@@ -124,8 +128,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
 }
 
 /**
- * Enables the member replacement and removal timeouts only while `work` runs, so that other
- * scenarios cannot rely on them.
+ * Runs `work` with automatic replacement or removal of unresponsive members enabled. The policy is
+ * reset afterwards, because the other scenarios must pass without it.
  */
 async function withPolicy(
   deployment: Deployment,

@@ -1,8 +1,14 @@
-/** Documented rollout procedures. No request may fail, and no member may be rejected. */
+/**
+ * Scenarios for the documented rollout procedures, such as rolling restarts. All requests must
+ * succeed, and the cluster must accept every member.
+ */
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 
-/** An operator scenario. Resolves with false if its preconditions are not met. */
+/**
+ * Runs one scenario against a deployment. Resolves with false if the scenario was skipped because
+ * its preconditions were not met.
+ */
 export type Operation = (deployment: Deployment) => Promise<false | void>
 
 export const ROLLOUTS: Readonly<Record<string, Operation>> = {
@@ -25,7 +31,8 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     const { world } = deployment
     deployment.founders = []
     for (const host of pickTwo(deployment)) {
-      // Never kill the leader, because that always causes an election.
+      // Only followers are killed abruptly. Killing the leader would force an election and delay
+      // requests.
       const isKilled = host.member?.node.status().role !== 'leader' && world.random.chance(0.3)
       await deployment.rollOut(async () => {
         if (!isKilled) await host.close()
@@ -50,8 +57,9 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Emulates scaling up with a Helm chart that derives the initial member list (`founders`) from
-   * the replica count. The new pods start before the existing pods are updated.
+   * Scales from three members to five and back, as a Helm chart would. The chart generates the
+   * `founders` option from the replica count, so old and new pods temporarily have different
+   * values.
    */
   async 'scale with founders'(deployment) {
     const { founders, hosts, world } = deployment
@@ -106,7 +114,10 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     })
   },
 
-  /** Members may receive addresses that previously belonged to other members. */
+  /**
+   * Restarts all members with new addresses. A member may get an address that another member used
+   * before.
+   */
   async 'move all'(deployment) {
     const { hosts, world, founders } = deployment
     for (const host of hosts) host.kill()

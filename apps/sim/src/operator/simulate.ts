@@ -11,8 +11,8 @@ import { World } from './world.ts'
 const OPERATIONS = Object.entries({ ...ROLLOUTS, ...OUTAGES, ...MISTAKES, ...DISASTERS })
 
 /**
- * Runs real members through operational scenarios: rollouts, infrastructure failures, cloned disks
- * and disaster recovery.
+ * Simulates operating a cluster: rollouts, infrastructure failures, cloned disks and disaster
+ * recovery. The members run the production code.
  */
 export function simulateOperator(options: {
   readonly seed: number

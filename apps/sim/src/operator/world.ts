@@ -7,11 +7,14 @@ export const ELECTION_MS = 80
 export interface Plan {
   readonly meanDelayMs: number
   /**
-   * Raft message loss probability. Loss can trigger elections, so a non-zero value disables the
-   * rollout availability checks.
+   * Probability that a Raft message is lost. If it is above 0, availability is not checked during
+   * rollouts, because lost messages can trigger elections.
    */
   readonly loss: number
-  /** Whether requests to an unbound address time out instead of being refused. */
+  /**
+   * If true, a request to an address with no listener times out. If false, the connection is
+   * refused.
+   */
   readonly hasBlackHoles: boolean
   readonly snapshotEntries: number
 }

@@ -8,7 +8,10 @@ interface State {
   /** The balance after each payment. */
   readonly balances: number[]
   readonly ids: Set<number>
-  /** Never returned to clients, so only a consistency check can detect divergence in this field. */
+  /**
+   * Internal data that is never returned to clients. If replicas disagree on it, only comparing
+   * their state hashes reveals the difference.
+   */
   notes: unknown
 }
 
@@ -44,8 +47,9 @@ const FROZEN = Object.freeze({ count: 0 })
 const initial = (): State => ({ balances: [], ids: new Set(), notes: null })
 
 /**
- * Creates the state machine with the given bug, or without a bug if `mistake` is null. Each version
- * of a command has different source code.
+ * Creates the bank state machine with the given bug, or the correct state machine if `mistake` is
+ * null. Each buggy command is a separate function, because replicas detect code changes by hashing
+ * function source.
  */
 export function createBank(mistake: Mistake | null, world: World): Machine {
   const book = (state: State, id: number, sum: number): Paid => {

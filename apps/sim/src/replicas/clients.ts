@@ -12,7 +12,7 @@ export class Clients {
   readonly #world: World
   readonly #fleet: Fleet<LedgerReplica>
   readonly #ledger: Ledger
-  /** IDs of operations that were reported as not applied. */
+  /** IDs of operations that the cluster rejected. These operations must never be applied. */
   readonly #refused: number[] = []
   /** Operations with an idempotency key, which may be retried at any time. */
   readonly #keyed: Operation[] = []

@@ -15,7 +15,10 @@ export async function injectFaults<Running extends AnyReplica>(
 ): Promise<void> {
   const { clock, random, plan, network } = world
   const duration = (): number => random.next() * random.pick([0.1, 2, 6]) * ELECTION_MS
-  /** Lose only one member at a time, and wait for its replacement before losing another. */
+  /**
+   * The member that most recently lost its disk or left the cluster. Neither fault is injected
+   * again until that member has been replaced.
+   */
   let lost: { readonly host: Host<Running>; readonly id: string } | null = null
   const mayLose = (host: Host<Running>): boolean => {
     if (lost !== null && (lost.host.replica === null || lost.host.id === lost.id)) return false
@@ -24,7 +27,8 @@ export async function injectFaults<Running extends AnyReplica>(
   }
   const faults: Readonly<Record<string, (host: Host<Running>) => void>> = {
     restart(host) {
-      // A graceful shutdown may demote unreachable voters to preserve the quorum.
+      // Lower the expected minimum number of voters. A member that shuts down gracefully may demote
+      // unreachable voters so that the cluster keeps its quorum.
       fleet.minVoters = Math.min(fleet.minVoters, 3)
       host.restart()
     },
@@ -50,7 +54,8 @@ export async function injectFaults<Running extends AnyReplica>(
       host.start()
     },
     leave(host) {
-      // If only two voters remain, the cluster demotes one of them.
+      // The cluster may shrink to a single voter: if two voters remain after this member leaves,
+      // one of them is demoted.
       fleet.minVoters = 1
       if (host.replica !== null) world.spawn(host.replica.leave().catch(unlessOperational))
     },
@@ -60,8 +65,8 @@ export async function injectFaults<Running extends AnyReplica>(
     const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
     const [name, inject] = random.pick(Object.entries(faults))
     strikes?.(host)
-    // A failed request to leave the cluster may still take effect later. Only the `recovery`
-    // scenario tolerates that, so skip this fault in the others.
+    // Inject `leave` only in the `recovery` scenario. A `leave()` call that fails can still remove
+    // the member later, which would break the other scenarios.
     if (name === 'leave' && (plan.scenario !== 'recovery' || host.replica === null)) continue
     if ((name === 'leave' || name === 'disk lost') && !mayLose(host)) continue
     world.record(`fault: ${name}`, host.address)
@@ -73,13 +78,16 @@ export async function injectFaults<Running extends AnyReplica>(
     host.disk.endFaults()
     host.start()
   }
-  // All scenarios except `recovery` and `mistake` need a stable cluster, so wait until stalls have
-  // ended and delayed messages have arrived.
+  // Most scenarios need a stable cluster, so wait for paused hosts to resume and for delayed
+  // messages to arrive.
   if (plan.scenario !== 'recovery' && plan.scenario !== 'mistake')
     await clock.sleep(Math.max(6 * ELECTION_MS, plan.network.holdMs))
 }
 
-/** Disrupts cluster bootstrap. Delays a host's response, and crashes or wipes that host. */
+/**
+ * Injects faults during cluster bootstrap. When a host responds to a request, the response may be
+ * delayed, and the host may crash or lose its disk.
+ */
 export async function disturbFounding<Running extends AnyReplica>(
   world: World,
   fleet: Fleet<Running>,

@@ -5,11 +5,14 @@ import { type AnyReplica, Host, type Program } from './host.ts'
 import { RequestRouter } from './request-router.ts'
 import type { World } from './world.ts'
 
-/** Manages all hosts and checks invariants on their persisted memberships. */
+/** Manages the simulated hosts, and validates every membership entry that they write to disk. */
 export class Fleet<Running extends AnyReplica> {
   readonly requests: RequestRouter
   hosts: readonly Host<Running>[]
-  /** Minimum allowed voter count. Lowered only when a member leaves or shuts down gracefully. */
+  /**
+   * The simulation fails if the number of voters drops below this value. It is lowered when a
+   * member leaves or shuts down gracefully.
+   */
   minVoters: number
   readonly #world: World
   /** The initial voters, as recorded in the first log entry on each disk. */

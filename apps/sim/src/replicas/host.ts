@@ -6,12 +6,14 @@ import { ELECTION_MS } from './plan.ts'
 import type { RequestRouter } from './request-router.ts'
 import type { World } from './world.ts'
 
-/** A replica of any state machine. */
+/** The `Replica` methods that do not depend on the state machine type. */
 export type AnyReplica = Pick<Replica<unknown, unknown>, 'status' | 'close' | 'leave'>
 
 /** The application that the hosts run. */
 export interface Program<Running extends AnyReplica> {
-  /** Returns the state machine and extra options for a host's next start. */
+  /**
+   * Called each time a host starts. Returns the state machine to run and any extra replica options.
+   */
   launch(host: Host<Running>): {
     readonly name: string
     readonly machine: Machine
@@ -28,20 +30,20 @@ interface Parts<Running extends AnyReplica> {
   readonly persisted: (host: Host<Running>, membership: Entry) => void
 }
 
-/** One process lifetime, from startup to crash or shutdown. */
+/** The state of one replica process. A new object is created on every restart. */
 interface Life<Running> {
   replica: Running | null
   wasReady: boolean
   stalledUntil: number
 }
 
-/** A host with a fixed address that automatically restarts its replica. */
+/** A simulated host with a fixed address. It restarts its replica whenever the replica exits. */
 export class Host<Running extends AnyReplica = AnyReplica> {
   readonly address: string
   disk: VirtualDisk
   /** The persisted node ID, or an empty string if not yet known. */
   id: NodeId = ''
-  /** Prevents the replica from starting while set. */
+  /** If true, `start()` does nothing, so the host stays down. */
   isHeld = false
   readonly #parts: Parts<Running>
   #life: Life<Running> | null = null

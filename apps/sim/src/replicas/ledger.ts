@@ -1,5 +1,6 @@
 /**
- * The state machine under test. It checks invariants across all replicas as it applies commands.
+ * The state machine used by `--machine replica`. Its commands also check invariants, for example
+ * that all replicas apply operations in the same order.
  */
 import { type Context, defineMachine, type Machine, type Replica } from '@coracle/replica'
 import type { Host, Program } from './host.ts'
@@ -11,8 +12,8 @@ interface State {
   readonly timers: Map<string, Operation>
   version: number
   /**
-   * A value derived from time, random numbers and the state machine version, so that nondeterminism
-   * in any of them changes the state.
+   * A checksum of the timestamps, random numbers and version that the commands saw. If replicas see
+   * different values, their checksums diverge.
    */
   checksum: number
 }
@@ -31,7 +32,10 @@ export type LedgerReplica = Replica<State, Commands>
 export type Release = 'v1' | 'v2' | 'v2 without v1'
 
 export class Ledger implements Program<LedgerReplica> {
-  /** The release that each host runs on its next start, by address. Default: v1. */
+  /**
+   * Maps a host's address to the application version that it will run after its next restart.
+   * Default: v1.
+   */
   readonly releases: Map<string, Release> = new Map()
   /**
    * Addresses of replicas whose state is deliberately corrupted. They are expected to detect the
@@ -60,8 +64,8 @@ export class Ledger implements Program<LedgerReplica> {
   stopped(host: Host<LedgerReplica>, code: string, wasReady: boolean): boolean {
     const { address } = host
     if (code === 'DIVERGED' && this.faulty.delete(address)) host.loseDisk()
-    // An upgraded cluster may reject a v1 replica during startup, but not after the replica has
-    // become ready.
+    // Once the cluster has upgraded to v2, a v1 replica is expected to fail at startup. The same
+    // error from a running replica would be a bug.
     else if (code === 'VERSION_MISSING' && this.#running.get(address) === 'v1' && !wasReady)
       this.releases.set(address, 'v2')
     else return false
@@ -69,8 +73,8 @@ export class Ledger implements Program<LedgerReplica> {
   }
 
   /**
-   * Creates the state machine for a release. While `isFaulty` returns true, it deliberately
-   * computes a different state from the other replicas.
+   * Creates the state machine for an application version. While `isFaulty()` returns true, its
+   * commands corrupt the local state to simulate divergence.
    */
   #machine(release: Release, isFaulty: () => boolean): Machine<State, Commands> {
     const [v1, v2] = [this.#version(1, isFaulty), this.#version(2, isFaulty)]

@@ -30,9 +30,9 @@ class BuggyRollout implements Program<BankReplica> {
   readonly #mistake: Mistake
   readonly #fleet: Fleet<BankReplica>
   readonly #payers: PaymentClients
-  /** Addresses that run the buggy release on their next start. */
+  /** Addresses of the hosts that have the buggy release installed. */
   readonly #deployed = new Set<string>()
-  /** Addresses that failed to start after the fix was deployed everywhere. */
+  /** Addresses of the hosts that failed to start after the fix was deployed to all hosts. */
   readonly #rejectingFix = new Set<string>()
   #wasRefused = false
 
@@ -80,15 +80,16 @@ class BuggyRollout implements Program<BankReplica> {
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
-    // If every member ran the buggy release, it is possible that none of them can start with the
-    // fixed code.
+    // A replica fails to start if the fixed code cannot reproduce its state. If all members ran the
+    // buggy release, they may all fail this way.
     const wasEverywhere = this.#deployed.size === hosts.length
     const allRefuse = (): boolean => wasEverywhere && this.#allRefuse
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
-      // Wait for this replica to serve requests. Skip the wait if the bug has prevented a member
-      // from starting, because there may be no quorum until the rollout finishes.
+      // Wait for this replica to become ready before restarting the next one. Do not wait if some
+      // replica failed to start, because the cluster may then lack a quorum until all hosts have
+      // the fix.
       await world.eventually(
         `${host.address} serves the mended code`,
         () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
@@ -98,9 +99,9 @@ class BuggyRollout implements Program<BankReplica> {
   }
 
   /**
-   * Follows the recovery steps in the error message: start the previous release again and shut it
-   * down cleanly. These steps are needed after a crash if replaying the log with the fixed code
-   * would produce a different state.
+   * Recovers a cluster whose replicas fail to start because the fixed code replays the log with
+   * different results. As the error message advises, this starts the buggy release again, shuts it
+   * down cleanly, and then deploys the fix.
    */
   async #followRecoverySteps(): Promise<void> {
     this.#world.record('scenario: the way out of a refusal', 'begins')
@@ -119,8 +120,9 @@ class BuggyRollout implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
     await world.clock.sleep(2 * ELECTION_MS)
-    // Test the startup error after a crash only with a single member. A larger cluster briefly runs
-    // both code versions as its members restart, and then only reports a warning.
+    // After a crash, starting with changed code should fail with an error. Test this only in a
+    // single-member cluster. In a larger cluster, both versions briefly run side by side, and the
+    // replicas only log a warning.
     const mayCrash =
       hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
     await (mayCrash ? this.#crashAndDeployFix() : this.#withdrawEverywhere())
@@ -147,8 +149,8 @@ class BuggyRollout implements Program<BankReplica> {
   }
 
   async #withdrawEverywhere(): Promise<void> {
-    // Shut down cleanly, because the fixed code cannot replay commands acknowledged by the buggy
-    // release.
+    // Shut down cleanly so that each replica takes a snapshot. Otherwise the fixed code would have
+    // to replay commands that the buggy release applied.
     await this.#stopAll({ isCrash: false })
     this.#deployed.clear()
     for (const host of this.#fleet.hosts) host.start()

@@ -17,7 +17,8 @@ export class PaymentClients {
   readonly #fleet: Fleet<BankReplica>
   readonly #mistake: Mistake
   /**
-   * The balance first reported after each payment, keyed by the payment's position in the history.
+   * Maps a payment's position in the history to the balance after that payment. The first response
+   * sets the value, and later responses are compared with it.
    */
   readonly #balances = new Map<number, number>()
   readonly #acknowledged: number[] = []
@@ -55,7 +56,8 @@ export class PaymentClients {
       for (const host of this.#fleet.hosts)
         while (host.replica === null || !(await this.#pay(host.replica)))
           await world.clock.sleep(ELECTION_MS)
-      // Copy the list now, because in-flight commands may be acknowledged after the reads.
+      // Copy the acknowledged payments before reading the state. A payment that is acknowledged
+      // later may be missing from the reads.
       acknowledged = [...this.#acknowledged]
       while ((agreed = await this.#fetchAgreedIds()) === null) await world.clock.sleep(ELECTION_MS)
     }

@@ -82,8 +82,8 @@ export function drawPlan(random: Random): Plan {
 }
 
 /**
- * Generates a short run on a small cluster. Unresponsive members are not replaced, because the
- * focus is on application bugs.
+ * Generates the parameters for `--machine mistakes`: a short run on a small cluster. This
+ * simulation tests application bugs, so it does not exercise member replacement.
  */
 export function drawPlanOfMistakes(random: Random): Plan {
   const { network, disk, meanFaultMs } = drawPlan(random)

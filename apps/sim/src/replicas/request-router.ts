@@ -52,8 +52,8 @@ export class RequestRouter {
   #carry(extraMs: number, arrive: () => void): void {
     const { clock, network, random } = this.#world
     const { loss, hold, holdMs } = network.conditions
-    // Use lower fault rates for these requests. Bootstrap needs two successful rounds of requests,
-    // and would rarely complete at the full rates.
+    // Drop and delay these requests less often than Raft messages. Otherwise bootstrap would rarely
+    // complete, because it needs two successful rounds of requests.
     if (random.chance(loss / 4)) return
     const heldMs = random.chance(hold / 4) ? random.next() * holdMs : 0
     clock.after(network.delay() + heldMs + extraMs, arrive)

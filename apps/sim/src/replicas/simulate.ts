@@ -7,7 +7,7 @@ import { Ledger, type LedgerReplica, type Release } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
-/** Bootstraps and runs real replicas on the simulator's clock, network and disks. */
+/** Runs a cluster of `@coracle/replica` instances with a simulated clock, network and disks. */
 export async function simulateReplicas(options: {
   readonly seed: number
   readonly traceLines: number

@@ -12,7 +12,7 @@ import { SerializabilityChecker, PREFIX } from './serializability-checker.ts'
 import { type Parts, Service } from './service.ts'
 import type { World } from './world.ts'
 
-/** A backup, and the length of the revision history when the database was last cleared. */
+/** A backup, together with the value of `Deployment.#clearedAt` when the backup was taken. */
 interface Saved {
   readonly backup: Backup
   readonly emptiedAt: number
@@ -33,7 +33,10 @@ export class Deployment implements Parts {
     this.checker = new SerializabilityChecker(world)
   }
 
-  /** Writes the initial rows and takes the first backup before creating any indexes. */
+  /**
+   * Starts the cluster and the application processes. It also takes an initial backup that has rows
+   * but no indexes.
+   */
   static async start(world: World): Promise<Deployment> {
     const deployment = new Deployment(world, await VirtualCluster.start(world, world.plan.members))
     const earlier = new Service(deployment, 1, { hasIndexes: false })

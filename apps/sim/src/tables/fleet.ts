@@ -1,6 +1,7 @@
 /**
- * Simulated application processes for testing features that the serializability checker does not
- * model. They use a separate database.
+ * Helpers that start and stop application processes for the row expiry and migration scenarios.
+ * These scenarios use a separate database, because the serializability checker does not support
+ * them.
  */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
 import { VirtualLink } from '@coracle/test-fixtures/tables'
@@ -13,7 +14,7 @@ export interface Process<Tables extends Definitions> {
   readonly link: VirtualLink
 }
 
-/** Starts one process per configured network latency, with fault injection enabled. */
+/** Starts one application process for each entry in `plan.delaysMs`, and enables network faults. */
 export async function startFleet<Tables extends Definitions>(
   { world, cluster }: Parts,
   tables: Tables,
@@ -32,7 +33,7 @@ export async function startFleet<Tables extends Definitions>(
   return fleet
 }
 
-/** Verifies the indexes against the rows, then closes the surviving processes. */
+/** Checks that the indexes match the rows, then shuts down the processes that are still running. */
 export async function stopFleet<Tables extends Definitions>(
   { world }: Parts,
   fleet: readonly Process<Tables>[],

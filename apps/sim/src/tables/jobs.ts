@@ -12,8 +12,8 @@ const PREFIX = 'hooks/'
 const TABLES = { jobs: queue<null>(), ended: table<string>() }
 const CALLS = 16
 /**
- * Time allowed for draining the queue. Must be shorter than the worker's full rescan interval, or a
- * rescan would hide bugs that skip jobs.
+ * Time limit for the workers to empty the queue. Workers periodically rescan the entire queue,
+ * which would hide a bug that skips jobs, so this limit must be shorter than the rescan interval.
  */
 const DRAIN_MS = 20_000
 

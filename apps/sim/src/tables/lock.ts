@@ -1,6 +1,6 @@
 /**
- * Tests fencing. Any client can steal the lock, and a transaction that lost the lock must not
- * commit.
+ * Helpers for testing fencing tokens. Clients steal a lock from each other, and a transaction must
+ * not commit after its client has lost the lock.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
 import type { Revision } from '@coracle/test-fixtures/tables'

@@ -1,6 +1,6 @@
 /**
- * Runs the same migration from all processes during concurrent writes, lock loss and a process
- * crash.
+ * Tests that a migration updates each row exactly once. All processes run the migration while a
+ * client edits rows. Partway through, the migration lock is deleted and a process may crash.
  */
 import { table, typed } from '@coracle/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'

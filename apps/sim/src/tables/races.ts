@@ -1,6 +1,9 @@
 /**
- * Tests conflict detection by making exactly one change between a transaction's reads and its
- * commit. Under heavy load, unrelated conflicts would trigger a retry and hide a missing check.
+ * Scenarios that test conflict detection. Each makes a single change after a transaction has read
+ * its data but before it commits.
+ *
+ * There is no background load. Other writes would make the transaction retry anyway, which would
+ * hide an undetected conflict.
  */
 import { newRow, pretendFull, randomSteps, type Step } from '@coracle/test-fixtures/tables'
 import type { Event } from './events.ts'
@@ -25,8 +28,8 @@ export const RACES: Readonly<Record<string, Event>> = {
     ]
     const neighbours = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
     await race(a, neighbours, async () => {
-      // Write a row with the same value in the unique field, so that the first transaction violates
-      // the constraint.
+      // Insert a conflicting row from another process, so that the first transaction in the batch
+      // violates the unique index.
       if (world.random.chance(0.7))
         await b?.call([{ type: 'put', key: 0, row: newRow(1, 'red', 2) }])
     })
@@ -67,8 +70,9 @@ export const RACES: Readonly<Record<string, Event>> = {
   },
 
   /**
-   * A restore undoes a write while a live query is disconnected. Unrelated writes then advance the
-   * revision past its old value. The query must still detect the rollback when it reconnects.
+   * Checks that a live query notices a restore that happened while it was disconnected. The
+   * scenario writes unrelated keys after the restore, so the query cannot rely on seeing a lower
+   * revision.
    */
   async 'a restore takes a write back'(deployment) {
     const { services, world, cluster } = deployment

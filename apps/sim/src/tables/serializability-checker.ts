@@ -28,14 +28,19 @@ export interface Operation {
   readonly steps: readonly Step[]
   /** The calling process. */
   readonly caller?: object
-  /** Whether this is a local read, which is only guaranteed to see its own process's commits. */
+  /**
+   * Whether the operation is a read with `consistency: 'local'`. Such a read may be stale, but must
+   * see earlier writes from the same process.
+   */
   readonly isLocal?: boolean
-  /** Logical timestamps of the invocation and the response. */
+  /** Logical time at which the operation started. */
   readonly calledAt: number
   returnedAt: number
   /**
-   * `open` means still in flight. `failed` means that the transaction is known not to have
-   * committed.
+   * The result of the operation, or its status if it has no result:
+   * - `pending`: still in flight.
+   * - `unknown`: may or may not have committed.
+   * - `failed`: did not commit.
    */
   outcome: 'open' | 'unknown' | 'failed' | { readonly output: Output; readonly hasThrown: boolean }
 }
@@ -97,16 +102,16 @@ export class SerializabilityChecker {
   }
 
   /**
-   * Resets the checker after the database is restored or cleared. Later operations must see all of
-   * `history`.
+   * Resets the checker after the database is restored or cleared. `history` contains the revisions
+   * that are still in the database.
    */
   beginTimeline(history: readonly Revision[]): void {
     this.#since = { moment: this.mark(), logged: readLog(history).length }
   }
 
   /**
-   * Checks the operations from the last restore or reset up to logical time `until`. Returns the
-   * resulting rows.
+   * Checks all operations since the database was last restored or cleared, up to logical time
+   * `until`. Returns the expected table contents.
    */
   check(history: readonly Revision[], until: number): Rows {
     const log = readLog(history)
@@ -121,8 +126,8 @@ export class SerializabilityChecker {
           other.returnedAt < calledAt &&
           (!operation.isLocal || (other.caller === operation.caller && places.has(other.id))),
       )
-      // After a restore or reset, a local read may return the old data until its process commits a
-      // new transaction.
+      // Skip a local read if its process has not written anything since the database was restored
+      // or cleared. Such a read is allowed to return the old data.
       if (operation.isLocal && before.length === 0) continue
       const floor = Math.max(this.#since.logged, ...before.map(({ place }) => place))
       const place = places.get(operation.id)
@@ -194,8 +199,8 @@ export class SerializabilityChecker {
         this.#violated('outcome', operation, 'has the result of another attempt')
       return place
     }
-    // The operation wrote nothing, so place it at the earliest point in the serial order where the
-    // state matches the values it read.
+    // A read-only operation has no position in the commit order. Find the earliest database state
+    // that matches the values it read.
     for (let at = floor; at < states.length; at++) {
       if (isSame(runOnModel(states[at] as Rows, steps).output, outcome.output)) return at
       if ((this.#operations[log[at]?.id ?? -1]?.calledAt ?? 0) > returnedAt) break
@@ -214,8 +219,9 @@ export class SerializabilityChecker {
 }
 
 /**
- * Extracts the transactions in commit order. A delete-only transaction writes no `log` row, so it
- * is identified by the marker row that it deletes.
+ * Returns the committed transactions in commit order. Most are found by the row that they insert
+ * into the `log` table. Delete-only transactions are found by the row that they delete from the
+ * `tokens` table.
  */
 export function readLog(history: readonly Revision[]): Logged[] {
   return history.flat().flatMap(({ type, pair }) => {

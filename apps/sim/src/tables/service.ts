@@ -1,4 +1,4 @@
-/** An application process with a database handle, clients, a queue worker and a live query. */
+/** A simulated application process. It runs transactions, a queue worker and a live query. */
 import { ClientError } from '@coracle/etcd-client'
 import {
   type OpenDatabase,
@@ -66,8 +66,8 @@ export interface CallOptions {
   /** Aborts the request after this delay. */
   readonly abortMs?: number
   /**
-   * Whether the transaction also writes a padding row that takes up more than half of the maximum
-   * request size.
+   * Whether to pad the transaction to more than half of the maximum request size. Two such
+   * transactions cannot be batched together.
    */
   readonly isLarge?: boolean
 }
@@ -131,9 +131,10 @@ export class Service {
   }
 
   /**
-   * Runs a delete-only transaction after the `meanwhile` callback has exhausted the storage quota.
-   * A full database rejects puts, so the transaction records its commit by deleting a marker row
-   * instead of inserting a `log` row.
+   * Deletes a row while the database is full. `fillDatabase` exhausts the storage quota.
+   *
+   * Other transactions record their commit by inserting a `log` row, but a full database rejects
+   * inserts. This transaction deletes a marker row from the `tokens` table instead.
    */
   async deleteOnly(key: number, meanwhile: () => Promise<AsyncDisposable>): Promise<void> {
     const operation = this.#checker.begin([{ type: 'delete', key }])

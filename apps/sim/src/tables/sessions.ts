@@ -1,6 +1,6 @@
 /**
- * Tests row expiry under clock skew, using a table of login sessions. Processes let sessions
- * expire, reuse their tokens, or remove their expiry time.
+ * Tests row expiry under clock skew, using a table of login sessions. The processes create
+ * sessions, reuse the tokens of expired sessions, and make some sessions permanent.
  */
 import { Clock } from '@coracle/etcd-client/carrier'
 import { table, typed } from '@coracle/tables'
@@ -19,8 +19,8 @@ const TABLES = {
   }),
 }
 /**
- * Duration of a slow transaction callback. Long enough that the other transactions in its batch
- * commit without it.
+ * How long a slow transaction callback sleeps. This is longer than a commit batch waits for a
+ * callback, so the slow transaction commits separately.
  */
 const SLOW_MS = 300
 
@@ -35,8 +35,8 @@ export async function expireSessions(parts: Parts): Promise<void> {
   for (const { link } of others) link.skewMs = world.random.pick([0, 100, 2_000])
   await Promise.all(fleet.map((member) => sessions.use(member)))
 
-  // Make the deletion of expired rows race with a session renewal by a process whose clock is
-  // behind.
+  // Set up a race: just before one process deletes an expired session, another process renews it.
+  // The second process still considers the session valid because its clock is behind.
   await Promise.all([sessions.open(slowest, 1_500), sessions.open(slowest, 1_500)])
   for (const { link } of others) link.beforeCommit = () => sessions.keep(slowest, sessions.latest)
   const countRows = async (): Promise<number> =>
@@ -53,7 +53,7 @@ export async function expireSessions(parts: Parts): Promise<void> {
 }
 
 class Sessions {
-  /** Keys of the sessions whose expiry time was removed. */
+  /** Keys of the sessions that were made permanent. */
   readonly kept = new Set<number>()
   latest = 0
   readonly #world: World

@@ -9,10 +9,7 @@ import { RACES } from './races.ts'
 import { expireSessions } from './sessions.ts'
 import { World } from './world.ts'
 
-/**
- * Runs application processes against real tables and cluster members during faults, overload and
- * restores.
- */
+/** Simulates applications that use `@coracle/tables` during faults, overload and restores. */
 export function simulateTables(options: {
   readonly seed: number
   readonly traceLines: number

@@ -6,16 +6,16 @@ export interface Plan {
   /** One-way latency from each process to the cluster. */
   readonly delaysMs: readonly number[]
   /**
-   * Number of clients per process, each running one transaction at a time. If 0, the scenarios in
-   * races.ts run instead.
+   * Number of concurrent clients per process. If it is 0, there is no background load, and the
+   * simulation runs the scenarios in races.ts.
    */
   readonly callers: number
   /** Fraction of requests that are lost, delayed or duplicated. */
   readonly faults: number
-  /** Mean pause inside a slow transaction callback. */
+  /** Mean time that a slow transaction callback sleeps. */
   readonly pauseMs: number
   readonly maxTxnOps: number
-  /** Whether the processes also have a worker and a live query. */
+  /** Whether each process also runs a queue worker and a live query. */
   readonly hasFollowers: boolean
 }
 
