@@ -113,6 +113,6 @@ function wholeNumberOrNone(name: string, text: string | undefined): number {
 function wholeNumber(name: string, text: string): number {
   const number = Number(text)
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(number))
-    throw new TypeError(`--${name} must be a whole number, not ${text}`)
+    throw new TypeError(`--${name} must be a non-negative integer, not ${text}`)
   return number
 }

@@ -39,7 +39,7 @@ async function main(): Promise<number> {
     ({ name }) => args.names.length === 0 || args.names.some((prefix) => name.startsWith(prefix)),
   )
   if (chosen.length === 0) {
-    console.error(`no mutation has a name with ${args.names.join(' or ')}`)
+    console.error(`no mutation name starts with ${args.names.join(' or ')}`)
     return 2
   }
   if (!(await passesUnchanged(chosen))) return 1
@@ -83,7 +83,7 @@ async function passesUnchanged(chosen: readonly Mutation[]): Promise<boolean> {
   for (const mutation of new Map(chosen.map((each) => [each.machine, each])).values()) {
     const { found } = await simulateMutant(mutation, unchanged, { seeds: 1, workers: 1 })
     if (found === null) continue
-    console.error(`the machine ${mutation.machine} fails without any mutation: ${found.rule}`)
+    console.error(`the ${mutation.machine} simulation fails without any mutation: ${found.rule}`)
     return false
   }
   return true
@@ -115,7 +115,7 @@ function parse(): {
 function atLeastOne(name: string, text: string): number {
   const number = Number(text)
   if (!Number.isSafeInteger(number) || number < 1)
-    throw new TypeError(`--${name} must be a whole number from 1, not ${text}`)
+    throw new TypeError(`--${name} must be a positive integer, not ${text}`)
   return number
 }
 

@@ -53,7 +53,7 @@ export function runSeed(
     const answer = (report: Report): void => end(() => resolve(report))
     const crash = (cause: unknown): void => fail('no crash', cause)
     const leave = (code: number): void => crash(new Error(`the thread exited with code ${code}`))
-    const late = new Error(`the simulation did not end within ${timeoutMs / 1_000} s`)
+    const late = new Error(`the simulation did not finish within ${timeoutMs / 1_000} s`)
     const check = (): void => {
       if (spentMs() >= timeoutMs) fail('termination', late)
     }

@@ -47,7 +47,7 @@ export class RecordedWorld {
   async eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
     const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.#timing.electionMs
     while (!(await isTrue())) {
-      if (this.clock.now >= deadline) this.violated('liveness', `it never happened that ${what}`)
+      if (this.clock.now >= deadline) this.violated('liveness', `timed out waiting until ${what}`)
       await this.clock.sleep(this.#timing.tickMs)
     }
   }

@@ -73,7 +73,7 @@ describe('parseArguments', () => {
     [['--transport', 'pigeon', '--seed', '1']],
     [['--sead', '1']],
     [['1']],
-  ])('rejects %j', (args) => {
+  ])('rejects the invalid arguments %j', (args) => {
     expect(() => parseArguments(args, 2)).toThrow(TypeError)
   })
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { kvWorkload } from '../src/kv-workload.ts'
 
-test('simulated revision bumps never reach the maximum revision in a long run', async () => {
+test('the key-value workload does not overflow the revision number in a long run', async () => {
   const workload = kvWorkload()
   const machine = workload.open()
   const put = (index: number) =>
@@ -12,7 +12,7 @@ test('simulated revision bumps never reach the maximum revision in a long run', 
   expect(await put(10_000)).toEqual(['9999'])
 })
 
-test('the store and its snapshots handle revision increases that exceed 32 bits', async () => {
+test('the key-value store stays consistent when its revision jumps by more than 2^32', async () => {
   const workload = kvWorkload()
   const machine = workload.open()
   const expected = new Map<string, string>()

@@ -15,7 +15,7 @@ test.each(Object.keys(SCENARIOS))(
 )
 
 test.each(['node', 'cluster'] as const)(
-  'the %s API stays available on saturated, high-latency links',
+  'reads and writes succeed on a saturated, high-latency network (API: %s)',
   (product) =>
     expectLive({
       scenario: 'no fault',
@@ -27,7 +27,7 @@ test.each(['node', 'cluster'] as const)(
     }),
 )
 
-test('is deterministic for a given seed', async () => {
+test('the liveness simulation is deterministic for a given seed', async () => {
   const run = () => simulateLiveness({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })

@@ -13,7 +13,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const all = await mutations()
 
 describe('mutations', () => {
-  test('include at least one patch for every bug category', () => {
+  test('every bug category has at least one mutation', () => {
     const groups = new Set(all.map(({ name }) => name.split('.')[0]))
     for (let group = 1; group <= 12; group += 1) expect(groups).toContain(`T${group}`)
     expect(all.length).toBeGreaterThanOrEqual(25)

@@ -33,7 +33,7 @@ function leads({ member }: Host): boolean {
   return member?.node.status().role === 'leader'
 }
 
-test('preserves the quorum when a leader shuts down immediately after its election', () =>
+test('the cluster keeps its quorum when a newly elected leader shuts down', () =>
   runScript(5, async (deployment, leader, [successor, ...others]) => {
     const { world } = deployment
     await deployment.retire(others.slice(0, 2))
@@ -67,14 +67,14 @@ test('a restarted voter is not demoted when another voter is replaced', () =>
       }),
     }
     deployment.start(restarted!, options)
-    await deployment.world.eventually('it has restarted', () => restarted!.member !== null)
+    await deployment.world.eventually('the member restarted', () => restarted!.member !== null)
     deployment.drop(replaced!)
     await deployment.startAll(deployment.addHosts(1))
-    deployment.checkVotersRun('after the start of the successor')
+    deployment.checkVotersRun('after the replacement started')
     expect(deployment.membership?.voters).toContain(restarted!.member!.node.id)
   }))
 
-test('is deterministic for a given seed', async () => {
+test('the operator simulation is deterministic for a given seed', async () => {
   const run = () => simulateOperator({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })

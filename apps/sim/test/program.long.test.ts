@@ -21,7 +21,7 @@ function run(...args: readonly string[]): Promise<{ code: number | null; output:
 }
 
 describe('pnpm sim', () => {
-  test('produces the same event hash with any number of threads', async () => {
+  test('produces the same results with any number of threads', async () => {
     const alone = await run('--seeds', '4', '--workers', '1')
     const together = await run('--seeds', '4', '--workers', '3')
     expect(alone).toMatchObject({ code: 0, output: expect.stringContaining('4 of 4 seeds') })

@@ -7,7 +7,7 @@ import { ELECTION_MS } from '../src/replicas/plan.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 import { World } from '../src/replicas/world.ts'
 
-test('the convergence check waits for a removed member to be replaced', async () => {
+test('Clients.finish() waits until a removed member has been replaced', async () => {
   const world = new World(2, 0)
   const ledger = new Ledger(world)
   const fleet = new Fleet(world, ledger)
@@ -35,17 +35,17 @@ test('the convergence check waits for a removed member to be replaced', async ()
   expect((await world.run(run(), { seed: 2, plan: world.plan })).violation).toBeNull()
 })
 
-test('is deterministic for a given seed', async () => {
+test('the replica simulation is deterministic for a given seed', async () => {
   const run = () => simulateReplicas({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })
 
-test('the steps in the error message recover a cluster in which no replica starts after a bug fix', async () => {
+test('the recovery procedure works when no replica can start after a code change', async () => {
   let wasTaken = false
   for (let seed = 1; seed <= 300 && !wasTaken; seed += 1) {
     const { violation, coverage } = await simulateMistakes({ seed, traceLines: 0 })
     expect(violation).toBeNull()
-    wasTaken = 'scenario: the way out of a refusal' in coverage
+    wasTaken = 'scenario: recovery from a startup failure' in coverage
   }
   expect(wasTaken).toBe(true)
 })

@@ -27,7 +27,7 @@ describe('runSeed', () => {
   test.each([
     ['throws', 'throw new Error("broken")', LONG, 'no crash'],
     ['exits', 'process.exit(3)', LONG, 'no crash'],
-    ['does not answer', '', SHORT, 'termination'],
+    ['does not respond', '', SHORT, 'termination'],
     ['loops forever', 'for (;;);', SHORT, 'termination'],
   ])('rejects if the worker %s', async (_, deed, limits, rule) => {
     await expect(runSeed(thread(deed), 7, limits)).rejects.toMatchObject({

@@ -37,7 +37,7 @@ export async function checkCommitDelay({ world, victim, healthy }: Deployment): 
     for (const { id, address, node } of healthy) {
       const matchIndex = peers.find((peer) => peer.id === id)?.matchIndex ?? Infinity
       if ((node?.status().commitIndex ?? 0) < Math.min(commitIndex, matchIndex))
-        world.violated('commit index is not delayed', `${address} receives it behind the backlog`)
+        world.violated('commit index is not delayed', `the commit index reached ${address} late`)
     }
   }
 }

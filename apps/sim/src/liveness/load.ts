@@ -37,7 +37,7 @@ export class SustainedLoad {
       if (elections > maxElections)
         world.violated('elections stop', `${elections} elections under a constant fault`)
       if ([...this.#pending].some(({ atMs }) => world.clock.now - atMs > MAX_REQUEST_MS))
-        world.violated('every request completes', 'a request outlived its timeout')
+        world.violated('every request completes', 'a request did not complete within its timeout')
       for (const host of healthy) this.#checkLog(host)
     }
   }

@@ -68,7 +68,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       victim.start()
     },
     verify({ world, victim }) {
-      if (!victim.isRemoved) world.violated('removed member stops', 'the learner still runs')
+      if (!victim.isRemoved) world.violated('removed member stops', 'the learner is still running')
     },
   },
 
@@ -81,7 +81,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     inject: slowDownDisk,
     verify({ world, victim, leader }) {
       if (leader === victim)
-        world.violated('leadership transfers complete', 'the slow member still leads')
+        world.violated('leadership transfers complete', 'the slow member is still the leader')
     },
   },
 

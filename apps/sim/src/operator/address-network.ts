@@ -103,14 +103,14 @@ export class AddressNetwork {
       },
       sendSnapshot: (message, open, { signal }) =>
         new Promise((resolve, reject) => {
-          const fail = (): void => reject(new Error('the connection has ended'))
+          const fail = (): void => reject(new Error('the connection was closed'))
           const receiver = reach(message.to)
           if (!receiver?.handlers) return fail()
           receiver.transfers.add(fail)
           signal.addEventListener('abort', fail)
           receiver.handlers
             .onSnapshot(message, (held) =>
-              this.#isListening(own) ? open(held) : Promise.reject(new Error('the sender is gone')),
+              this.#isListening(own) ? open(held) : Promise.reject(new Error('the sender is down')),
             )
             .finally(() => signal.removeEventListener('abort', fail))
             .then(resolve, reject)

@@ -22,7 +22,7 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
     await deployment.startAll([first])
     await deployment.startAll(deployment.addHosts(1))
     if (deployment.membership?.voters.length !== 1)
-      world.violated('never two voters', 'the second member has a vote')
+      world.violated('never two voters', 'the second member became a voter')
     if (world.random.chance(0.5))
       await deployment.rollOut(async () => {
         await first.close()
@@ -36,7 +36,7 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
    * copied from a disk image. The hosts must not form a cluster until the operator has wiped all
    * disks except one.
    */
-  async 'each ran alone'(deployment) {
+  async 'bootstrap with leftover standalone data'(deployment) {
     const { world } = deployment
     const hosts = addFounders(deployment)
     const [first, ...others] = hosts as [Host, ...Host[]]
@@ -49,7 +49,7 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
     await deployment.launch(hosts)
     await world.pass(5)
     if (hosts.some(({ member }) => member !== null))
-      world.violated('one cluster', 'a member that ran alone serves beside the data of another')
+      world.violated('one cluster', 'a member started although another host has conflicting data')
     for (const host of hosts) host.kill()
     for (const host of others) host.wipe()
     for (const host of hosts) host.mayBeRefused = false
@@ -72,13 +72,16 @@ export async function restore(original: Deployment, name: string): Promise<Deplo
   restored.tickets = original.tickets
   await restored.startAll(restored.hosts)
   if (restored.clusterId === original.clusterId)
-    world.violated('a restore is another cluster', 'it has the id of the original')
+    world.violated(
+      'a restore is another cluster',
+      'the restored cluster has the same ID as the original',
+    )
   return restored
 }
 
 export async function runAlone(host: Host, { world }: Deployment): Promise<void> {
   host.start({ address: '' }, () => {})
-  await world.eventually(`${host.address} runs alone`, () => host.member !== null)
+  await world.eventually(`${host.address} is running standalone`, () => host.member !== null)
   await host.close()
 }
 

@@ -105,7 +105,7 @@ export class Deployment {
 
   /** Resolves once all hosts are ready and the cluster has the expected voters. */
   async whole(): Promise<void> {
-    await this.world.eventually(`${this.name} is whole with ${this.voters} voters`, () => {
+    await this.world.eventually(`${this.name} is healthy with ${this.voters} voters`, () => {
       if (!this.hosts.every(({ member }) => member?.health().isReady)) return false
       const { voters = [], outgoing = [] } = this.membership ?? {}
       const voting = this.hosts.filter(({ member }) => voters.includes(member?.node.id ?? ''))
@@ -126,10 +126,10 @@ export class Deployment {
     const sinceMs = world.clock.now
     const ticket: { value?: number } = {}
     let attempt: RunningMember<number> | null = null
-    await world.eventually('a call is answered', () => {
+    await world.eventually('a request succeeded', () => {
       if (ticket.value !== undefined) return true
       if (mustSucceed && world.clock.now - sinceMs > CALL_TIMEOUTS * ELECTION_MS + TICK_MS)
-        world.violated('a rollout fails no call', `a call from ${sinceMs} ms has no answer`)
+        world.violated('a rollout fails no call', `a request sent at ${sinceMs} ms got no response`)
       const serving = this.hosts.flatMap(({ member }) => member ?? [])
       const isPatient = world.random.chance(0.7)
       if (serving.length === 0 || (isPatient && attempt !== null && serving.includes(attempt)))
@@ -148,7 +148,10 @@ export class Deployment {
     })
     world.tally.acknowledged += 1
     if (ticket.value !== (this.tickets += 1))
-      world.violated('exact count', `${this.name} gave ${ticket.value} for ${this.tickets}`)
+      world.violated(
+        'exact count',
+        `${this.name} returned ${ticket.value}, expected ${this.tickets}`,
+      )
   }
 
   /** Runs `steps` while a client keeps sending requests. */
@@ -172,13 +175,16 @@ export class Deployment {
       ({ id }) => voters.includes(id) && !this.hosts.some(({ member }) => member?.node.id === id),
     )
     if (absent !== undefined)
-      this.world.violated('a rollout keeps the tolerance', `${absent.address} votes ${moment}`)
+      this.world.violated(
+        'a rollout keeps the tolerance',
+        `${absent.address} is down but still a voter ${moment}`,
+      )
   }
 
   #checkCluster({ address }: Host, member: RunningMember<number>): void {
     const { clusterId } = member.health()
     this.clusterId ??= clusterId
     if (clusterId !== null && clusterId !== this.clusterId)
-      this.world.violated('one cluster', `${address} serves another cluster than ${this.name}`)
+      this.world.violated('one cluster', `${address} is not in cluster ${this.name}`)
   }
 }

@@ -45,7 +45,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    * A member is stopped and replaced by a host with a copy of its disk. When the original host
    * restarts, it must be rejected.
    */
-  async 'return after a copy'(deployment) {
+  async 'restart a member after its clone replaced it'(deployment) {
     const original = deployment.world.random.pick(deployment.hosts)
     await original.close()
     deployment.drop(original)
@@ -59,7 +59,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await awaitRefusals([original], deployment)
   },
 
-  async 'add a member that ran alone'(deployment) {
+  async 'add a member with standalone data'(deployment) {
     const host = deployment.createHost()
     await runAlone(host, deployment)
     host.mayBeRefused = true
@@ -68,7 +68,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /** The initial members restart with empty disks after other members replaced them as voters. */
-  async 'founders return empty'(deployment) {
+  async 'initial members restart with empty disks'(deployment) {
     const { world, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false
     const founders = hosts.slice()
@@ -88,7 +88,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    * Two of the three members lose their data. Because of a stale DNS record, they reach an empty
    * host when they try to contact the third member. They must not bootstrap a new cluster.
    */
-  async 'lose a majority, with a stale name'(deployment) {
+  async 'lose a majority with a stale DNS record'(deployment) {
     const { world, addresses, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false
     const sorted = hosts.toSorted((a, b) => a.address.localeCompare(b.address))
@@ -120,7 +120,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await recoverMember({ storage: host.openDisk() })
     deployment.start(host)
     await world.pass(6)
-    if (host.member !== null) world.violated('one cluster', 'a recovered member serves beside it')
+    if (host.member !== null)
+      world.violated('one cluster', 'a recovered member is serving alongside the original cluster')
     host.wipe()
     await deployment.startAll([host])
     return undefined
@@ -176,11 +177,14 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
 }
 
 async function awaitRefusals(hosts: readonly Host[], { world }: Deployment): Promise<void> {
-  await world.eventually(`${hosts.map(({ address }) => address).join()} got a refusal`, () => {
-    const serving = hosts.find(({ member }) => member !== null)
-    if (serving !== undefined) world.violated('mistakes are refused', `${serving.address} serves`)
-    return hosts.every(({ refusal }) => refusal !== null)
-  })
+  await world.eventually(
+    `${hosts.map(({ address }) => address).join()} exited with an error`,
+    () => {
+      const serving = hosts.find(({ member }) => member !== null)
+      if (serving !== undefined) world.violated('mistakes are refused', `${serving.address} serves`)
+      return hosts.every(({ refusal }) => refusal !== null)
+    },
+  )
 }
 
 function drawName({ addresses }: Deployment): string {

@@ -32,7 +32,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
    * All voters and learners shut down at almost the same time. The cluster must recover when only
    * the original voters restart.
    */
-  async 'stop all at once'(deployment) {
+  async 'stop all members concurrently'(deployment) {
     const { world, founders, hosts } = deployment
     if (world.plan.loss > 0 || founders.length !== hosts.length) return false
     const learners = deployment.addHosts(world.random.pick([1, 2, 4]))
@@ -106,7 +106,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
    * A dead member must be removed after `removeAfterMs`, even if the leader changes several times
    * during that period.
    */
-  async 'a machine is gone'(deployment) {
+  async 'a host fails permanently'(deployment) {
     const { world } = deployment
     if (world.plan.loss > 0) return false
     await withPolicy(deployment, { removeAfterMs: 30 * ELECTION_MS }, async () => {

@@ -22,7 +22,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         await host.close()
         host.wipe()
         await deployment.startAll([host])
-        deployment.checkVotersRun(`after the start of ${host.address}`)
+        deployment.checkVotersRun(`after ${host.address} started`)
       }
     })
   },
@@ -39,7 +39,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         deployment.drop(host)
         await deployment.startAll(deployment.addHosts(1))
         if (!isKilled || deployment.hosts.length === deployment.voters)
-          deployment.checkVotersRun(`after the start of the successor of ${host.address}`)
+          deployment.checkVotersRun(`after the replacement for ${host.address} started`)
       })
     }
   },
@@ -51,7 +51,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         await deployment.startAll(deployment.addHosts(1))
         await host.close()
         deployment.drop(host)
-        deployment.checkVotersRun(`after the close of ${host.address}`)
+        deployment.checkVotersRun(`after ${host.address} shut down`)
       }
     })
   },

@@ -43,7 +43,7 @@ export class Clients {
     )
     const applied = this.#refused.find((id) => this.#ledger.history.includes(id))
     if (applied !== undefined)
-      world.violated('call outcome', `operation ${applied} was refused, but applied`)
+      world.violated('call outcome', `operation ${applied} was rejected but still applied`)
   }
 
   /**
@@ -101,7 +101,7 @@ export class Clients {
     world.tally.acknowledged += 1
     this.#acknowledged = Math.max(this.#acknowledged, position + 1)
     if (this.#ledger.history[position] !== id)
-      world.violated('call outcome', `operation ${id} resolved with ${position}, where it is not`)
+      world.violated('call outcome', `operation ${id} returned the wrong position ${position}`)
   }
 
   async #read(replica: LedgerReplica): Promise<void> {

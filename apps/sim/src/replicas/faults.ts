@@ -37,7 +37,7 @@ export async function injectFaults<Running extends AnyReplica>(
       host.crash()
       clock.after(duration(), () => fleet.hosts.includes(host) && host.start())
     },
-    'power loss of all'() {
+    'cluster-wide power loss'() {
       for (const host of fleet.hosts) host.crash()
       for (const host of fleet.hosts) host.start()
     },

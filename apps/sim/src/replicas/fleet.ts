@@ -40,7 +40,7 @@ export class Fleet<Running extends AnyReplica> {
    * other members, and the number of voters is back to normal.
    */
   whole(): Promise<void> {
-    return this.#world.eventually('the cluster is whole', () =>
+    return this.#world.eventually('the cluster is healthy', () =>
       this.hosts.every(({ replica }) => {
         const members = replica?.status().members ?? []
         return (

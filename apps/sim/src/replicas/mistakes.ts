@@ -91,7 +91,7 @@ class BuggyRollout implements Program<BankReplica> {
       // replica failed to start, because the cluster may then lack a quorum until all hosts have
       // the fix.
       await world.eventually(
-        `${host.address} serves the mended code`,
+        `${host.address} is running the fixed code`,
         () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
       )
     }
@@ -104,7 +104,7 @@ class BuggyRollout implements Program<BankReplica> {
    * down cleanly, and then deploys the fix.
    */
   async #followRecoverySteps(): Promise<void> {
-    this.#world.record('scenario: the way out of a refusal', 'begins')
+    this.#world.record('scenario: recovery from a startup failure', 'begins')
     await this.#stopAll({ isCrash: true })
     this.#deployEverywhere()
     await this.#fleet.whole()
@@ -118,7 +118,10 @@ class BuggyRollout implements Program<BankReplica> {
     await this.#stopAll({ isCrash: world.random.chance(0.6) })
     this.#deployEverywhere()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
-    await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
+    await world.eventually(
+      'all replicas started, or one failed to start',
+      () => this.#wasRefused || serves(),
+    )
     await world.clock.sleep(2 * ELECTION_MS)
     // After a crash, starting with changed code should fail with an error. Test this only in a
     // single-member cluster. In a larger cluster, both versions briefly run side by side, and the
@@ -134,7 +137,10 @@ class BuggyRollout implements Program<BankReplica> {
     this.#deployed.clear()
     for (const host of hosts) host.start()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
-    await this.#world.eventually('all serve, or all refuse', () => serves() || this.#allRefuse)
+    await this.#world.eventually(
+      'all replicas started, or all failed to start',
+      () => serves() || this.#allRefuse,
+    )
     if (this.#allRefuse) await this.#followRecoverySteps()
   }
 
@@ -162,7 +168,7 @@ class BuggyRollout implements Program<BankReplica> {
       host.isHeld = true
       this.#restart(host, isCrash)
     }
-    await this.#world.eventually('all have stopped', () => hosts.every(({ isDown }) => isDown))
+    await this.#world.eventually('all replicas stopped', () => hosts.every(({ isDown }) => isDown))
     for (const host of hosts) host.isHeld = false
   }
 

@@ -74,7 +74,7 @@ export class PaymentClients {
     if (lost !== undefined) world.violated('call outcome', `payment ${lost} is lost`)
     const applied = this.#refused.find((id) => ids.includes(id))
     if (applied !== undefined)
-      world.violated('call outcome', `payment ${applied} was refused, but applied`)
+      world.violated('call outcome', `payment ${applied} was rejected but still applied`)
   }
 
   /** Returns the payment IDs if all replicas have the same state, or null otherwise. */
@@ -128,7 +128,7 @@ export class PaymentClients {
     world.fingerprint.addData(balance)
     this.#balances.set(position, first)
     if (first === balance) return
-    const why = `the balance after payment ${position} was ${first}, and is ${balance}`
+    const why = `the balance after payment ${position} changed from ${first} to ${balance}`
     this.#change ??= why
     if (!DIVERGING.includes(this.#mistake)) world.violated('replicas that serve agree', why)
   }

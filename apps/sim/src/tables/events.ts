@@ -11,7 +11,7 @@ export type Event = (deployment: Deployment) => Promise<unknown>
 export const EVENTS: Readonly<Record<string, Event>> = {
   'a backup': (deployment) => deployment.backUp(),
   'a restore': (deployment) => deployment.restore(),
-  'the database is emptied': (deployment) => deployment.empty(),
+  'the database is cleared': (deployment) => deployment.empty(),
 
   async 'an index is dropped too early'(deployment) {
     const { db } = new Service(deployment, 1, { hasIndexes: false })
@@ -33,13 +33,13 @@ export const EVENTS: Readonly<Record<string, Event>> = {
     await (await cluster.admin.leader()).restart()
   },
 
-  async 'a member is cut off'({ cluster: { admin }, world }) {
+  async 'a member is partitioned'({ cluster: { admin }, world }) {
     await admin.partition([world.random.pick(admin.members)])
     await world.clock.sleep(world.random.whole(10, 100))
     await admin.heal()
   },
 
-  async 'a process is cut off'({ services, world }) {
+  async 'a process is disconnected'({ services, world }) {
     const { random } = world
     await random.pick(services).cutOff(random.pick(['refused', 'silent']), random.whole(10, 200))
   },

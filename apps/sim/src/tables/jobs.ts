@@ -113,14 +113,14 @@ function check(world: World, history: readonly Revision[], limit: number): void 
     }
     for (const group of ['a', 'b'])
       if (list(`jobs/!running ${group} `).length > limit)
-        world.violated('limit of a group', `more than ${limit} jobs of ${group} run`)
+        world.violated('limit of a group', `more than ${limit} jobs are running in group ${group}`)
     const pointers = list('jobs.keys/')
     const keyed = [...jobs].filter(([, { key }]) => key !== undefined).map(([place]) => place)
     if (!isSame(pointers.map(([, place]) => place).sort(), keyed.sort()))
       world.violated('keys of jobs', 'keyed jobs and their pointers do not match one to one')
     for (const [key, place] of pointers)
       if (!key.includes(' !') && state.has(`jobs.claims/${jobs.get(place)?.id}`))
-        world.violated('keys of jobs', `the job that holds ${key} does not wait`)
+        world.violated('keys of jobs', `the running job still holds the deduplication key ${key}`)
     for (const [place, { id, key }] of jobs)
       if (
         key !== undefined &&

@@ -40,7 +40,7 @@ export async function migrateRows(parts: Parts): Promise<void> {
     // Delete the lock instead of waiting for its lease to expire.
     await cluster.admin.client.delete({ prefix: `${FLEET_PREFIX}.locks/` })
   }
-  await world.eventually('the migration has ended', () =>
+  await world.eventually('the migration finished', () =>
     [...running].every(({ link }) => !link.isAlive),
   )
 
@@ -50,7 +50,7 @@ export async function migrateRows(parts: Parts): Promise<void> {
   if (wrong !== undefined)
     world.violated('exactly once', `a migration left ${JSON.stringify(wrong)}`)
   if (all.reduce((sum, { value }) => sum + value.edits, 0) !== edits)
-    world.violated('serializability', 'a migration has overwritten an edit')
+    world.violated('serializability', 'a migration overwrote an edit')
   await stopFleet(parts, fleet, ['rows.byVisits'])
 }
 

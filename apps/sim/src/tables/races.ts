@@ -11,7 +11,7 @@ import { Service } from './service.ts'
 import type { World } from './world.ts'
 
 export const RACES: Readonly<Record<string, Event>> = {
-  async 'a transaction overtakes another'({ services: [a, b], world }) {
+  async 'two transactions race'({ services: [a, b], world }) {
     await race(a, [readThenWrite(world)], async () => await b?.call(randomSteps(world.below)))
   },
 
@@ -19,7 +19,7 @@ export const RACES: Readonly<Record<string, Event>> = {
    * Commits three transactions in one batch. The first writes a key, the second scans a range
    * containing that key, and the third reads the key directly.
    */
-  async 'a batch of neighbours is overtaken'({ services: [a, b], world }) {
+  async 'a write races with a batch of transactions'({ services: [a, b], world }) {
     const key = world.below(24)
     const list: Step = { type: 'list', from: world.below(key + 1), limit: 24, reverse: false }
     const first: Step[] = [
@@ -35,7 +35,7 @@ export const RACES: Readonly<Record<string, Event>> = {
     })
   },
 
-  async 'a deletion overtakes a transaction'({ services: [a, b], world, cluster }) {
+  async 'a deletion races with a transaction'({ services: [a, b], world, cluster }) {
     const key = world.below(24)
     await race(a, [readThenWrite(world)], async () => {
       if (world.random.chance(0.5)) await b?.call([{ type: 'delete', key }])
@@ -43,7 +43,7 @@ export const RACES: Readonly<Record<string, Event>> = {
     })
   },
 
-  async 'a new index overtakes old code'(deployment) {
+  async 'an index build races with a write from old code'(deployment) {
     const { services, world } = deployment
     const old = new Service(deployment, 1, { hasIndexes: false })
     await old.db.dropIndex('rows.byColor')
@@ -74,7 +74,7 @@ export const RACES: Readonly<Record<string, Event>> = {
    * scenario writes unrelated keys after the restore, so the query cannot rely on seeing a lower
    * revision.
    */
-  async 'a restore takes a write back'(deployment) {
+  async 'a restore rolls back a write'(deployment) {
     const { services, world, cluster } = deployment
     const saved = await deployment.backUp()
     await services[0]?.call([{ type: 'put', key: world.below(24), row: newRow(1, 'red') }])

@@ -132,7 +132,11 @@ export class SerializabilityChecker {
       const floor = Math.max(this.#since.logged, ...before.map(({ place }) => place))
       const place = places.get(operation.id)
       if (place !== undefined && place <= floor)
-        this.#violated('real time', operation, 'is before a call that had ended')
+        this.#violated(
+          'real time',
+          operation,
+          'is ordered before a call that completed before it started',
+        )
       if (returnedAt >= until) continue
       ended.push({
         operation,
@@ -140,7 +144,7 @@ export class SerializabilityChecker {
       })
     }
     if (findUnheld(history, (revision) => readLog([revision]).flatMap(({ held }) => held ?? [])))
-      this.#world.violated('fencing', 'a transaction has committed without its lock')
+      this.#world.violated('fencing', 'a transaction committed without holding its lock')
     const done = readPuts(history, 'done')
     if (new Set(done).size < done.length)
       this.#world.violated('exactly once', 'a job was finished twice')
@@ -162,7 +166,7 @@ export class SerializabilityChecker {
         this.#violated(
           'serializability',
           operation,
-          `read ${JSON.stringify(output)}, and alone ${JSON.stringify(alone.output)}`,
+          `read ${JSON.stringify(output)}, but serial execution reads ${JSON.stringify(alone.output)}`,
         )
       seen.add(id)
       states.push(alone.rows)
@@ -191,7 +195,7 @@ export class SerializabilityChecker {
       this.#violated(
         'outcome',
         operation,
-        hasCommitted ? 'has resolved, and is lost' : 'has failed, and is committed',
+        hasCommitted ? 'succeeded but was not committed' : 'failed but was committed',
       )
     if (typeof outcome === 'string') return floor
     if (place !== undefined) {
@@ -208,7 +212,7 @@ export class SerializabilityChecker {
     this.#violated(
       'serializability',
       operation,
-      `read ${JSON.stringify(outcome.output)}, which was never so while it ran`,
+      `read ${JSON.stringify(outcome.output)}, which matches no state during the call`,
     )
     return floor
   }

@@ -216,7 +216,7 @@ export class Service {
     let hasEnded = false
     this.#world.clock.after(timeoutMs + GRACE_MS, () => {
       if (!hasEnded && this.link.isAlive)
-        this.#world.violated('termination', `call ${id} has outlasted its timeout`)
+        this.#world.violated('termination', `call ${id} did not complete within its timeout`)
     })
     return call.finally(() => (hasEnded = true))
   }

@@ -48,7 +48,7 @@ export async function expireSessions(parts: Parts): Promise<void> {
   const left = (await slowest.db.read((tables) => tables.sessions.list())).map(({ key }) => key)
   const kept = [...sessions.kept].sort((a, b) => a - b)
   if (!isSame(left, kept))
-    world.violated('expiry', `[${kept.join()}] were kept, and [${left.join()}] are left`)
+    world.violated('expiry', `expected sessions [${kept.join()}], found [${left.join()}]`)
   await stopFleet(parts, fleet, ['sessions.byToken', 'sessions._expiry'])
 }
 
@@ -94,7 +94,7 @@ class Sessions {
     if (leftMs === null) return
     this.kept.add(key)
     if (pauseMs > 0 && leftMs < 0)
-      this.#world.violated('expiry', `session ${key} was kept ${-leftMs} ms after its end`)
+      this.#world.violated('expiry', `session ${key} was renewed ${-leftMs} ms after it expired`)
   }
 
   async #look(member: Member): Promise<void> {

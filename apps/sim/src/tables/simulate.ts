@@ -44,11 +44,11 @@ async function settle(deployment: Deployment): Promise<void> {
   const { world, checker, services } = deployment
   deployment.stopCallers()
   for (const { link } of services) link.faults = 0
-  await world.eventually('every call has ended', () => checker.open.length === 0)
+  await world.eventually('all calls completed', () => checker.open.length === 0)
   // Wait for delayed requests to arrive.
   await world.clock.sleep(200)
   const code = await world.random.pick(services).call(AUDIT)
-  if (code !== null) world.violated('liveness', `the last call has failed with ${code}`)
+  if (code !== null) world.violated('liveness', `the final call failed with ${code}`)
   const rows = checker.check(await deployment.readHistory(), Infinity)
   if (world.plan.hasFollowers) await awaitFollowers(deployment, rows)
 }
