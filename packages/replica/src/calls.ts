@@ -14,13 +14,13 @@ export interface CallOptions {
    */
   readonly idempotencyKey?: string | undefined
   /**
-   * Declares that the call reduces the state size. Such a call is accepted even if the state
-   * exceeds `maxStateBytes`.
+   * Set this option for a command that deletes data. The call is then accepted even if the state
+   * has reached `maxStateBytes`.
    */
   readonly shrinks?: boolean | undefined
   /**
-   * Cancels the wait and rejects with the abort reason. The command may still be applied, at most
-   * once.
+   * Aborting this signal rejects the call with the abort reason. The command is not cancelled, and
+   * may still be applied once.
    */
   readonly signal?: AbortSignal | undefined
 }

@@ -10,12 +10,13 @@ export interface Context<State> {
   /** The replicated state. Commands mutate it in place. */
   readonly state: State
   /**
-   * The proposing replica's wall-clock time, in milliseconds since the Unix epoch. Not monotonic,
-   * so use timers for durations.
+   * The wall-clock time on the replica that submitted the command, in milliseconds since the Unix
+   * epoch. This time can go backwards between commands, so use `timers` to measure durations.
    */
   readonly now: number
   /**
-   * Returns a uniform random number in [0, 1), seeded from the log. Not cryptographically secure.
+   * Returns a uniform random number in [0, 1). Every replica gets the same numbers. Not
+   * cryptographically secure.
    */
   readonly random: () => number
   readonly timers: Timers
@@ -33,7 +34,10 @@ export interface Timers {
   has(name: string): boolean
 }
 
-/** Synchronous, deterministic functions with at most one argument. */
+/**
+ * A state machine's commands, by name. A command is a synchronous, deterministic function that
+ * takes a context and at most one argument.
+ */
 export type Commands<State> = Record<string, (context: Context<State>, argument: never) => unknown>
 
 export interface Machine<State extends object = object, Own = unknown> {
@@ -60,8 +64,8 @@ export interface Machine<State extends object = object, Own = unknown> {
 }
 
 /**
- * Describes how to upgrade from the previous state machine version. After the upgrade, the next
- * application release can omit these fields.
+ * Describes how to upgrade from the previous state machine version. You can remove these fields
+ * once the cluster has upgraded.
  */
 export interface Upgrade<Previous extends object, State> {
   /**
@@ -70,17 +74,19 @@ export interface Upgrade<Previous extends object, State> {
    */
   readonly previous?: Machine<Previous>
   /**
-   * Converts the previous version's state to this version's shape. Must be deterministic. Omit this
-   * function if the shape is unchanged, because during a rollout it forces reads to copy and
-   * migrate the state.
+   * Converts the previous version's state to this version's format. Must be deterministic.
+   *
+   * Omit this function if the format is unchanged. During a rolling upgrade, reads have to run it
+   * on a copy of the state, which makes them slower.
    */
   readonly migrate?: ((state: Previous) => State) | undefined
 }
 
 /**
- * Type-checks the commands at compile time. The check is skipped if `Own` is a generic type
- * parameter. TypeScript then substitutes the parameter's constraint, so a string index signature
- * indicates the generic case.
+ * Checks at compile time that commands are synchronous and match their input schemas.
+ *
+ * The check is skipped when `Own` is an unresolved type parameter. In that case TypeScript
+ * evaluates the constraint `Commands`, which is recognised by its string index signature.
  */
 export type Checked<Own> = {
   readonly generic: unknown
@@ -100,8 +106,8 @@ type Demands<Own> = {
 }
 
 /**
- * Allows the check to use an indexed access type. A conditional type would wrongly reject commands
- * with a generic return type.
+ * A lookup table that is used in place of a conditional type. TypeScript cannot resolve a
+ * conditional type for a command with a generic return type, and would reject the command.
  */
 type Passes = { readonly yes: unknown }
 

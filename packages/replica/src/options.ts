@@ -15,8 +15,8 @@ export interface ReplicaLimits {
   /** Timeout for a call or read, including retries. Default 30 s. */
   readonly timeoutMs: number
   /**
-   * Maximum number of calls in flight. Calls over the limit are rejected. A completed call still
-   * counts towards the limit until all earlier calls have completed. Default 100000.
+   * Maximum number of pending calls. Further calls are rejected. The count includes every call
+   * since the oldest unfinished call, even if the later calls have completed. Default 100000.
    */
   readonly maxPendingCalls: number
   /** Minimum retention time for idempotency keys. Default 5 min. */
@@ -26,9 +26,15 @@ export interface ReplicaLimits {
    * are rejected. Default 8 MiB.
    */
   readonly maxIdempotencyBytes: number
-  /** Interval between consistency checks while the state is changing. Default 1 min. */
+  /**
+   * How often replicas compare their state hashes to detect divergence. The check is skipped if the
+   * state is unchanged. Default 1 min.
+   */
   readonly checkIntervalMs: number
-  /** Encoded state size that raises the `state-large` alarm. Default: half of `maxStateBytes`. */
+  /**
+   * The `state-large` alarm is raised when the encoded state reaches this size. Default: half of
+   * `maxStateBytes`.
+   */
   readonly warnStateBytes: number
   /**
    * Maximum size of the encoded state. At the limit, only calls with `shrinks: true` are accepted.
@@ -54,7 +60,10 @@ export interface ReplicaOptions extends ClusterOptions, Partial<ReplicaLimits> {
    *   replay does not reproduce the original command results.
    */
   readonly onDivergence?: 'stop' | 'alarm'
-  /** The clock used for `now`, in milliseconds since the Unix epoch. Default: the system clock. */
+  /**
+   * The clock that supplies `context.now` to commands. Must return milliseconds since the Unix
+   * epoch. Default: `Date.now`.
+   */
   readonly wallClock?: () => number
 }
 
@@ -63,7 +72,10 @@ export interface Settings extends Required<ReplicaLimits> {
   readonly location: string | undefined
   readonly node: NodeOptions
   readonly electionMs: number
-  /** How long a cleanly stopped learner can block an upgrade. */
+  /**
+   * How long an upgrade waits for a learner that was shut down cleanly. After this time, the
+   * cluster upgrades without the learner.
+   */
   readonly absenceMs: number
   readonly environment: Environment
   readonly log: Log
@@ -84,8 +96,8 @@ export const DEFAULT_LIMITS: Required<ReplicaLimits> = {
 const DEFAULT_ABSENCE_MS = 30_000
 
 /**
- * Maximum snapshot age, in consistency check intervals. Limits how much of the log a busy replica
- * must replay after a crash.
+ * The default `snapshotAgeMs` is this multiple of `checkIntervalMs`. Regular snapshots limit how
+ * much of the log must be replayed after a crash.
  */
 const CHECKS_PER_SNAPSHOT = 10
 

@@ -1,4 +1,4 @@
-/** Each callback must run in the `AsyncLocalStorage` context in which it was passed to the API. */
+/** Tests which `AsyncLocalStorage` context is active in commands, migrations and selectors. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { memoryStorage } from '@coracle/storage-memory'
 import { expect, test } from 'vitest'

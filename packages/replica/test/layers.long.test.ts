@@ -16,9 +16,8 @@ const DISKS: Record<string, (location: string) => { open(): Storage }> = {
   level: (location) => ({ open: () => levelStorage({ location, fsync: false }) }),
 }
 
-// TLS is disabled here and covered by the @coracle/cluster tests. All members share one event loop,
-// so on a slow machine the per-request handshakes would exceed the election timeout and prevent a
-// stable leader.
+// The transports run without TLS, which the @coracle/cluster tests cover. All members share one
+// event loop here, so on a slow machine TLS handshakes would cause election timeouts.
 const NETWORKS = {
   memory: () => ({ network: inProcessNetwork(memoryNetwork()) }),
   TCP: () => ({ insecure: true, transport: tcpTransport }),

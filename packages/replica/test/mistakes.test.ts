@@ -24,8 +24,8 @@ const THREE = ['a', 'b', 'c']
 
 describe('a single replica restarted with changed code', () => {
   /**
-   * Makes two calls, because the checksum of the first result is written to the log with the second
-   * call.
+   * Runs two commands and crashes the replica. The second command is needed because its log entry
+   * carries the checksum of the first command's result.
    */
   async function crashAfterCalls(machine: ReturnType<typeof withAdd>) {
     const run = clusterOf(['a'], { electionTicks: 2 })
@@ -92,7 +92,9 @@ describe('a single replica restarted with changed code', () => {
     const edited = withAdd(({ state }, by) => void (state.count += by + by))
     const refactored = withAdd(({ state }, by) => void (state.count = by + state.count))
 
-    /** Crashes the replica after the call's checksum has been written to the log. */
+    /**
+     * Runs a command, waits until the state checksum is in the log, and then crashes the replica.
+     */
     async function crashAtRest() {
       const run = clusterOf(['a'], { electionTicks: 2, checkIntervalMs: 3_600_000 })
       const { commands, read, status } = await run('a', silent(1))
@@ -220,8 +222,8 @@ describe('a field that initial() defines but the current state lacks', () => {
   const next = { version: 2, previous: plain }
 
   /**
-   * In a two-member cluster, restarts one member with each state machine in turn. Returns the final
-   * state.
+   * Deploys each state machine in turn to one member of a two-member cluster, and returns the final
+   * state. The step `'drop'` deletes the `beta` field instead.
    */
   async function deploy(...steps: (Machine<Flags, typeof commands> | 'drop')[]) {
     const run = clusterOf(['a', 'b'])

@@ -75,8 +75,8 @@ async function closeAll(replicas: readonly { close(): Promise<void> }[]): Promis
 }
 
 /**
- * Writes the data directory fixture. In the 0.2.0 fixture, the second note is stored only in the
- * log. In later fixtures, that note is also in the shutdown snapshot.
+ * Creates the data directories for a fixture. In the fixture from release 0.2.0, the second `note`
+ * command exists only in the log. Later releases take a snapshot at shutdown, which includes it.
  */
 async function write(parent: string): Promise<void> {
   const first = await startAll(counter, parent)
@@ -96,7 +96,10 @@ async function write(parent: string): Promise<void> {
   }
 }
 
-/** Verifies the data common to all fixtures, and returns the fixture-specific values. */
+/**
+ * Starts replicas on a fixture and checks their state. Returns the values that differ between
+ * fixtures: member ids, timestamps and random numbers.
+ */
 async function open(parent: string): Promise<object> {
   const replicas = await startAll(notebook, parent)
   const inventory = []
@@ -134,8 +137,8 @@ test.each(released.releases())(
 )
 
 /**
- * Waits until every replica's log contains the given strings in order. The strings can name entry
- * types, because those names are stored as plain text.
+ * Waits until every replica's log files contain the given strings in order. Entry types such as
+ * `check` are stored as plain text, so they can be searched for.
  */
 async function untilLogged(parent: string, ...words: string[]): Promise<void> {
   const pattern = new RegExp(words.join('.*'), 's')
@@ -173,8 +176,8 @@ async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
   await commands.addBare()
   await commands.note(everyKindOfValue(), { idempotencyKey: 'last call' })
   await untilLogged(running, 'last call', 'check', 'report')
-  // Wait until the state checksum is in the log. The checksum lets replay be verified even if a
-  // future compiler changes the commands' source text.
+  // Wait until the state checksum is in the log. A future compiler may emit different source text
+  // for the commands, and the replica then needs this checksum to accept the replayed state.
   await untilLogged(running, 'last call', 'receipt', 'seal')
   await writeFile(join(running, 'backup'), backup())
   const stamps = await read((state) => state.stamps)

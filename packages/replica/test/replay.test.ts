@@ -53,8 +53,9 @@ async function apply(local: LocalState, first: number, entries: readonly Entry[]
 }
 
 /**
- * Restarts member `a` from a snapshot, replays the entries and returns the verification result.
- * `snapshot` selects whether the snapshot was taken while idle or at shutdown.
+ * Restarts member `a` with changed code and replays the entries on top of a snapshot. Returns the
+ * reason to distrust the resulting state, if any. Pass `'final'` to use a snapshot taken at
+ * shutdown.
  */
 async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   const [before, after] = [create(previous), create(edited)]

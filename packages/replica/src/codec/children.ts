@@ -17,8 +17,8 @@ export function childrenOf(container: object): readonly unknown[] {
 }
 
 /**
- * Formats the path segment for the child at index `at`, as in `state.seats.get("a1")`. For objects
- * and Maps, `key` is the child's key.
+ * Returns the accessor expression for one element of a container, such as `[0]`, `.name` or
+ * `.get("a1")`. `at` is an index into the list returned by `childrenOf`.
  */
 export function stepTo(container: object, at: number, key: unknown): string {
   if (Array.isArray(container)) return `[${at}]`

@@ -6,14 +6,17 @@ import { finish, type Work } from './work.ts'
 
 type Entries = Iterator<readonly [unknown, unknown], undefined>
 
-/** Maps originals to their copies. Sharded to avoid long rehashing pauses. */
+/**
+ * Maps each original object to its copy. The entries are split across several Maps, because
+ * resizing one huge Map would block the event loop.
+ */
 type Copies = Map<object, object>[]
 
 const SLICE_VALUES = 8_192
 
 /**
- * Deep-copies a state. Functions and class instances are copied by reference instead of being
- * rejected, so that a migration can repair a state that contains such values.
+ * Deep-copies a value. Functions and class instances are kept by reference. They are not valid in a
+ * state, but a migration must be able to copy such a state in order to repair it.
  */
 export function* clone<Value>(value: Value, shards: Copies = []): Work<Value> {
   const open: { readonly made: object; readonly entries: Entries }[] = []
@@ -43,15 +46,15 @@ export function* clone<Value>(value: Value, shards: Copies = []): Work<Value> {
   return root
 }
 
-/** Like `clone`, but copies each top-level field synchronously on first access. */
+/** Returns a lazy deep copy of the state. Each top-level field is copied when it is first read. */
 export function cloneLazily(state: object): object {
   if (classify(state) !== 'Object') return finish(clone(state))
   const shards: Copies = []
   const made = {}
   for (const [key, value] of Object.entries(state)) {
     const settle = (own: unknown): unknown => {
-      // If the object is frozen, the property cannot be redefined. The getter then stays in place
-      // and returns the cached copy.
+      // Replace the getter with a plain property. This has no effect if the caller froze the
+      // object, but the getter still returns the same copy each time.
       Reflect.defineProperty(made, key, { value: own, writable: true })
       return own
     }

@@ -47,7 +47,7 @@ class Decoder {
     this.root = this.#value()
   }
 
-  /** Decodes for one time slice. Returns true if input remains. */
+  /** Decodes a limited amount of input. Returns true if there is more to decode. */
   continue(): boolean {
     const frames = this.#frames
     const end = this.#tokens.pos() + SLICE_BYTES
@@ -62,7 +62,8 @@ class Decoder {
   }
 
   /**
-   * Decodes the next value. Containers are returned empty and filled later, which allows cycles.
+   * Decodes the next value. An array, object, Map or Set is returned empty and filled in later, so
+   * that its elements can refer back to it.
    */
   #value(): unknown {
     const { type, value } = this.#tokens.next()

@@ -13,7 +13,8 @@ export interface EncodeOptions {
   /** Output size limit. Encoding throws {@link TooLarge} as soon as the limit is exceeded. */
   readonly maxBytes?: number
   /**
-   * How to handle null-prototype objects. The default, `plain`, encodes them as ordinary objects.
+   * How to encode objects with a null prototype: as ordinary objects (`plain`, the default), with
+   * the null prototype preserved (`kept`), or by throwing a TypeError (`refused`).
    */
   readonly bare?: 'plain' | 'kept' | 'refused'
   /** Replacer function, applied to each object before encoding. */
@@ -23,7 +24,10 @@ export interface EncodeOptions {
 export interface Encoded {
   readonly chunks: readonly Uint8Array[]
   readonly bytes: number
-  /** Whether any encoded object was frozen or sealed. Decoded objects are always mutable. */
+  /**
+   * Whether the input contained a frozen or sealed object. The encoding does not preserve that
+   * property.
+   */
   readonly hasFrozen: boolean
 }
 
@@ -67,13 +71,17 @@ export function* encodeInSlices(
     const encoder = new Encoder(root, shared, options)
     encoder.value(value)
     while (encoder.continue()) yield
-    // An object that is referenced more than once must be tagged at its first occurrence. If the
-    // first pass found such objects, a second pass is needed.
+    // Encode the value a second time if it contains shared references. CBOR requires a tag on the
+    // first occurrence of a shared object, but the first pass only notices the sharing at the
+    // second occurrence.
     if (isLast || shared.size === 0) return encoder.encoded
   }
 }
 
-/** Uses an explicit stack, because recursion could overflow on some replicas but not on others. */
+/**
+ * A non-recursive encoder. With recursion, a deeply nested value could overflow the call stack on
+ * some replicas but not on others.
+ */
 class Encoder {
   readonly #root: string
   /** Objects found so far that are referenced more than once. */
@@ -96,7 +104,7 @@ class Encoder {
     return { chunks: this.#writer.chunks, bytes: this.#writer.length, hasFrozen: this.#hasFrozen }
   }
 
-  /** Encodes for one time slice. Returns true if work remains. */
+  /** Encodes a limited amount of input. Returns true if there is more to encode. */
   continue(): boolean {
     const frames = this.#frames
     const end = this.#writer.length + SLICE_BYTES

@@ -2,11 +2,12 @@
 import { types } from 'node:util'
 
 /**
- * `bare` is an object with no inherited properties, as created by query string and route parsers.
+ * The object types that the codec supports. `bare` means an object without inherited properties,
+ * such as `Object.create(null)`. Query string parsers often return such objects.
  */
 export type Kind = 'Object' | 'bare' | 'Array' | 'Map' | 'Set' | 'Date' | 'Uint8Array' | 'Buffer'
 
-/** Maps this realm's built-in prototypes to their kinds. */
+/** Maps each supported built-in prototype to its type name. */
 const KINDS = new Map<unknown, Kind>(
   // eslint-disable-next-line no-restricted-globals -- the class, not the clock
   [Object, Array, Map, Set, Date, Uint8Array, Buffer].map((type) => [

@@ -8,7 +8,7 @@ import { HEAD_BYTES } from './writer.ts'
  */
 export type Packed = undefined | null | boolean | number | string | Uint8Array
 
-/** Throws a TypeError if the value cannot be encoded. */
+/** Makes an immutable copy of a value. Throws a TypeError if the value cannot be encoded. */
 export function pack(value: unknown, root: string, options?: EncodeOptions): Packed {
   if (value === undefined || value === null) return value
   if (typeof value === 'number' || typeof value === 'boolean') return value

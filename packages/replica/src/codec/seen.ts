@@ -7,18 +7,19 @@ import { types } from 'node:util'
 const SET_SIZE = 1 << 16
 const SHARDS = 251
 /**
- * When choosing an object's shard, hash at most this many properties and this many characters of
- * each property.
+ * Limits the cost of `chooseShard`, which hashes only the first 4 properties of an object and the
+ * last 4 characters of a string.
  */
 const SAMPLES = 4
 
 /**
- * A set of objects, sharded to avoid long rehashing pauses. The shard depends on an object's
- * contents, so objects must not be mutated after they are added.
+ * Tracks the objects that the encoder has visited. The set is sharded, because resizing one huge
+ * Set would block the event loop. Objects are assigned to shards by content, so they must not be
+ * mutated after they are added.
  */
 export class Seen {
   readonly #first = new Set<object>()
-  /** Each shard is a list of Sets, because many similar objects can hash to the same shard. */
+  /** Each shard is a list of Sets. When a Set reaches `SET_SIZE`, a new Set is appended. */
   readonly #shards: Set<object>[][] = []
 
   /**
@@ -38,7 +39,10 @@ export class Seen {
   }
 }
 
-/** Hashes a sample of the object's contents, because JavaScript exposes no identity hash. */
+/**
+ * Chooses a shard by hashing a few of the object's properties. JavaScript provides no way to hash
+ * an object's identity.
+ */
 export function chooseShard(value: object, keys: readonly string[] | null): number {
   let hash = types.isDate(value) ? Number(value) % SHARDS : 0
   for (let at = 0; at < SAMPLES; at++) {

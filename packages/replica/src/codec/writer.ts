@@ -1,4 +1,6 @@
-/** CBOR major types (RFC 8949, section 3.1), shifted into position for the initial byte. */
+/**
+ * CBOR major types (RFC 8949, section 3.1). They occupy the top three bits of an item's first byte.
+ */
 export const MAJOR = {
   unsigned: 0x00,
   negative: 0x20,

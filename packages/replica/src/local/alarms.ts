@@ -9,8 +9,8 @@ export interface Alarm extends LogEvent {
     | 'migration-failed'
     | 'upgrade-waiting'
   /**
-   * Returns a copy of the state that the replica discarded when it was repaired. Available on the
-   * `diverged` alarm after the repair.
+   * Returns a copy of the state that this replica had before it was repaired. Only a `diverged`
+   * alarm has this function, and only after the repair.
    */
   readonly readState?: () => unknown
 }

@@ -15,13 +15,16 @@ const CAUSES =
   'a command is not deterministic, stores a module-level object, or differs between members'
 
 /**
- * Tracks whether this replica has diverged. The replica serves no requests while divergence is
- * suspected.
+ * Tracks whether this replica's state has diverged from the rest of the cluster. A replica that may
+ * have diverged stops serving requests until its state is verified or repaired.
  */
 export class DivergenceState {
   /** Why the state may have diverged, or null if no divergence is suspected. */
   finding: Finding | null = null
-  /** The state digest that this replica computed for the latest consistency check. */
+  /**
+   * The hash of this replica's state in the latest consistency check, and the log index of that
+   * check.
+   */
   own: { readonly check: LogIndex; readonly digest: string } | null = null
   /** Whether any consistency check has completed since startup. */
   wasCompared = false
@@ -35,7 +38,10 @@ export class DivergenceState {
    * detect a stalled consistency check.
    */
   progressAtMs: number
-  /** Whether a snapshot is required because replay would not reproduce the current state. */
+  /**
+   * Whether the replica must take a snapshot soon. This is the case when replaying the log would
+   * not rebuild the current state, for example after a repair.
+   */
   isUnsaved = false
   repairs = 0
   readonly #settings: Settings
@@ -69,16 +75,16 @@ export class DivergenceState {
   }
 
   /**
-   * Compares this replica's state digest with the digests that voters reported. Throws `DIVERGED`
-   * if the replica must stop.
+   * Compares this replica's state hash with the hashes that the voters reported. If this replica
+   * has diverged and `onDivergence` is `'stop'`, throws `DIVERGED`.
    */
   compare(comparison: Comparison): void {
     if (this.own === null) return
     const { check, digest } = this.own
     const verdict = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
-    // The state that the cluster chose cannot be encoded, so it cannot be sent to other replicas.
-    // No repair is possible, so do not mark this replica as diverged.
+    // The cluster agreed on a state that cannot be serialised, so no member can send that state to
+    // this replica. Do not start a repair that could never finish.
     if (agreed === INVALID)
       return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
     if (verdict === 'confirmed') return this.#confirm(comparison)
@@ -117,8 +123,8 @@ export class DivergenceState {
   }
 
   /**
-   * Creates the startup error for a replica that diverged during log replay and cannot fetch the
-   * correct state from another member.
+   * Creates the error that aborts startup when log replay produced the wrong state and no other
+   * member can supply the correct state.
    */
   refusal({ why, isMissing }: Finding): ReplicaError {
     return new ReplicaError(
@@ -135,8 +141,8 @@ export class DivergenceState {
     this.finding = null
     this.sources = []
     this.wasCompared = true
-    // Keep the alarm if apparently healthy replicas disagreed and the leader had to choose between
-    // their states.
+    // Clear the alarm, unless the leader had to break a tie between replicas that all appeared
+    // healthy.
     if (ruling === undefined || trusted.every(([, digest]) => digest === ruling))
       this.#alarms.clear('diverged')
   }

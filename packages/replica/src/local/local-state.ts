@@ -45,14 +45,17 @@ const CHUNK_BYTES = 256 << 10
 /** Yield to the event loop after applying this many bytes of log entries. */
 const SLICE_BYTES = 128 << 10
 /**
- * Maximum state size for computing a checksum. The limit is low because the checksum may be
- * recomputed on every Raft tick.
+ * A state checksum is written to the log only if the state is at most this large. The limit is low
+ * because the state may be hashed on every Raft tick.
  */
 const MAX_CHECKSUM_BYTES = 64 << 10
 /** Retry delay after an encoding failure, in election timeouts. */
 const RETRY_TIMEOUTS = 10
 
-/** The Raft state machine. Wraps the replicated state with replica-local bookkeeping. */
+/**
+ * The state machine that the Raft node runs. It passes log entries to the `Interpreter`, and also
+ * keeps data that is not replicated, such as alarms and size measurements.
+ */
 export class LocalState implements StateMachine<LocalResult> {
   readonly durableIndex = 0
   readonly interpreter: Interpreter
@@ -61,22 +64,28 @@ export class LocalState implements StateMachine<LocalResult> {
   readonly size: StateSize
   readonly divergence: DivergenceState
   readonly uptime: Uptime
-  /** Serialises state access. All mutations and full-state reads must run through this queue. */
+  /**
+   * A task queue that prevents the state from changing while it is being encoded or copied. Every
+   * task that modifies or traverses the state must run in this queue.
+   */
   readonly slicer: TimeSlicer
   readonly release: Release
-  /** A random id that lets this process recognise its own registration entry in the log. */
+  /**
+   * A random id for this process. It is included in the `register` log entry, so that the process
+   * can recognise its own entry.
+   */
   readonly process: number
-  /** The value of the local uptime clock when the replicated clock last advanced. */
+  /** The value of `uptime.now()` when the replicated clock was last updated. */
   tickedAtMs = 0
   /**
-   * Calls whose results on this replica differ from the results that the caller received. Cleared
-   * once a consistency check is proposed.
+   * Calls that returned a different result here than on the replica that submitted them. Setting
+   * this field triggers a consistency check.
    */
   mismatch: readonly Call[] | null = null
   /** Set during shutdown, after pending calls have drained. */
   isClosing = false
   incoming: IncomingTransfer | null = null
-  /** Snapshot chunks waiting to be proposed. */
+  /** Snapshot chunks that still have to be sent to diverged replicas through the Raft log. */
   outgoing: SnapshotChunk[] = []
   readonly #versions: Versions
   readonly #settings: Settings
@@ -174,7 +183,7 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
-  /** Measures the state size, unless another task took a measurement after this task was queued. */
+  /** Measures the state size if a measurement is due. */
   *maybeMeasure(): Work<void> {
     if (this.size.isMeasurementDue) yield* this.measure()
   }
@@ -204,8 +213,8 @@ export class LocalState implements StateMachine<LocalResult> {
       const entry = (
         isSmall ? decode(command.data) : yield* decodeInSlices([command.data])
       ) as Entry
-      // Finish verifying the replayed state first, because applying this process's registration
-      // entry may add fields to the state.
+      // This process's own `register` entry marks the end of log replay. Verify the state checksum
+      // before applying the entry, because the entry may add fields to the state.
       if (entry.type === 'register' && entry.process === this.process)
         this.#replay?.reachedEnd(entry.member, this.interpreter.replicated, () =>
           this.#digestSmall(),
@@ -220,8 +229,8 @@ export class LocalState implements StateMachine<LocalResult> {
       if (command.index > (this.incoming?.transfer ?? Infinity))
         yield* this.#receive(entry, command)
       bytes += command.data.length
-      // Yield to the event loop even after the last entry. Otherwise, callers would resume in the
-      // same iteration and could extend the stall by encoding their next large argument.
+      // Yield to the event loop, even if this was the last entry. Otherwise the caller would resume
+      // immediately and might block the loop again by submitting another large command.
       if (bytes > SLICE_BYTES) {
         bytes = 0
         yield
@@ -247,7 +256,8 @@ export class LocalState implements StateMachine<LocalResult> {
     if (entry.type === 'receipt') this.#compareOutcomes(entry)
     const result = yield* interpreter.apply(entry, index)
     if (entry.type === 'tick' && result === true) this.tickedAtMs = this.uptime.now()
-    // A clock update can also change the state size, by expiring idempotency keys.
+    // A `tick` entry can shrink the state without running user code, because it removes expired
+    // idempotency keys.
     if (interpreter.revision !== revision || entry.type === 'tick') this.size.changed(data.length)
     return result
   }
@@ -263,8 +273,8 @@ export class LocalState implements StateMachine<LocalResult> {
     const { replicated } = this.interpreter
     if (entry.type === 'register' && entry.process === this.process)
       yield* this.#endReplay(entry.member)
-    // Skip consistency checks during log replay. Each old check has either completed or will be run
-    // again.
+    // Ignore consistency checks during log replay. A check from before the restart has either
+    // finished already or will be repeated.
     if (this.#replay !== null) return
     if (entry.type === 'register' || entry.type === 'unregister') {
       this.#receipts.retain(replicated.sessions)
@@ -278,7 +288,8 @@ export class LocalState implements StateMachine<LocalResult> {
     } else if (entry.type === 'transfer') yield* this.#beginTransfer(entry.source, index)
     else if (entry.type === 'upgrade') {
       this.alarms.clear('migration-failed')
-      // The migration may have made the state encodable again.
+      // Allow the next snapshot immediately. The migration may have removed a value that made
+      // earlier snapshots fail.
       this.#retryAtMs = -Infinity
       const message = `version ${entry.version} is running`
       this.#settings.log({ level: 'info', type: 'upgraded', message })
@@ -289,8 +300,8 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#replay === null) return
     const finding = yield* this.#replay.conclude(this.interpreter.replicated)
     if (finding !== null) this.divergence.replayed(finding)
-    // Request a snapshot now. Otherwise, the log would mix calls from the old and new application
-    // code, and neither version could replay the whole log.
+    // The application code changed, so take a snapshot soon. Otherwise the log would contain calls
+    // made with both the old and the new code, and neither could safely replay it after a crash.
     else if (!this.#replay.isConsistent) this.divergence.isUnsaved = true
     this.#replay = null
     this.#member = member
@@ -316,8 +327,9 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Receives a snapshot from another replica. After the last chunk, restores the snapshot and
-   * reapplies the log entries that follow the snapshot.
+   * Handles a log entry while a snapshot is being received from another replica. When the last
+   * chunk arrives, restores the snapshot and reapplies the entries that were committed during the
+   * transfer.
    */
   *#receive(entry: Entry, command: Command): Work<void> {
     const { incoming, interpreter } = this
@@ -353,9 +365,9 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Uses the snapshot size to estimate the state size. The estimate is too high because snapshots
-   * also contain cached results, so the state is measured exactly if the estimate reaches the
-   * limit.
+   * Uses the size of a snapshot as an estimate of the state size. A snapshot is larger than the
+   * state because it includes cached command results. If the estimate reaches `maxStateBytes`, an
+   * exact measurement is therefore scheduled.
    */
   #measuredSnapshot(bytes: number): void {
     const { maxStateBytes } = this.#settings

@@ -9,13 +9,14 @@ interface Computed {
 }
 
 /**
- * Detects divergence by comparing this replica's command results with the results that callers
- * received.
+ * Detects divergence by comparing command results between replicas. The replica that submitted a
+ * batch writes a checksum of its results to the log, and every replica compares that checksum with
+ * its own.
  */
 export class Receipts {
   /**
-   * Local command results that still need to be compared with the results that the caller received.
-   * Keyed by session id, then by batch sequence number.
+   * Checksums of local results, kept until the submitting replica's checksum arrives. Keyed by
+   * session id, then by batch sequence number.
    */
   readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
 
@@ -38,7 +39,8 @@ export class Receipts {
       batches.delete(receipts[at] as number)
       if (computed !== undefined && computed.sum !== receipts[at + 1]) differing ??= computed.calls
     }
-    // Drop batches that the caller has abandoned, because their result checksums will never arrive.
+    // Discard older batches that the submitting replica no longer waits for, for example after a
+    // timeout. It will never send checksums for them.
     for (const sequence of batches.keys()) {
       if (entry.type === 'receipt' || sequence >= entry.floor) break
       batches.delete(sequence)

@@ -9,7 +9,10 @@ import type { Replicated } from '../state/interpreter.ts'
 import type { Alarms } from './alarms.ts'
 import type { StateSize } from './size.ts'
 
-/** Must be a dotfile, because the storage layer rejects other unknown files in its directory. */
+/**
+ * The file that the diverged state is saved to. The name starts with a dot because the storage
+ * layer rejects unknown files in the data directory unless they are hidden.
+ */
 const FILE = '.diverged.cbor'
 /**
  * Maximum state size for computing a diff. Diffing a larger state would block the event loop for
@@ -47,8 +50,8 @@ function locate({ discarded, state, size }: Repair): string {
     const path = differenceOf([discarded.state, state], 'state')
     return path === null ? '' : `, which differed at ${path}`
   } catch {
-    // Omit the diff, because a command stored an unencodable value after the repair. A separate
-    // alarm reports that value.
+    // The diff failed because the state contains a value that cannot be encoded. The
+    // `state-invalid` alarm reports that problem.
     return ''
   }
 }

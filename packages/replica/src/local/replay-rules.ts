@@ -9,19 +9,21 @@ export interface ReplayFacts {
   readonly differing: readonly Call[] | null
   /** Replayed commands (or `onTimer`) whose source code changed since they first ran. */
   readonly edited: Set<string>
-  /** Whether a caller received a result from any replayed command whose source code has changed. */
+  /**
+   * Whether any call to a command in `edited` had already returned its result to the application.
+   */
   readonly wasAcknowledged: boolean
   /** Whether this member's previous process shut down cleanly with `close`. */
   readonly wasClosed: boolean
   /**
-   * Whether replicas had already diverged before the restart. If so, no version of the code can
-   * reproduce all logged results.
+   * Whether the members already had different code or different states before the restart. In that
+   * case, a mismatch during replay is expected.
    */
   readonly membersDisagreed: boolean
   readonly wasTransferred: boolean
   /**
-   * Whether the state contained an unencodable value. If so, rolling back the code to take a
-   * snapshot would not work.
+   * Whether the state contained a value that cannot be encoded. In that case, the previous process
+   * was unable to take a snapshot at shutdown.
    */
   readonly wasInvalid: boolean
   readonly wasThawed: boolean
@@ -31,7 +33,10 @@ export interface ReplayFacts {
    * replays gave different results.
    */
   readonly isNondeterministic: boolean
-  /** Whether the final state matches the logged checksum, or null if no checksum was logged. */
+  /**
+   * Whether the replayed state matches the checksum stored in the log. Null if the log has no
+   * checksum for that state.
+   */
   readonly matchesChecksum: boolean | null
 }
 
@@ -71,8 +76,9 @@ function lacksCommand({ missing }: ReplayFacts): Finding | null {
 }
 
 /**
- * Handles replayed results that differ from the original results even though the commands are
- * unchanged. Rolling back the code would not help, so the replica is allowed to start.
+ * Handles the case where a command's source code is unchanged but replay gave a different result,
+ * for example because it calls `Math.random()`. The replica may still start, since rolling back the
+ * code would not help.
  */
 function cannotRepeatOutcome(facts: ReplayFacts): Finding | null {
   const { differing, edited, isOtherEngine, wasThawed, isNondeterministic } = facts
@@ -96,10 +102,10 @@ function runsEditedCode(facts: ReplayFacts): Finding | null {
   if (edited.size === 0 || matchesChecksum === true) return null
   const state = matchesChecksum === null ? 'may produce a different' : 'produces a different'
   const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
-  // Changed code may safely replay calls whose results no caller has seen. After a clean shutdown,
-  // the log can contain such calls, because they may commit only after the restart. Calls that did
-  // return a result are covered by the calling member's shutdown snapshot, unless that member
-  // crashed.
+  // Allow startup after a clean shutdown if none of the replayed calls ever returned a result. Such
+  // calls were still in flight at shutdown, so it is safe to run them with the new code. Calls that
+  // did return a result are included in the shutdown snapshot of the member that made them, unless
+  // that member crashed.
   const isLeftOver = wasClosed && !wasAcknowledged
   return {
     doubt: isLeftOver || wasInvalid || membersDisagreed ? 'unverified' : 'contradicted',
@@ -113,8 +119,8 @@ function followsDivergence({ wasTransferred }: ReplayFacts): Finding | null {
 }
 
 /**
- * Handles a replayed state that does not match the logged checksum. The mismatch alone never
- * prevents startup, because there are many harmless causes.
+ * Handles the case where the replayed state does not match the checksum in the log. The replica may
+ * still start, because such a mismatch is often harmless.
  */
 function givesOtherState({ matchesChecksum }: ReplayFacts): Finding | null {
   if (matchesChecksum !== false) return null

@@ -10,7 +10,8 @@ import { listLacking, listPresent, type Session, sessionOf } from '../state/sess
 import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.ts'
 
 /**
- * Detects clock reads in source code, including the minified form `new Date` without parentheses.
+ * Matches source code that reads the system clock. Also matches `new Date` without parentheses,
+ * which minifiers produce.
  */
 const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
@@ -28,9 +29,9 @@ interface Origin {
 }
 
 /**
- * Verifies that replaying the log at startup reproduces the results that callers originally
- * received. The results can differ if the application code changed. Replay ends at the log entry
- * that registers this process.
+ * Checks that replaying the log at startup gives the same command results as the original run. The
+ * results can differ if the application code has changed. Replay is complete when this process's
+ * own `register` entry is applied.
  */
 export class ReplayVerifier {
   readonly #versions: Versions
@@ -120,15 +121,15 @@ export class ReplayVerifier {
   }
 
   /**
-   * Verifies the state at the end of log replay. Only the last logged checksum is compared, to
-   * avoid encoding the state repeatedly. Call this method before applying the entry that registers
-   * this process.
+   * Compares the replayed state with the last checksum in the log. Earlier checksums are ignored,
+   * because hashing the state is expensive. Must be called before this process's `register` entry
+   * is applied.
    */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
-    // Either a shutdown snapshot or a shutdown log entry proves that the shutdown was clean. Only
-    // one may exist: an idle replica skips the snapshot, and a replica without a quorum cannot
-    // commit the entry.
+    // A clean shutdown normally leaves both a final snapshot and an `absence` log entry. Accept
+    // either as proof: the snapshot is skipped if the state is unchanged, and the entry cannot be
+    // committed without a quorum.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
@@ -150,9 +151,9 @@ export class ReplayVerifier {
   }
 
   /**
-   * Detects nondeterminism by replaying the log a second time. Also searches the source code for
-   * uses of the system clock, because a result based on today's date would be the same in both
-   * replays.
+   * Returns whether the replayed commands are nondeterministic, by replaying the log again and
+   * comparing the results. That comparison would miss a command that uses today's date, so the
+   * source code is also searched for uses of `Date`.
    */
   *#isNondeterministic(): Work<boolean> {
     if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true

@@ -9,17 +9,20 @@ const MIB = 1 << 20
  */
 const ENCODING_MS_PER_MIB = 100
 /**
- * The state must grow by at least this fraction of `maxStateBytes` before its size is measured
- * ahead of schedule.
+ * Minimum estimated growth that triggers a new size measurement, as a fraction of `maxStateBytes`.
  */
 const LEAST_GROWTH = 1 / 32
 /**
- * Interval between size measurements, as a multiple of the time needed to encode the state. Applies
- * when the state is below `maxStateBytes`.
+ * Limits the CPU time spent on periodic size measurements. The pause between measurements is at
+ * least this many times the estimated duration of one measurement. Does not apply once the state is
+ * full.
  */
 const PAUSE_FACTOR = 10
 
-/** Tracks the state size. Measuring requires a full encoding, so measurements are throttled. */
+/**
+ * Tracks the size of the state. The size is measured only occasionally, because each measurement
+ * has to encode the entire state.
+ */
 export class StateSize {
   /** The most recently measured size. */
   bytes = 0
@@ -44,9 +47,8 @@ export class StateSize {
   }
 
   /**
-   * Whether the state size should be measured again. Growth is estimated from the size of applied
-   * log entries. A command can add more data than its entry contains, so the size is also measured
-   * periodically.
+   * Whether the state size should be measured again. A measurement is due after enough log data has
+   * been applied. It is also due periodically, because even a small command can add a lot of data.
    */
   get isMeasurementDue(): boolean {
     if (this.#appliedBytes === 0) return false

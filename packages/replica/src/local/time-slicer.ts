@@ -7,8 +7,8 @@ export class TimeSlicer {
   /** Resolves when all queued tasks finish. Null when idle. */
   #idle: Promise<void> | null = null
   /**
-   * Runs one step of a task. Uses the replica's async context instead of a caller's context,
-   * because the task may serve several callers.
+   * Runs one step of a task in the `AsyncLocalStorage` context in which the replica was started. A
+   * task can be shared by several callers, so it must not inherit the context of any one caller.
    */
   readonly #step = bindContext(<Value>(work: Work<Value>) => work.next())
 

@@ -1,4 +1,7 @@
-/** State transfer: sends a snapshot through the log from a healthy replica to diverged replicas. */
+/**
+ * Helpers for repairing diverged replicas. A healthy replica splits its snapshot into chunks and
+ * sends them as Raft log entries.
+ */
 import type { Command, LogIndex, NodeId } from '@coracle/raft-core'
 import type { Entry, SnapshotChunk } from '../state/entries.ts'
 

@@ -3,7 +3,10 @@ import { formatCalls } from '../local/receipts.ts'
 import { chooseTieBreak, findAgreed, isContested } from '../state/comparison.ts'
 import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
-/** Runs consistency checks and transfers the authoritative state to diverged replicas. */
+/**
+ * Runs consistency checks, in which replicas compare hashes of their state. Repairs a diverged
+ * replica by sending it a snapshot.
+ */
 export class ConsistencyChecks {
   readonly #deps: ReplicaDeps
   #checkedAtMs: number
@@ -48,11 +51,11 @@ export class ConsistencyChecks {
     const isDue =
       (changeIndex > comparison.index || isContested(comparison)) &&
       this.#nowMs - this.#checkedAtMs >= settings.checkIntervalMs
-    // Processes that use log format 1 do not request a consistency check at startup, so the leader
-    // starts a check for them.
+    // With log format 1, a restarted member does not request a consistency check itself. The leader
+    // therefore starts a check whenever it sees a new session.
     const hasNewSession = format === 1 && Math.max(...sessions.keys()) > comparison.index
-    // If replicas disagree, wait until the leader has chosen a state. Starting a new consistency
-    // check would discard the digests reported so far.
+    // Do not start a new check while the current check has conflicting hashes and no decision. A
+    // new check would discard the hashes reported so far.
     const isUndecided =
       format === 2 && isContested(comparison) && findAgreed(comparison) === undefined
     if (isUndecided || (!isDue && !hasNewSession)) return
@@ -66,8 +69,8 @@ export class ConsistencyChecks {
     const { local, settings, tasks } = this.#deps
     const { divergence, mismatch } = local
     const { voters } = status.membership
-    // If this replica is receiving a snapshot, measure progress by the arrival of chunks.
-    // Consistency checks started by other members must not hide a stalled transfer.
+    // Detect a stalled check or repair. During a snapshot transfer, only a new chunk counts as
+    // progress. Otherwise, checks started by other members would keep resetting the timeout.
     const isStalled =
       this.#nowMs - (local.incoming ?? divergence).progressAtMs >= 2 * this.stepTimeoutMs
     const isAwaited = divergence.finding !== null && isStalled
@@ -100,9 +103,9 @@ export class ConsistencyChecks {
   }
 
   /**
-   * Chooses the state that all replicas must adopt. Normally waits until all voters report their
-   * digests or a timeout expires. Decides early if a majority agrees and includes a replica with no
-   * sign of divergence.
+   * Chooses the state that all replicas must adopt when a consistency check is inconclusive. The
+   * leader waits until all voters have reported their hashes, or until a timeout. It decides sooner
+   * if a majority reports the same hash and at least one of those voters is healthy.
    */
   #breakTie(): void {
     const { node, local, tasks } = this.#deps

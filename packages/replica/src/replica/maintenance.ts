@@ -3,20 +3,26 @@ import { isContested } from '../state/comparison.ts'
 import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
 /**
- * Maximum interval between updates of the replicated clock while timers are active. A full cluster
- * restart delays a timer by at most this interval plus the downtime.
+ * While timers are running, the leader records the elapsed time in the log at least this often. If
+ * the entire cluster restarts, a timer is delayed by at most this interval plus the downtime.
  */
 const MAX_TICK_MS = 10_000
 /**
- * Minimum interval between snapshots of an idle replica, as a multiple of the time needed to encode
- * the state.
+ * Limits the CPU time spent on snapshots while the replica is idle. The pause between snapshots is
+ * at least this many times the estimated time to encode the state.
  */
 const IDLE_SNAPSHOT_FACTOR = 100
 
-/** Advances the replicated clock, cleans up sessions and compacts the log. */
+/**
+ * Periodic background work: fires timers, removes the sessions of former members, takes snapshots
+ * and compacts the log.
+ */
 export class Maintenance {
   readonly #deps: ReplicaDeps
-  /** When this leader first noticed that each learner had shut down, keyed by session id. */
+  /**
+   * Maps the session id of each stopped learner to the time when the leader first saw that it had
+   * stopped.
+   */
   #absentSinceMs = new Map<LogIndex, number>()
   #lastChange = { revision: 0, atMs: 0 }
 
@@ -41,8 +47,8 @@ export class Maintenance {
 
   #tick({ appliedIndex }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
-    // Do not fire timers if log replay diverged, because startup may still fail. Once the new
-    // `onTimer` code has run, the operator could no longer roll back to the old code.
+    // Do not fire timers if log replay produced the wrong state. Startup may be about to fail, and
+    // running the new `onTimer` code would prevent a rollback to the old code.
     if (local.divergence.finding?.doubt === 'contradicted') return
     const { nextTickInMs, replicated } = local.interpreter
     const measuredAtMs = local.uptime.now()
@@ -53,8 +59,8 @@ export class Maintenance {
     tasks.start('tick', 0, async () => {
       const tick = { after: replicated.tickIndex, elapsedMs, seen: appliedIndex }
       const { index } = await propose(this.#deps, { type: 'tick', ...tick, ...settings.stamp() })
-      // Start the next interval from the time when this clock update was proposed, so that commit
-      // latency does not cause clock drift.
+      // Measure the next interval from when this entry was proposed, not from when it was applied.
+      // Otherwise the replicated clock would fall behind by the commit latency on every update.
       if (index === local.interpreter.replicated.tickIndex) local.tickedAtMs = measuredAtMs
     })
   }
@@ -68,9 +74,8 @@ export class Maintenance {
   }
 
   /**
-   * Stops learners from blocking upgrades once they have been shut down for `absenceMs`. The
-   * timeout distinguishes a restarting member from a decommissioned host that is still listed as a
-   * member.
+   * Marks a learner as `departed` once it has been stopped for `absenceMs`, so that upgrades no
+   * longer wait for it. The delay gives a learner that is only restarting time to come back.
    */
   #noteDeparted({ membership: { learners } }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
@@ -108,8 +113,8 @@ export class Maintenance {
   }
 
   /**
-   * Compacts the log entries written before the last upgrade. A later application release may drop
-   * the previous state machine version, and would then be unable to replay those entries.
+   * Removes the log entries from before the last upgrade. Replaying them requires the previous
+   * state machine version, which the application may drop in its next release.
    */
   #compact({ firstIndex }: NodeStatus): void {
     const { node, local, settings, tasks } = this.#deps
@@ -117,7 +122,8 @@ export class Maintenance {
     tasks.start('compact', PAUSE_TIMEOUTS * settings.electionMs, async () => {
       await node.reconfigure({ keepEntries: 0 })
       try {
-        // Compaction requires a new snapshot, which in turn requires a new entry.
+        // Append a no-op entry first. Raft compacts the log only when it takes a snapshot, and it
+        // skips the snapshot if there are no new entries.
         await propose(this.#deps, { type: 'no-op' })
         await node.snapshot()
       } finally {

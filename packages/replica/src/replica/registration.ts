@@ -1,4 +1,7 @@
-/** Builds the registration entry that describes this process to the cluster. */
+/**
+ * Builds the `register` log entry, which a replica writes at startup to open a session and to
+ * announce the commands and versions that it supports.
+ */
 import { pack } from '../codec/packed.ts'
 import type { Versions } from '../machine.ts'
 import type { Addition, Register } from '../state/entries.ts'
@@ -7,9 +10,8 @@ import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { ReplicaDeps } from './tasks.ts'
 
 /**
- * Maximum number of field paths in the record of which fields `initial()` has added to the state.
- * The limit is twice the number allowed in one application release. The oldest paths are evicted
- * first.
+ * Maximum length of `Release.givenFields`. The oldest paths are dropped first. The limit is twice
+ * the number of fields that are tracked for a single `initial()` function.
  */
 const MAX_GIVEN_FIELDS = 2_000
 
@@ -45,9 +47,9 @@ export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
 }
 
 /**
- * Lists the new fields in `initial()` that must be added to the existing state. A field is added
- * only once, so a field that a command deleted stays deleted. The list is written to the log, so
- * that all replicas add the same fields regardless of the code they run.
+ * Finds fields that the developer has added to `initial()`, so that they can be added to the
+ * existing state. Each field is added only once: if a command later deletes it, it stays deleted.
+ * The fields are sent through the log, so replicas that still run the old code add them too.
  */
 function offerFields(
   { local }: ReplicaDeps,

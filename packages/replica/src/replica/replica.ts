@@ -8,7 +8,7 @@ export type StateIn<Subject> = Subject extends {
   readonly initial: () => infer State
   readonly commands: unknown
 }
-  ? // Using `never` keeps `StateIn<Subject>` assignable to `Subject` in generic code.
+  ? // Fall back to `never` if the state type is unknown. Otherwise, generic code could not assign `StateIn<Subject>` to `Subject`.
     unknown extends State
     ? never
     : State

@@ -26,7 +26,7 @@ import { Upgrades } from './upgrades.ts'
 /** Shutdown timeout for draining calls and reads, in election timeouts. */
 const DRAIN_TIMEOUTS = 5
 
-/** The result of a watched selector, with the state revision at which the selector ran. */
+/** The latest result of a `watch()` selector, and the state revision that it was computed from. */
 interface Seen {
   readonly revision: number
   readonly selection: Packed
@@ -93,8 +93,8 @@ export class Runtime {
   }
 
   /**
-   * Completes startup in the background once there is a quorum. Until then, calls wait and only
-   * local reads succeed.
+   * Finishes startup in the background once the cluster has a quorum. Until then, commands are
+   * queued and only local reads succeed.
    */
   openLater(versions: Versions): void {
     const open = async (): Promise<void> => {
@@ -115,8 +115,8 @@ export class Runtime {
     const { format, version, sessions, keys } = interpreter.replicated
     if (key === undefined || !keys.calls.has(key)) {
       if (size.isFull && options?.shrinks !== true) throw size.refusal(name)
-      // In log format 1, check before proposing that all members define the command. In log format
-      // 2, the check runs when the entry is applied.
+      // Reject the call if some member does not define the command. This is only needed for log
+      // format 1. With format 2, the interpreter makes this check when it applies the entry.
       const lacking = format === 1 ? listLacking(sessions, version, name) : []
       if (lacking.length > 0) resultOf(refuseUnknown(name, lacking))
     }
@@ -133,7 +133,8 @@ export class Runtime {
   }
 
   watch<Value>(selector: Selector, waiting: Waiting): AsyncGenerator<Value> {
-    // Bind the async context, because a generator resumes in the context of the `next()` caller.
+    // Run the selector in the `AsyncLocalStorage` context of the `watch()` call. By default, it
+    // would run in the context of the code that iterates over the results.
     const select = bindContext((): Seen => ({
       revision: this.#local.interpreter.revision,
       selection: this.#selections.select(selector),
@@ -151,7 +152,8 @@ export class Runtime {
         await local.changes.next(signal)
         continue
       }
-      // Deliver a watch's first value immediately, even if the current time slice is used up.
+      // Yield to the event loop if watches have used up their time budget. The first value of a
+      // watch is never delayed.
       const pause = last === null ? null : this.#selections.pause
       if (pause !== null) {
         await pause
@@ -179,7 +181,7 @@ export class Runtime {
     }
   }
 
-  /** Runs a leader-only task, which is aborted as soon as shutdown begins. */
+  /** Runs `work` while this replica is the leader. The work is aborted when shutdown begins. */
   lead(work: (leadership: Leadership) => unknown, { signal }: Waiting): Promise<void> {
     const ends = [this.#closing.signal, ...(signal ? [signal] : [])]
     return this.#member.lead(work, { signal: AbortSignal.any(ends) })
@@ -209,8 +211,8 @@ export class Runtime {
    * the log.
    */
   async close(): Promise<void> {
-    // Check for a leader before shutdown starts. If this replica is the leader, stepping down
-    // leaves the cluster briefly leaderless.
+    // Check now whether the cluster has a leader. A later check could give the wrong answer,
+    // because this replica may be in the middle of transferring its own leadership.
     const hasLeader = this.#member.node.status().leader !== null
     const closed = this.shutDown(async () => {
       try {
@@ -223,12 +225,14 @@ export class Runtime {
         await this.#member.close()
       }
     })
-    // Mark the member as shutting down now, so that it is not promoted to voter during the drain.
+    // Announce the shutdown immediately, so that this member is not promoted to voter while it
+    // waits for pending calls.
     await Promise.all([closed, this.#member.retire?.()])
   }
 
   /**
-   * Drains calls and reads, then stops the member. If stopping fails, the replica resumes serving.
+   * Waits for pending calls and reads, then calls `end` to stop the member. If `end` fails, the
+   * replica accepts requests again.
    */
   async shutDown(end: () => Promise<void>): Promise<void> {
     const { environment, electionMs } = this.#settings
@@ -246,8 +250,8 @@ export class Runtime {
   }
 
   /**
-   * Runs the selector on the state, after migrating a copy to the newest version if necessary. No
-   * log entry can be applied between these two steps.
+   * Migrates a copy of the state to the newest version, then calls `select`. Both steps run in one
+   * task, so that the state cannot change between them.
    */
   async #withView<Value>(select: () => Value): Promise<Value> {
     const { slicer, interpreter } = this.#local
@@ -260,8 +264,8 @@ export class Runtime {
   }
 
   /**
-   * Records a clean shutdown in the log. The entry cannot be committed without a quorum, in which
-   * case the shutdown is treated as a crash.
+   * Writes a log entry that marks this member as cleanly stopped. If the entry cannot be committed
+   * in time, the other members treat the shutdown as a crash.
    */
   async #announceClose(): Promise<void> {
     const { environment, electionMs } = this.#settings
@@ -299,14 +303,13 @@ export class Runtime {
     local.isClosing = true
     const { changeIndex } = local.interpreter.replicated
     if (changeIndex <= this.#member.node.status().snapshotIndex) return
-    // Try to encode the state again, because a command may have removed the unencodable value since
-    // the last attempt.
+    // If the last snapshot failed because of an unsupported value, check again. A command may have
+    // removed that value since then.
     const isInvalid =
       local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
       (await local.slicer.run(local.measure())) === null
-    // If the state cannot be encoded, write checksums of the command results to the log instead of
-    // taking a snapshot. After a restart with fixed code, the checksums are used to verify log
-    // replay.
+    // A state that cannot be encoded cannot be saved in a snapshot, so the next process will have
+    // to replay the log. Write checksums of the command results, so that it can verify the replay.
     const saving = isInvalid
       ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
       : saveState(this.#deps)

@@ -26,11 +26,11 @@ interface Pending {
   readonly entry: Uint8Array
   readonly callers: readonly Caller[]
   readonly deadlineMs: number
-  /** Number of in-flight proposals for this batch. */
+  /** Number of `propose()` calls for this batch that have not completed. Retries can overlap. */
   proposals: number
   /**
-   * Whether the batch was forwarded to the leader or appended to the log. If so, the batch may be
-   * applied.
+   * Whether the batch was sent to the leader or appended to the log. If so, a failure is reported
+   * as `OUTCOME_UNKNOWN`, because the batch may still be applied.
    */
   wasSent: boolean
   lastError: RaftError | null
@@ -50,7 +50,10 @@ export class Session {
   /** Pending batches by sequence number. */
   readonly #pending = new Map<number, Pending>()
   #pendingBytes = 0
-  /** Calls made in the current event-loop iteration, batched into one entry. */
+  /**
+   * The batch that is being collected. Calls made in the same event-loop iteration share one log
+   * entry.
+   */
   #open: { readonly calls: Call[]; readonly callers: Caller[]; bytes: number } | null = null
   #callCount = 0
   #nextSequence = 0
@@ -59,8 +62,8 @@ export class Session {
   /** Checksums of command results that have not yet been written to the log. */
   #receipts: number[] = []
   /**
-   * Sends the current batch. Runs in the session's async context, because the batch contains calls
-   * from several callers.
+   * Sends the current batch. A batch has several callers, so this function is bound to the
+   * session's `AsyncLocalStorage` context instead of inheriting a caller's context.
    */
   readonly #flush = bindContext(() => this.#sendOpen())
 
@@ -76,7 +79,8 @@ export class Session {
 
   submit(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
     const bytes = bytesOf(call[0]) + bytesOf(call[1]) + bytesOf(call[2])
-    // Put a large call in its own batch, so that a size error does not fail other calls.
+    // Start a new batch if this call does not fit. An oversized call thus gets its own batch, and
+    // is rejected without affecting other calls.
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#deps.settings.node.maxCommandBytes / 4)
     if (this.#open !== null && this.#open.bytes + bytes > maxBytes) this.#flush()
     this.#checkCapacity()
@@ -121,8 +125,8 @@ export class Session {
   }
 
   /**
-   * Throws if too many calls are in flight. A completed call counts until all earlier calls have
-   * completed, because replicas must cache its result until then.
+   * Throws if too many calls are pending. The count includes every call since the oldest unfinished
+   * call, because the replicas must keep all of those results for deduplication.
    */
   #checkCapacity(): void {
     const { maxPendingCalls, node } = this.#deps.settings
@@ -186,8 +190,8 @@ export class Session {
   #answer(batch: Pending, outcomes: LocalResult): void {
     batch.proposals -= 1
     if (outcomes === null) return
-    // Do not retry the batch in a new session. Deduplication is per session, so the batch could be
-    // applied twice.
+    // The session no longer exists, so fail the batch. Retrying in a new session could apply it
+    // twice, because duplicates are only detected within a session.
     if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
     if (!this.#settle(batch)) return
     if (this.#deps.local.interpreter.replicated.format === 2)

@@ -31,8 +31,8 @@ export class Startup {
   /** Registers this process's session and returns the session id. */
   async register(waiting: Waiting): Promise<number> {
     const { node, local, versions } = this.#deps
-    // Dry-run migrations before announcing the new version, so that a failure does not block other
-    // members.
+    // Test the migrations on a copy of the state before announcing the new version. A broken
+    // migration then fails this replica's startup without affecting the other members.
     if (local.isTrusted) await this.#tryMigrations()
     for (;;) {
       const { index, result } = await this.#retry(() =>
@@ -51,7 +51,8 @@ export class Startup {
     const { local, upgrades } = this.#deps
     const { version } = local.interpreter.replicated
     const { finding } = local.divergence
-    // Log format 1 does not support repairing a diverged replica.
+    // Fail if the state may have diverged and the cluster still uses log format 1, which has no
+    // automatic repair.
     if (finding !== null && local.interpreter.replicated.format === 1)
       throw local.divergence.refusal(finding)
     await this.#retry(() => upgrades.reformat())
@@ -78,7 +79,10 @@ export class Startup {
     }
   }
 
-  /** Waits for the startup consistency check. Waits only briefly if no divergence is suspected. */
+  /**
+   * Waits until this replica's state has been compared with the other replicas. If log replay found
+   * no problem, startup continues after a short timeout even without a result.
+   */
   async #awaitCheck(): Promise<void> {
     const { node, local, settings, checks, next } = this.#deps
     const { divergence, interpreter } = local
@@ -98,7 +102,7 @@ export class Startup {
     }
   }
 
-  /** Retries a proposal on operational errors. */
+  /** Retries `propose` after each transient Raft error. */
   async #retry<Value>(propose: () => Promise<Value>): Promise<Value> {
     for (;;) {
       try {
@@ -111,7 +115,10 @@ export class Startup {
   }
 }
 
-/** Ignores Raft errors. Use for operations that are retried later or at the next startup. */
+/**
+ * A `catch` handler that ignores a `RaftError` and rethrows any other error. Use it for operations
+ * that will be retried later.
+ */
 export function unlessOperational(error: unknown): void {
   if (!(error instanceof RaftError)) throw error
 }

@@ -12,12 +12,15 @@ export interface ReplicaDeps {
   readonly tasks: Tasks
 }
 
-/** Minimum interval between tasks that encode the state, in election timeouts. */
+/**
+ * Minimum pause between runs of an expensive background task, such as a consistency check, in
+ * election timeouts.
+ */
 export const PAUSE_TIMEOUTS = 5
 
 /**
- * Runs background tasks. The conditions for starting each task are re-evaluated on every Raft tick,
- * so tasks are retried automatically after a failure or leader change.
+ * Runs named background tasks, with at most one instance of each task at a time. There is no retry
+ * logic, because callers try to start any outstanding task on every Raft tick.
  */
 export class Tasks {
   readonly #settings: Settings

@@ -30,8 +30,8 @@ export class Upgrades {
   }
 
   /**
-   * Returns a warning for each upgrade that is blocked only by stopped members. Unlike the
-   * `upgrade-waiting` alarm, these warnings appear immediately.
+   * Returns a warning for each upgrade that is waiting only for members that are down. The warnings
+   * appear immediately, whereas the `upgrade-waiting` alarm is delayed.
    */
   listWarnings({ members }: Health): readonly string[] {
     const { node, local, settings } = this.#deps
@@ -80,8 +80,8 @@ export class Upgrades {
   }
 
   /**
-   * Resends the description of this process's code whenever another member starts. That member may
-   * have restored a snapshot in log format 1, which does not store the description.
+   * Writes this member's `Release` metadata to the log again whenever another member starts. The
+   * other member may have started from a format 1 snapshot, which can lack that metadata.
    */
   #announce(): void {
     const { node, local, tasks } = this.#deps
@@ -97,16 +97,15 @@ export class Upgrades {
   #isUpgradeDue(status: NodeStatus): boolean {
     const { node, local } = this.#deps
     if (this.#listBehind(status).length > 0) return false
-    // Do not upgrade if this leader is being removed from the cluster (Raft paper, §6). The check
-    // above covers only the remaining members, so the leader itself may not support the new
-    // version.
+    // A leader that is being removed stays in office briefly (Raft paper, §6). It must not start an
+    // upgrade, because the check above skipped it and it may not support the new version.
     if (!this.#listNeeded(status).some(({ id }) => id === node.id)) return false
     return local.isTrusted && local.interpreter.canUpgrade
   }
 
   /**
-   * Lists the members that must support an upgrade. Excludes learners that have been stopped for
-   * longer than `absenceMs`.
+   * Returns the members that an upgrade has to wait for: all members except learners that have been
+   * stopped for longer than `absenceMs`.
    */
   #listNeeded({ membership: { peers, learners } }: NodeStatus): readonly Peer[] {
     const { sessions } = this.#deps.local.interpreter.replicated
@@ -122,8 +121,8 @@ export class Upgrades {
   }
 
   /**
-   * Lists pending upgrades and the members that block each upgrade. Ignores commands that the local
-   * code does not define, because those commands may have been removed deliberately.
+   * Lists the pending upgrades, and the members that each upgrade is waiting for. A command that
+   * exists only on other members is not listed, because the developer may be removing it.
    */
   #listBlockers(status: NodeStatus): readonly Blocker[] {
     const { interpreter, release } = this.#deps.local

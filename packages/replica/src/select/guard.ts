@@ -2,11 +2,14 @@
 import { types } from 'node:util'
 import { childrenOf, isObject, stepTo, stepToProperty } from '../codec/children.ts'
 
-/** After this many accesses, small objects are returned without a proxy to reduce overhead. */
+/**
+ * Proxies are slow. After a selector has read this many values, small objects are no longer wrapped
+ * in a proxy.
+ */
 const MAX_STEPS = 10_000
 /**
- * An object is returned without a proxy only if it contains at most this many values, including
- * nested values.
+ * Maximum number of values in an object, including nested values, for it to count as small. See
+ * `MAX_STEPS`.
  */
 const RECORD_VALUES = 200
 
@@ -33,8 +36,8 @@ export class WriteGuard {
   /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
-   * False if the selector's result must be discarded because the proxies may have affected it.
-   * Proxies cannot emulate every mutation, and a proxied collection fails some type checks.
+   * Whether the selector's result is valid. It is invalid if a proxy blocked a mutation or may have
+   * confused a type check. The selector must then run again without proxies.
    */
   isUsable = true
   readonly #views = new Map<object, object>()
@@ -53,8 +56,8 @@ export class WriteGuard {
 
   view(value: unknown, path: () => string): unknown {
     this.#steps += 1
-    // Typed arrays cannot be proxied, and proxy invariants forbid wrapping a frozen object's
-    // properties.
+    // Return typed arrays and frozen objects without a proxy. Typed array methods fail on a proxy,
+    // and a proxy for a frozen object must return the original property values.
     if (!isObject(value) || ArrayBuffer.isView(value) || !Object.isExtensible(value)) return value
     let view = this.#views.get(value)
     if (view === undefined) {
@@ -70,9 +73,11 @@ export class WriteGuard {
   }
 
   /**
-   * Counts the values nested in `value` and returns `budget` minus that count. A negative result
-   * means that the value needs a proxy. The result is also negative if a nested object already has
-   * a proxy, because exposing the raw object too would break identity comparisons.
+   * Subtracts the number of values in `value`, including nested values, from `budget`. A negative
+   * result means that `value` must be wrapped in a proxy.
+   *
+   * The result is always negative if a nested object already has a proxy. Otherwise the selector
+   * could see both the proxy and the original, and `===` would treat them as different.
    */
   #deduct(value: unknown, budget: number): number {
     if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
@@ -106,8 +111,8 @@ export class WriteGuard {
       setPrototypeOf: () => this.#refuse(`sets the prototype of ${path()}`),
       preventExtensions: () => this.#refuse(`freezes ${path()}`),
     }
-    // If the selector enumerates the properties of a Map or Set, assume that a type check
-    // misidentified the proxy as a plain object.
+    // A selector that calls `Object.keys()` on a Map or Set has probably mistaken the proxy for a
+    // plain object, so discard its result.
     if (hasEntries)
       traps.ownKeys = () => {
         this.isUsable = false
@@ -117,8 +122,9 @@ export class WriteGuard {
   }
 
   /**
-   * Intercepts a mutating method. `sort` and `reverse` are emulated on a copy of the array,
-   * provided that every object returned to the selector so far was protected by a proxy.
+   * Returns a replacement for a mutating method such as `push`. The replacement throws, except that
+   * `sort` and `reverse` run on a copy of the array. After `MAX_STEPS`, these two methods throw as
+   * well, because the selector may hold objects that have no proxy.
    */
   #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {

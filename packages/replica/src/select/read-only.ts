@@ -1,4 +1,7 @@
-/** Runs selectors with transparent write protection for the state. */
+/**
+ * Runs the selector functions passed to `read()` and `watch()`, and prevents them from modifying
+ * the state.
+ */
 import { types } from 'node:util'
 import type { Log } from '@coracle/cluster'
 import { cloneLazily } from '../codec/clone.ts'
@@ -15,9 +18,12 @@ export interface Selected {
 }
 
 /**
- * How a selector accesses the state. The default is a read-only proxy (`view`). If the proxy is too
- * slow or breaks the selector, a read-only selector gets the raw state (`state`) and a mutating
- * selector gets a copy (`copy`).
+ * The form in which a selector receives the state.
+ *
+ * - `view`: a read-only proxy. This is the default.
+ * - `state`: the state itself. Used for a non-mutating selector if the proxy is too slow or causes
+ *   errors.
+ * - `copy`: a copy of the state. Used for a selector that may mutate its argument.
  */
 type Access = 'view' | 'state' | 'copy'
 
@@ -31,15 +37,18 @@ const MAX_KNOWN = 1_000
  * receive a proxy.
  */
 const PROXY_REFUSED = /could not be cloned|incompatible receiver/
-/** Matches source code that can detect a proxy without triggering a trap. */
+/**
+ * Matches selector source code that would silently behave differently with a proxy, such as a call
+ * to `util.types.isMap()`.
+ */
 const DETECTS_PROXY = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
 
 export class ReadOnly {
   readonly #log: Log
   /**
-   * Caches the access mode of selectors that need special handling. The default mode, `view`, is
-   * stored only for selectors that tried to mutate the state. The cache key is the selector's
-   * source code, because most callers create a new closure for each read.
+   * Remembers the access mode for each selector that was slow, failed on a proxy or tried to mutate
+   * the state. The key is the selector's source code, because most callers create a new closure for
+   * each read.
    */
   readonly #known = new Map<string, Access>()
 

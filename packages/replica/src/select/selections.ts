@@ -32,8 +32,8 @@ export class Selections {
   }
 
   /**
-   * Returns null if the current time slice has time left. Otherwise, returns a promise that
-   * resolves on the next event-loop iteration.
+   * Returns a promise that a watch must await if watches have used up their time budget for this
+   * event-loop iteration. Otherwise, returns null.
    */
   get pause(): Promise<void> | null {
     const nowMs = this.#environment.now()
@@ -50,8 +50,8 @@ export class Selections {
   }
 
   /**
-   * Runs the selector and encodes the result. The selector runs even if the state is unchanged,
-   * because the result may depend on the caller's async context.
+   * Runs the selector and encodes its result. The call itself is never cached, because a selector
+   * may also depend on other data, such as an `AsyncLocalStorage` value.
    */
   select(selector: Selector): Packed {
     this.#dropOutdated()

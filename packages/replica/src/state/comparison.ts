@@ -1,4 +1,7 @@
-/** Compares replica state digests at a given log index. */
+/**
+ * Decision logic for consistency checks. In a check, each voter reports a hash of its state at the
+ * same log index, and the hashes are compared.
+ */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 
 /**
@@ -11,17 +14,17 @@ import type { LogIndex, NodeId } from '@coracle/raft-core'
  */
 export type DistrustReason = 'unverified' | 'invalid' | 'contradicted'
 
-/** Placeholder digest for an unencodable state. */
+/** The value that a replica reports instead of a hash if its state cannot be encoded. */
 export const INVALID = 'invalid'
 
 export interface Comparison {
   /** Log index of the entry that started the consistency check, or 0 if no check has run. */
   readonly index: LogIndex
   readonly voters: readonly NodeId[]
-  /** The digests that voters have reported. */
+  /** The state hash that each voter reported. */
   readonly digests: Map<NodeId, string>
   doubts?: Map<NodeId, DistrustReason>
-  /** The digest chosen by the leader when there is no majority. */
+  /** The state hash that the leader chose to break a tie. Set only if no hash had a majority. */
   ruling?: string
 }
 
@@ -43,17 +46,17 @@ export function checkResultFor(own: string, comparison: Comparison): CheckResult
 }
 
 /**
- * Returns the digest of the state that all replicas must adopt, or undefined if the consistency
- * check is still undecided. A decision is final.
+ * Returns the hash of the state that all replicas must adopt, or undefined if the consistency check
+ * has no result yet. The result never changes once it is known.
  */
 export function findAgreed(comparison: Comparison): string | undefined {
   return comparison.ruling ?? findMajority(listDigests(comparison, undefined), comparison)
 }
 
 /**
- * Chooses the state digest that all replicas must adopt. Only the replicas that are least likely to
- * have diverged are considered. Among those replicas, the majority's digest is preferred, then the
- * leader's digest.
+ * Chooses the winning state hash for an inconclusive consistency check. Only the most reliable
+ * replicas are candidates, as ranked by `DistrustReason`. Prefers the hash of a majority, then the
+ * leader's hash, then the first hash reported.
  */
 export function chooseTieBreak(comparison: Comparison, leader: NodeId): string | undefined {
   const { digests, doubts } = comparison

@@ -1,7 +1,8 @@
 /**
- * Named deadlines on the replicated clock. The clock advances only when a clock update (`tick`) is
- * applied from the log, and a new countdown starts at the next update. Deadlines can therefore fire
- * late, but never early.
+ * A set of named deadlines, used for timers and for the expiry of idempotency keys.
+ *
+ * Time advances only when a `tick` log entry is applied. The countdown for a new deadline starts at
+ * the next `tick` entry, so a deadline can expire late but never early.
  */
 import type { LogIndex } from '@coracle/raft-core'
 
@@ -15,7 +16,8 @@ export interface Deadlines {
 }
 
 /**
- * A reading of the replicated clock, with the leader's applied index at the time of the reading.
+ * The current time on the replicated clock. `seen` is the last log index that the leader had
+ * applied when it measured this time.
  */
 interface Moment {
   readonly clockMs: number

@@ -1,9 +1,10 @@
 /**
- * Raft log entry types. These objects are encoded directly, so their fields are part of the log
- * format.
+ * The entries that replicas write to the Raft log. The objects are serialised as they are, so
+ * renaming a field changes the log format.
  *
- * Members that support only log format 1 ignore unknown fields, but stop on an unknown entry type.
- * Entry types added in format 2 must therefore not be written before the {@link Reformat} entry.
+ * Older library versions support only log format 1. They ignore unknown fields but stop on an
+ * unknown entry type. Format 2 entry types may therefore be written only after a {@link Reformat}
+ * entry.
  */
 import type { LogIndex, NodeId } from '@coracle/raft-core'
 import type { Packed } from '../codec/packed.ts'
@@ -21,7 +22,10 @@ export interface Stamp {
   readonly seed: number
 }
 
-/** Opens a session for a new process and closes the member's previous session. */
+/**
+ * A log entry that a member writes at startup. It opens a new client session and closes the
+ * member's previous session.
+ */
 export interface Register extends KeyLimits {
   readonly type: 'register'
   readonly member: NodeId
@@ -30,8 +34,8 @@ export interface Register extends KeyLimits {
   /** The newest state machine version that the process supports. */
   readonly version: number
   /**
-   * A random id that lets the process recognise its own registration entry. Log replay ends at that
-   * entry.
+   * A random id for the process that wrote this entry. When a process sees its own id, it has
+   * finished replaying the log.
    */
   readonly process?: number
   readonly release?: Release
@@ -39,18 +43,23 @@ export interface Register extends KeyLimits {
 }
 
 /**
- * Describes the application code that a process runs. Processes that support only log format 1 do
- * not send this description.
+ * Metadata about the application code that a member runs, such as command names and source hashes.
+ * Library versions that support only log format 1 do not send it.
  */
 export interface Release {
   /** Source code digests, keyed by state machine version. */
   readonly code: Map<number, Code>
-  /** The paths of the fields in the initial state of the newest state machine version. */
+  /**
+   * The path of each field in the object that `initial()` returns. Covers only the newest state
+   * machine version.
+   */
   readonly fields: readonly string[]
   /**
-   * The paths of all fields that `initial()` has returned in this or earlier application releases.
-   * Each new process carries the list forward, so the list survives a rollback. Absent if the
-   * process has a pending migration or uses library version 0.3.0.
+   * The path of every field that `initial()` has ever returned, including in earlier deployments.
+   * These fields are not added to the state again. Each process copies the list from the existing
+   * sessions, so the list survives a rollback.
+   *
+   * Undefined if a migration is pending, or if the member runs library version 0.3.0.
    */
   readonly givenFields?: readonly string[]
   /** The JavaScript engine version, which can affect rounding in `**` and `Math` functions. */
@@ -59,30 +68,33 @@ export interface Release {
 }
 
 /**
- * Source code digests. Equal digests do not guarantee equal behaviour, because callees are not
- * hashed.
+ * Hashes of the source code of each command and of `onTimer`. They do not cover helper functions,
+ * so two commands with the same hash can still behave differently.
  */
 export interface Code {
   readonly commands: Map<string, string>
   readonly onTimer: string
 }
 
-/** A new field in the initial state, as a JSON-encoded path and a value. */
+/**
+ * A field to add to the state because it is new in `initial()`. `path` is a JSON array of keys,
+ * such as `["limits","max"]`.
+ */
 export type Addition = readonly [path: string, value: Packed]
 
 export interface NoOp {
   readonly type: 'no-op'
   /**
-   * Resends the description of a member's code, because snapshots in log format 1 do not store the
-   * description.
+   * A copy of a member's `Release` metadata, for replicas that started from a format 1 snapshot
+   * without that metadata.
    */
   readonly announces?: readonly [session: LogIndex, release: Release]
 }
 
 /**
- * A log entry that switches the cluster to log format 2. The entry includes a description of each
- * member's code, because format 1 snapshots may lack those descriptions. The entry is ignored if
- * the set of sessions changed after it was proposed.
+ * A log entry that switches the cluster to log format 2. It includes every member's `Release`
+ * metadata, which format 2 requires and format 1 snapshots may lack. The entry is ignored if a
+ * member registered after it was proposed.
  */
 export interface Reformat {
   readonly type: 'reformat'
@@ -90,8 +102,8 @@ export interface Reformat {
 }
 
 /**
- * Idempotency key limits. They affect which calls are applied, so they are replicated through the
- * log.
+ * Limits for idempotency keys. They are stored in the log, because all replicas must use the same
+ * limits to decide whether to apply a call.
  */
 export interface KeyLimits {
   readonly idempotencyMs: number
@@ -117,26 +129,29 @@ export interface Absence {
   readonly absence: 'closed' | 'departed'
 }
 
-/** A batch of calls. A retry proposes exactly the same entry again. */
+/** A log entry that contains one or more command calls. A retry resends the identical entry. */
 export interface Batch extends Stamp {
   readonly type: 'batch'
   readonly session: LogIndex
   readonly sequence: number
-  /** The lowest unacknowledged sequence number. */
+  /**
+   * The sequence number of the oldest batch that the sender is still waiting for. Cached results of
+   * earlier batches can be discarded.
+   */
   readonly floor: number
   readonly calls: readonly Call[]
   readonly receipts?: Receipts
 }
 
 /**
- * Checksums of the command results returned to callers, as a flat list of (sequence number,
- * checksum) pairs.
+ * Checksums of the results of earlier batches, as `[sequence, checksum, sequence, checksum, …]`.
+ * Replicas compare them with their own results to detect divergence.
  */
 type Receipts = readonly number[]
 
 /**
- * A log entry with checksums of command results. Used when there is no outgoing batch to attach the
- * checksums to.
+ * A log entry that carries checksums of command results. The checksums are normally sent with the
+ * next batch, so this entry is only needed when no batch follows.
  */
 export interface Receipt {
   readonly type: 'receipt'
@@ -153,13 +168,16 @@ export interface StateChecksum {
 
 export type Call = readonly [command: string, argument: Packed, idempotencyKey?: string]
 
-/** Advances the replicated clock. */
+/**
+ * A log entry in which the leader records elapsed time. It advances the replicated clock, which
+ * drives timers.
+ */
 export interface Tick extends Stamp {
   readonly type: 'tick'
-  /** Log index of the previous clock update, from which `elapsedMs` was measured. */
+  /** Log index of the previous `tick` entry. `elapsedMs` is the time since that entry. */
   readonly after: LogIndex
   readonly elapsedMs: number
-  /** The last entry that the proposer had applied when it read its clock. */
+  /** The leader's applied index at the time when it measured `elapsedMs`. */
   readonly seen: LogIndex
 }
 
@@ -169,7 +187,10 @@ export interface Upgrade {
   readonly version: number
 }
 
-/** Starts a consistency check. Every replica computes its state digest at this entry. */
+/**
+ * A log entry that starts a consistency check. Each replica hashes its state when it applies this
+ * entry.
+ */
 interface Check {
   readonly type: 'check'
   readonly voters: readonly NodeId[]
@@ -177,7 +198,7 @@ interface Check {
   readonly mismatch?: true
 }
 
-/** A member's digest for a consistency check. */
+/** A log entry in which a member reports its state hash for a consistency check. */
 export interface Report {
   readonly type: 'report'
   readonly check: LogIndex
@@ -186,7 +207,7 @@ export interface Report {
   readonly doubt?: DistrustReason
 }
 
-/** Records the state that the leader chose when a consistency check found no majority. */
+/** A log entry in which the leader picks the winning state hash, because no hash had a majority. */
 export interface TieBreak {
   readonly type: 'ruling'
   readonly check: LogIndex
@@ -194,8 +215,8 @@ export interface TieBreak {
 }
 
 /**
- * Asks a member to send a snapshot taken at this log entry. Diverged replicas use the snapshot to
- * repair their state.
+ * A log entry in which a diverged replica requests a snapshot from the member `source`. That member
+ * takes the snapshot when it applies this entry.
  */
 interface Transfer {
   readonly type: 'transfer'

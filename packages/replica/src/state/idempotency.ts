@@ -14,11 +14,11 @@ export interface Keys {
   bytes: number
 }
 
-/** Bytes counted per idempotency key for storing the call's hash and the expiry time. */
+/** Estimated storage overhead per idempotency key, for the call's hash and the expiry time. */
 const OVERHEAD_BYTES = 24
 /**
- * Each cached error counts as this many bytes. The actual size cannot be used, because stack traces
- * and error messages differ between replicas.
+ * The assumed size of a cached error. All replicas must compute the same cache size, but the actual
+ * stack traces and messages can differ between them.
  */
 const FAILURE_BYTES = 1_024
 

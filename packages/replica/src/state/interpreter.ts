@@ -52,21 +52,21 @@ export interface Replicated {
   readonly sessions: Sessions
   readonly keys: Keys
   /**
-   * The replicated clock: the total elapsed time that leaders have recorded in the log. This clock
-   * never runs faster than the members' local clocks.
+   * The replicated clock, which drives timers. It is the sum of the elapsed times in all applied
+   * `tick` entries. It can fall behind real time but never runs ahead.
    */
   clockMs: number
   comparison: Comparison
-  /** Log index of the last clock update. */
+  /** Log index of the last `tick` entry. */
   tickIndex: LogIndex
   /** Log index of the last state machine upgrade. */
   upgradeIndex: LogIndex
   /** Log index of the last entry that ran user code. */
   changeIndex: LogIndex
   /**
-   * Set if the state contained a frozen object (`Object.freeze`) when a snapshot was taken.
-   * Restored objects are mutable, so log replay may not reproduce the original results even with
-   * identical code.
+   * Set if the state contained a frozen object when a snapshot was taken. The object is no longer
+   * frozen after a restore, so a command that originally failed to modify it may succeed during
+   * replay.
    */
   wasThawed?: true
   /** Set only in snapshots taken during shutdown. */
@@ -74,8 +74,8 @@ export interface Replicated {
 }
 
 /**
- * The result of applying a log entry. A batch returns its command results, or false if the batch is
- * stale. Any other entry returns whether it took effect.
+ * The result of applying a log entry. For a batch, this is the list of command results, or false if
+ * the batch was stale. For other entries, it is true unless the entry was ignored.
  */
 export type Result = readonly Outcome[] | boolean
 
@@ -137,8 +137,8 @@ export class Interpreter {
   }
 
   /**
-   * Time from the last clock update until the next update is due, or Infinity if there are no
-   * deadlines.
+   * How long after the last `tick` entry the leader should propose the next one. Infinity if there
+   * are no timers or idempotency keys to expire.
    */
   get nextTickInMs(): number {
     const { timers, keys, clockMs } = this.#replicated
@@ -152,14 +152,16 @@ export class Interpreter {
   }
 
   /**
-   * Returns the state that selectors read. Selectors are written for the newest state machine
-   * version, so until the cluster upgrades they read a migrated copy. Throws if a migration fails.
+   * Returns the state to pass to selectors. Selectors expect the format of the newest state machine
+   * version. If the cluster still runs an older version, this method returns a migrated copy of the
+   * state. Throws if the migration fails.
    */
   *view(): Work<object> {
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
     if (this.#preview?.revision !== this.#revision)
       this.#preview = { revision: this.#revision, state: yield* this.migrateToNewest() }
-    // Do not reuse this copy for the upgrade, because a selector may mutate it.
+    // Drop the cached migration result. A selector might modify it, so the real upgrade must run
+    // the migration again.
     this.#dryRun = null
     return this.#preview.state
   }
@@ -169,8 +171,8 @@ export class Interpreter {
    * migration fails.
    */
   *migrateToNewest(): Work<object> {
-    // The state is created when the first session is registered. Without a quorum, that may not
-    // have happened yet.
+    // A new cluster has no state until its first `register` entry is committed. Use the initial
+    // state until then.
     if (this.#replicated.version === 0)
       return initialState(this.#versions.get(this.#versions.newest))
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
@@ -194,8 +196,8 @@ export class Interpreter {
    * null.
    */
   *tryMigration(): Work<object | null> {
-    // Look up the version outside the `try` block. A missing version is fatal, but a failed
-    // migration is not.
+    // Throw if this code lacks the next version. That error must stop the replica, so the lookup is
+    // outside the `try` block.
     this.#versions.get(this.#replicated.version + 1)
     try {
       return yield* this.#dryRunMigration()
@@ -296,8 +298,8 @@ export class Interpreter {
       this.#changed(index)
     }
     if (replicated.format === 1) return register(replicated.sessions, entry, index)
-    // Ignore a delayed registration from a process that supports only log format 1. That process
-    // stopped when the cluster switched to format 2.
+    // Ignore an entry without `release`. It is a delayed entry from an older library version, whose
+    // process stopped when the cluster switched to log format 2.
     if (entry.release === undefined || !register(replicated.sessions, entry, index)) return false
     if (entry.version >= replicated.version)
       for (const addition of entry.additions ?? []) {
@@ -322,9 +324,11 @@ export class Interpreter {
   }
 
   /**
-   * Replaces the state with a deep copy on every replica. A repaired replica decodes its state from
-   * a snapshot, so that state has no frozen objects or references to module constants. Copying has
-   * the same effect on the other replicas, which could otherwise diverge again.
+   * Replaces the state with a deep copy. Every replica does this when a repair starts.
+   *
+   * The repaired replica loads its state from a snapshot, which unfreezes objects and breaks
+   * references to module-level constants. The copy does the same on the other replicas, so that all
+   * replicas behave identically afterwards.
    */
   *#detach(): Work<boolean> {
     try {
@@ -354,8 +358,8 @@ export class Interpreter {
       let admitted: string | null = null
       const run = (call: Call): Outcome => {
         if (format === 1 || call[0] === admitted) return runCommand(machine, context, call, results)
-        // Use the command lists that members wrote to the log, so that all replicas make the same
-        // decision regardless of their local code.
+        // Reject the call unless all members define the command. The check uses the replicated
+        // session data instead of the local code, so every replica reaches the same decision.
         const lacking = listLacking(sessions, version, call[0])
         if (lacking.length > 0) return refuseUnknown(call[0], lacking)
         admitted = call[0]
@@ -370,8 +374,8 @@ export class Interpreter {
 
   #tick(tick: Tick, index: LogIndex): boolean {
     const replicated = this.#replicated
-    // Ignore a stale clock update. Otherwise, an interval measured by two leaders would be counted
-    // twice.
+    // Ignore this entry if another `tick` entry was applied after it was proposed. This can happen
+    // during a leader change, and would count the same elapsed time twice.
     if (tick.after !== replicated.tickIndex) return false
     replicated.tickIndex = index
     replicated.clockMs += tick.elapsedMs
@@ -392,8 +396,8 @@ export class Interpreter {
     // the upgrade, or a member may have been rolled back.
     if (version !== replicated.version + 1 || !this.canUpgrade) return false
     const state = yield* this.tryMigration()
-    // Record the index even if the migration fails. If the migration is fixed later, replaying this
-    // entry performs the upgrade.
+    // Set `upgradeIndex` even if the migration failed, so that this entry is compacted away.
+    // Replaying it with a corrected migration would otherwise perform the upgrade.
     replicated.upgradeIndex = index
     if (state === null) return false
     replicated.state = state

@@ -1,6 +1,6 @@
 /**
- * Serialisable command results and errors. They are cached in the replicated state to answer
- * retried calls.
+ * The result or error of one call, in serialisable form. Outcomes are cached in the replicated
+ * state, so that a retried call gets the same outcome.
  */
 import { inspect, types } from 'node:util'
 import type { NodeId } from '@coracle/raft-core'
@@ -86,7 +86,8 @@ export function sumOutcomes(outcomes: readonly Outcome[]): number {
 }
 
 /**
- * Mixes a type tag and the value into the checksum. Avoids encoding, because this is a hot path.
+ * Adds the type and value of one result to the checksum. This is a hot path, so the value is hashed
+ * directly instead of being encoded first.
  */
 function addOutcome(sum: number, outcome: Outcome): number {
   if (typeof outcome === 'number') {

@@ -1,12 +1,12 @@
-/** Builds the description of the application code that each member shares with the cluster. */
+/** Builds the `Release` metadata, which lets members compare their application code. */
 import { digestOf } from '../codec/digest.ts'
 import type { AnyMachine, Versions } from '../machine.ts'
 import type { Code, Release } from './entries.ts'
 import { listInitialFields } from './fields.ts'
 
 /**
- * Describes the application code that this process runs. Throws if the initial state is invalid, so
- * that the error occurs before anything is replicated.
+ * Returns metadata about the local application code. Also calls `initial()` and throws if its
+ * result is invalid, so that startup fails before anything is written to the log.
  */
 export function describeRelease(
   versions: Versions,

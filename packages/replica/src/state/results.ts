@@ -4,21 +4,23 @@ import { TooLarge } from '../codec/encode.ts'
 import { bytesOf, pack, type Packed } from '../codec/packed.ts'
 
 /**
- * A result is small if its size is at most this fraction of `maxResultBytes`. Small results do not
- * count towards a batch's total.
+ * A result counts as large if it exceeds this fraction of `maxResultBytes`. Only large results are
+ * added up across the calls in a batch.
  */
 const SMALL_SHARE = 1 / 64
 
 /**
- * Encodes a batch's results and enforces the size limit. If several calls return the same object,
- * the limit applies to their combined size. Otherwise, a command that returns
- * `state.map.set(key, value)` would copy the entire Map on every call.
+ * Encodes the command results of one batch and enforces `maxResultBytes`.
+ *
+ * If several calls return the same large object, the sizes of all copies are added up. This limits
+ * the cost of a common mistake: returning `state.map.set(key, value)`, which copies the entire Map
+ * on every call.
  */
 export class Results {
   readonly #maxBytes: number
   /**
-   * Total bytes copied for each large result object, or Infinity if the object exceeded the size
-   * limit.
+   * Maps each large result to the total size of its copies in this batch. The value is Infinity if
+   * a single copy exceeded the limit.
    */
   #copied: Map<unknown, number> | null = null
 
@@ -26,7 +28,10 @@ export class Results {
     this.#maxBytes = maxBytes
   }
 
-  /** Throws a RangeError if the result exceeds the limit, or a TypeError if it is unencodable. */
+  /**
+   * Encodes one result. Throws a RangeError if it is too large, or a TypeError if it contains an
+   * unsupported value.
+   */
   pack(result: unknown): Packed {
     if (!isObject(result) && typeof result !== 'string') return pack(result, 'result')
     const maxBytes = this.#maxBytes

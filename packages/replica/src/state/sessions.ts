@@ -11,12 +11,13 @@ export interface Session extends KeyLimits {
   readonly id: LogIndex
   readonly member: NodeId
   readonly version: number
-  /** The lowest batch sequence number for which the client may still need a result. */
+  /** The sequence number of the oldest batch that the client may still retry. */
   floor: number
   /** Cached command results, keyed by batch sequence number. Results below `floor` are evicted. */
   readonly outcomes: Map<number, readonly Outcome[]>
   /**
-   * Describes the code that the member runs. In log format 1, some replicas may lack this metadata.
+   * Metadata about the member's application code. It may be missing while the cluster uses log
+   * format 1.
    */
   release?: Release
   absence?: Absence['absence']
@@ -31,15 +32,16 @@ export function sessionOf(sessions: Sessions, member: NodeId): Session | undefin
 }
 
 /**
- * Lists the sessions of the members that must support a new command or version before the cluster
- * can use it.
+ * Returns all sessions except those of learners that have been stopped for a long time. Upgrades
+ * wait only for the returned sessions.
  */
 export function listPresent(sessions: Sessions): readonly Session[] {
   return [...sessions.values()].filter(({ absence }) => absence !== 'departed')
 }
 
 /**
- * Lists the members that are known not to define the command in the given state machine version.
+ * Returns the members whose code lacks the command `name` in the given state machine version.
+ * Members whose code is unknown are not included.
  */
 export function listLacking(sessions: Sessions, version: number, name: string): readonly NodeId[] {
   const members: NodeId[] = []
@@ -50,8 +52,8 @@ export function listLacking(sessions: Sessions, version: number, name: string): 
 }
 
 /**
- * Registers a session. Returns false for a stale registration, which must not replace a newer
- * session.
+ * Opens a session for a member and closes its previous session. Returns false without any change if
+ * the entry is stale, that is, if the member has registered again since proposing it.
  */
 export function register(sessions: Sessions, entry: Register, id: LogIndex): boolean {
   const { member, replaces, version, idempotencyMs, maxIdempotencyBytes } = entry
@@ -75,8 +77,8 @@ export function unregister(sessions: Sessions, member: NodeId): boolean {
 }
 
 /**
- * Applies a batch, or returns the cached results if the batch is a duplicate. If the deduplication
- * record is no longer available, skips the batch and returns null.
+ * Applies a batch exactly once. For a duplicate batch, returns the cached results. Returns null
+ * without applying the batch if its session is closed or the client no longer waits for it.
  */
 export function applyOnce(
   sessions: Sessions,

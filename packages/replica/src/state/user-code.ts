@@ -53,7 +53,10 @@ export function runTimer(
   }
 }
 
-/** Returns a copy of the initial state, so that it shares no objects with the user's module. */
+/**
+ * Calls `initial()` and returns a deep copy of the result. The copy prevents commands from mutating
+ * constants that `initial()` refers to.
+ */
 export function initialState({ initial }: AnyMachine): object {
   return finish(ownedState(initial(), 'initial()'))
 }

@@ -1,9 +1,9 @@
 const DAY_MS = 86_400_000
 
 /**
- * Runs `work` with the system clock advanced by `skewDays`. Calls that read the time or generate
- * random numbers are recorded in `used`. Those calls do not throw, because a command could catch
- * the error and hide the problem.
+ * Runs `work` with instrumented versions of `Date` and `Math.random`, and records their use in
+ * `used`. The clock is also moved forward by `skewDays`. The instrumented functions do not throw,
+ * because a command could catch the error and hide the problem.
  */
 export function withWatchedGlobals<Value>(
   skewDays: number,

@@ -11,7 +11,10 @@ import { withWatchedGlobals } from './environment.ts'
 
 type Three = readonly [Interpreter, Interpreter, Interpreter]
 
-/** The values that user code can mutate, keyed by the name to show in error messages. */
+/**
+ * The parts of a replica that are compared after each step, such as `state` and `timers`. The keys
+ * appear in error messages.
+ */
 type Visible = Readonly<Record<string, unknown>>
 
 const OBSERVER: Observer = {
@@ -20,7 +23,10 @@ const OBSERVER: Observer = {
   notMigrated: ({ message }) => fail(`migrate failed: ${message}`),
 }
 
-/** Runs three replicas in lockstep. The third is restored from a snapshot after every entry. */
+/**
+ * Applies each log entry to three replicas and checks that they agree. To detect serialisation
+ * problems, the third replica is restored from a snapshot after every entry.
+ */
 export class Lockstep {
   /** The index of the last entry. */
   index: LogIndex = 0
@@ -71,7 +77,9 @@ export class Lockstep {
     return outcome
   }
 
-  /** Fails if the selector changes the state. */
+  /**
+   * Runs a selector and returns a copy of its result. Throws if the selector modified the state.
+   */
   select<Value>(selector: (state: object) => Value): Value {
     const state = finish(this.first.view())
     const before = copy(state, 'state')
