@@ -23,7 +23,7 @@ test('runs commands and wallClock in the async context of startReplica', async (
   expect([...seen]).toEqual(['service'])
 })
 
-test("runs migrations in the async context of startReplica, and selectors in the caller's context", async () => {
+test('a read passes its async context to the selector but not to the migration', async () => {
   const seen = new Set<unknown>()
   const next = defineMachine({
     version: 2,
@@ -40,7 +40,7 @@ test("runs migrations in the async context of startReplica, and selectors in the
   expect([...seen]).toEqual(['service'])
 })
 
-test("runs a shared selector in each watcher's own async context", async () => {
+test('runs a selector in the async context of the watch() call', async () => {
   const replica = await start(counter, { storage: memoryStorage() })
   const selector = ({ count }: Count): string => `${user.getStore()} ${count}`
   const watches = asEach(() => replica.watch(selector)[Symbol.asyncIterator]())

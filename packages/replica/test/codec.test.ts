@@ -63,7 +63,7 @@ test('round-trips arbitrary values', () => {
   )
 })
 
-test('encodes deeply nested and cross-realm values', () => {
+test('encodes deeply nested values and values from another VM context', () => {
   let list = {}
   const end = list
   for (let length = 0; length < 30_000; length++) list = { list }
@@ -76,7 +76,7 @@ test('encodes deeply nested and cross-realm values', () => {
   expect(hex(foreign)).toBe(hex(structuredClone(foreign)))
 })
 
-test('encoded bytes share no memory with the input or with later output', () => {
+test('encode() and decode() copy buffers instead of sharing them', () => {
   const value = Buffer.alloc(100, 1)
   const bytes = encode(value, 'value')
   encode(value.fill(2), 'value')
@@ -107,7 +107,7 @@ test('preserves null prototypes only when requested', () => {
   }
 })
 
-test('encodes and decodes large values incrementally, preserving shared references', () => {
+test('encodes and decodes a large value incrementally', () => {
   const inSlices = <Value>(work: Work<Value>): Value => {
     for (let slicer = 0; slicer < 10; slicer++) expect(work.next().done).toBe(false)
     return finish(work)

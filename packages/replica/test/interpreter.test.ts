@@ -45,13 +45,13 @@ function replay(...entries: Entry[]) {
   }
 }
 
-test('selectors see the initial state before any log entry is applied', () => {
+test('reads return the initial state while the log is empty', () => {
   const versions = new Versions(defineMachine({ ...v1, version: 2 }))
   const interpreter = new Interpreter(versions, { ran() {}, fired() {}, notMigrated() {} })
   expect(finish(interpreter.view())).toEqual({ count: 0 })
 })
 
-test('evicts acknowledged command results from the session cache', () => {
+test('discards cached results once the client has received them', () => {
   const { interpreter, results } = replay(
     batch(1, 0),
     batch(0, 0),
@@ -71,7 +71,7 @@ test('ignores delayed log entries that a member proposed before it restarted', (
   ])
 })
 
-test('ignores an upgrade entry after a rollback or a completed upgrade', () => {
+test('applies an upgrade exactly once, after all members support it', () => {
   const { results } = replay(
     register('b', 0, 2),
     register('c', 0, 2),
@@ -85,7 +85,7 @@ test('ignores an upgrade entry after a rollback or a completed upgrade', () => {
   expect([results[2], ...results.slice(-2)]).toEqual([false, true, false])
 })
 
-test('ignores digests from a superseded consistency check', () => {
+test('ignores state hashes reported for an earlier consistency check', () => {
   const check: Entry = { type: 'check', voters: ['a'] }
   const report = (index: number): Entry => ({
     type: 'report',
@@ -96,7 +96,7 @@ test('ignores digests from a superseded consistency check', () => {
   expect(replay(check, check, report(2), report(3)).results).toEqual([true, true, false, true])
 })
 
-test('rejects new idempotency keys at the size limit until old keys expire', () => {
+test('rejects new idempotency keys while the key cache is full', () => {
   const tick = (after: number): Entry => ({
     type: 'tick',
     after,
@@ -117,7 +117,7 @@ test('rejects new idempotency keys at the size limit until old keys expire', () 
   expect(results).toMatchObject([[1], [{ code: 'UNAVAILABLE' }], [1], true, true, [2]])
 })
 
-test('stops scanning idempotency keys at the first unexpired key', () => {
+test('expires idempotency keys without scanning all keys', () => {
   const tick = (after: number, elapsedMs: number): Entry => ({
     type: 'tick',
     after,
@@ -165,7 +165,7 @@ const reformat = (...sessions: number[]): Entry => ({
   releases: new Map(sessions.map((id) => [id, release])),
 })
 
-test('switches to log format 2 only if all members support it, then rejects older processes', () => {
+test('switches to log format 2 only if all members support it', () => {
   const { results } = replay(register('b', 0, 1), reformat(1), reformat(1, 2), register('c', 0, 1))
   expect(results).toEqual([true, false, true, false])
 })
@@ -200,7 +200,7 @@ test('checksums of command results are stable across releases', () => {
   expect(sumOutcomes(outcomes)).toMatchInlineSnapshot(`3384854570`)
 })
 
-test('module constants do not cause divergence after a state transfer', () => {
+test('a repaired replica stays consistent when commands store a shared constant in the state', () => {
   const constant = Object.freeze({})
   const versions = new Versions(
     defineMachine({
@@ -220,7 +220,7 @@ test('module constants do not cause divergence after a state transfer', () => {
   expect(received).toEqual(sent)
 })
 
-test('a stopped member blocks a new command until the leader records that the member timed out', () => {
+test('enables a new command once an outdated member is marked as permanently stopped', () => {
   const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
   const { results } = replay(
     reformat(1),
@@ -233,7 +233,7 @@ test('a stopped member blocks a new command until the leader records that the me
   expect([results[3], results[5]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('an upgrade reuses the result of the migration dry run if the state is unchanged', () => {
+test('an upgrade does not rerun the migration if the state is unchanged since the dry run', () => {
   const countRuns = (between: (interpreter: Interpreter) => unknown): number => {
     let runs = 0
     const migrate = (state: { count: number }) => (++runs, state)

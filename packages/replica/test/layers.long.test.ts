@@ -26,7 +26,7 @@ const NETWORKS = {
 
 describe.each(Object.entries(DISKS))('on %s storage', (_, diskAt) => {
   test.each(Object.entries(NETWORKS))(
-    'over the %s transport, applies calls exactly once despite restarts and disk loss',
+    'applies calls exactly once across restarts and disk loss (%s transport)',
     async (_, network) => {
       const founders = await freeAddresses(3)
       const options = { ...network(), founders, snapshotEntries: 20, keepEntries: 2 }

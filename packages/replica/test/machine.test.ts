@@ -44,7 +44,7 @@ test('infers state and command types', async () => {
   defineMachine({ version: 2, previous: jobs, initial: () => ({ n: 0 }), commands: {} })
 })
 
-test("infers the new state type when a version reuses the previous version's functions", async () => {
+test('infers the state type of a definition that extends the previous version', async () => {
   const counted = defineMachine({
     ...jobs,
     version: 2,
@@ -71,7 +71,7 @@ test('fires timers on schedule unless they are cancelled or reset', async () => 
   await expect(commands.start({ job: 'e', ms: Number.NaN })).rejects.toThrow('finite number')
 })
 
-test('retains an idempotency key for five minutes and rejects reuse with another command', async () => {
+test('deduplicates calls with the same idempotency key for five minutes', async () => {
   const { commands, advance } = testReplicas(jobs)
   const key = { idempotencyKey: 'k' }
   const rolled = await commands.roll(undefined, key)
@@ -122,13 +122,13 @@ test.each<[string, (context: Context<Box>) => unknown]>([
   ['run was applied, but its result[0] is a symbol', () => [Symbol()]],
   ['returned a promise', () => Promise.reject(new Error('late'))],
   ['timers require onTimer', ({ timers }) => timers.set('a', 1)],
-])('testReplicas rejects a faulty command with "%s"', async (message, command) => {
+])('testReplicas reports a buggy command with the error "%s"', async (message, command) => {
   const globals = [Date, Math.random]
   await expect(running(command)()).rejects.toThrow(message)
   expect([Date, Math.random]).toEqual(globals)
 })
 
-test('testReplicas detects selectors that mutate the state and divergence after a restore', async () => {
+test('testReplicas detects shared constants in the state and selectors that write to it', async () => {
   const constant = {}
   const run = running(
     ({ state }) => state.box.get('a') === constant || void state.box.set('a', constant),
@@ -235,7 +235,7 @@ test('a generic function can define a state machine', async () => {
   expect(await testReplicas(listOf<string>()).commands.add('a')).toBe('a')
 })
 
-test('the Replica type accepts either a state machine type or separate state and command types', () => {
+test('the Replica type can be written as Replica<typeof machine> or Replica<State, Commands>', () => {
   type State = ReturnType<typeof jobs.initial>
   type Started = Awaited<ReturnType<typeof startReplica<State, typeof jobs.commands>>>
   const named = (replica: Started): Replica<typeof jobs> => replica

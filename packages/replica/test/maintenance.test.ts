@@ -112,7 +112,7 @@ async function leaderWithTimer() {
   return { ...leader, isRunning }
 }
 
-test('timers do not count elapsed time twice after a snapshot is restored', async () => {
+test('restoring a snapshot does not make a timer fire early', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   for (let ticks = 0; ticks < 50; ticks++) await tick(100, ['a'], 'b')
   await local.prepareSnapshot()
@@ -152,7 +152,7 @@ test('runs only one state size measurement at a time', async () => {
   expect(encodings).toBe(1)
 })
 
-test('a leader whose state diverged during replay fires no timers until it is repaired', async () => {
+test('a leader does not fire timers while its state is diverged', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   local.divergence.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
   for (let ticks = 0; ticks < 50; ticks++) await tick(100)
@@ -177,7 +177,7 @@ test('an upgrade waits for a member that has not announced its version', async (
   expect(replicated.version).toBe(2)
 })
 
-test('an outdated leader that is leaving the cluster does not propose an upgrade', async () => {
+test('a leader that is being removed does not start an upgrade', async () => {
   const { replicated, append, register, tick } = leaderOf(counter)
   await register('a', 1)
   await register('b', 2)
@@ -186,7 +186,7 @@ test('an outdated leader that is leaving the cluster does not propose an upgrade
   expect(replicated.version).toBe(1)
 })
 
-test('an upgrade stops waiting for a stopped learner after a timeout', async () => {
+test('an upgrade proceeds without a learner that has been down for 30 seconds', async () => {
   const next = defineMachine({ ...counter, version: 2, previous: counter })
   const { replicated, learners, append, register, tick } = leaderOf(next)
   await register('b', 1)
@@ -237,7 +237,7 @@ describe('upgrade-waiting alarm', () => {
     )
   })
 
-  test('is raised for a new command only on members that define the command', async () => {
+  test('lists the members that lack a new command', async () => {
     expect(await warningsOf(added, { b: added, c: counter })).toMatch(
       /^the command reset is waiting for c \(c\): .*remove\(id\)/,
     )

@@ -43,7 +43,7 @@ describe('a single replica restarted with changed code', () => {
     expect(await count(await run('a', renamed))).toBe(100)
   })
 
-  test('keeps its state after a crash if it had taken a snapshot while idle', async () => {
+  test('keeps its state after a crash if the last snapshot is up to date', async () => {
     let snapshots = 0
     const run = clusterOf(['a'], {
       electionTicks: 2,
@@ -58,7 +58,7 @@ describe('a single replica restarted with changed code', () => {
     expect(await count(await run('a', doubling))).toBe(100)
   })
 
-  test('fails to start after a crash, but can be rolled back', async () => {
+  test('fails to start after a crash until the code is rolled back', async () => {
     const run = await crashAfterCalls(scaling(1))
     for (let attempt = 0; attempt < 2; attempt++)
       await expect(run('a', scaling(2))).rejects.toThrow(
@@ -68,14 +68,14 @@ describe('a single replica restarted with changed code', () => {
     expect(await count(await run('a', scaling(1)))).toBe(100)
   })
 
-  test("starts with onDivergence: 'alarm' even if replay does not reproduce the original results", async () => {
+  test("accepts different replay results when onDivergence is 'alarm'", async () => {
     const run = await crashAfterCalls(scaling(1))
     const accepted = await count(await run('a', scaling(2), { onDivergence: 'alarm' }))
     run.crash('a')
     expect([accepted, await count(await run('a', scaling(2)))]).toEqual([200, 200])
   })
 
-  test('fails to start if it crashed before logging the checksum of a command result', async () => {
+  test('fails to start if it crashed immediately after running the old command', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(100)
     run.crash('a')
@@ -104,7 +104,7 @@ describe('a single replica restarted with changed code', () => {
       return run
     }
 
-    test('fails to start if replay does not reproduce the state, but starts after a rollback', async () => {
+    test('fails to start if log replay produces a different state', async () => {
       const run = await crashAtRest()
       await expect(run('a', edited)).rejects.toThrow(
         /produces a different state: start the previous code/,
@@ -112,7 +112,7 @@ describe('a single replica restarted with changed code', () => {
       expect(await count(await run('a', silent(1)))).toBe(100)
     })
 
-    test('starts if replay reproduces the state, even after a second crash', async () => {
+    test('starts if log replay produces the same state', async () => {
       const run = await crashAtRest()
       await (await run('a', refactored)).commands.add(1)
       run.crash('a')
@@ -120,7 +120,7 @@ describe('a single replica restarted with changed code', () => {
       expect(run.logged('state-unverified')).toEqual([])
     })
 
-    test('warns if replay does not reproduce the state although the source code is unchanged', async () => {
+    test('warns if unchanged source code produces a different state during log replay', async () => {
       const run = await crashAtRest()
       await run('a', silent(2))
       expect(run.logged('state-unverified')).toEqual([expect.stringContaining('a different state')])
@@ -151,7 +151,7 @@ describe('a single replica restarted with changed code', () => {
     expect(run.logged('state-unverified')).toEqual([expect.stringContaining('not deterministic')])
   })
 
-  test('starts even if an object is no longer frozen after a snapshot restore', async () => {
+  test('starts with a warning if the snapshot contained a frozen object', async () => {
     const constant = Object.freeze({ count: 0 })
     const machine = defineMachine({
       initial: () => ({ box: { count: 0 } }),
@@ -175,7 +175,7 @@ describe('a single replica restarted with changed code', () => {
     expect(run.logged('state-unverified')).toHaveLength(1)
   })
 
-  test('adds fields that are new in initial(), but does not restore deleted fields', async () => {
+  test('adds new fields from initial() to the existing state', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const commands = { drop: ({ state }: Context<{ old?: number }>) => delete state.old }
     const before = defineMachine({ initial: () => ({ old: 1, limits: { a: 1 } }), commands })
@@ -185,7 +185,7 @@ describe('a single replica restarted with changed code', () => {
     expect(await read((state) => state)).toEqual({ limits: { a: 1, b: 2 }, tags: new Set(['new']) })
   })
 
-  test('adds fields that are new in initial() when upgrading without a migration', async () => {
+  test('adds new fields from initial() during an upgrade that has no migration', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(1)
     const initial = (): Count & { tags?: string[] } => ({ count: 0, tags: [] })
@@ -193,7 +193,7 @@ describe('a single replica restarted with changed code', () => {
     expect(await (await run('a', next)).read((state) => state)).toEqual({ count: 1, tags: [] })
   })
 
-  test('repairs an unencodable state with a migration', async () => {
+  test('can use a migration to remove an unsupported value from the state', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     const previous = defineMachine({
       initial: () => ({ users: {} as Record<string, object> }),
@@ -214,7 +214,7 @@ describe('a single replica restarted with changed code', () => {
   })
 })
 
-describe('a field that initial() defines but the current state lacks', () => {
+describe('adding new fields from initial() to the state', () => {
   type Flags = { beta?: boolean }
   const commands = { drop: ({ state }: Context<Flags>) => delete state.beta }
   const plain = defineMachine({ initial: (): Flags => ({}), commands })
@@ -234,19 +234,19 @@ describe('a field that initial() defines but the current state lacks', () => {
     return a.read((state) => state)
   }
 
-  test('stays deleted after a rollback and redeployment', async () => {
+  test('does not restore a deleted field when the code is redeployed', async () => {
     expect(await deploy(flagged, 'drop', plain, plain, flagged)).toEqual({})
     expect(await deploy(flagged, plain, 'drop', flagged)).toEqual({})
     const versioned = defineMachine({ ...flagged, ...next })
     expect(await deploy(versioned, 'drop', plain, versioned)).toEqual({})
   })
 
-  test('is added after rolling back a release whose migration never ran', async () => {
+  test('adds a field even if an earlier upgrade with that field was rolled back', async () => {
     const migrating = defineMachine({ ...flagged, ...next, migrate: flagged.initial })
     expect(await deploy(migrating, plain, flagged)).toEqual({ beta: true })
   })
 
-  test('is added again after a migration removed it', async () => {
+  test('adds a field again after a migration removed it', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await run('a', flagged)
     await run('a', defineMachine({ ...plain, ...next, migrate: plain.initial }))
@@ -269,7 +269,7 @@ test('rejects a new command until it is deployed to all members', async () => {
   expect(await a.commands.plus(1)).toBe(1)
 })
 
-test('warns and enforces the result size limit when a command returns a large Map', async () => {
+test('enforces maxResultBytes when many calls return the same large Map', async () => {
   const machine = defineMachine({
     initial: () => ({ map: new Map(Array.from({ length: 2_000 }, (_, at) => [at, at])) }),
     commands: { set: ({ state }, key: number) => state.map.set(key, key) },
@@ -286,7 +286,7 @@ test('warns and enforces the result size limit when a command returns a large Ma
   expect(await read(({ map }) => map.size)).toBe(2_100)
 })
 
-test('a member whose state diverged during replay recovers the state from its peers', async () => {
+test('a member fetches the state from its peers if log replay gives different results', async () => {
   const run = clusterOf(THREE)
   const [a] = await Promise.all(THREE.map((address) => run(address, counter)))
   await a!.commands.add(100)
@@ -346,7 +346,7 @@ test('yields to the event loop after applying a command with a large argument', 
   expect(hasTurned).toBe(true)
 })
 
-test('above maxStateBytes, accepts only calls with `shrinks: true`, even after a restart', async () => {
+test('accepts only calls with `shrinks: true` once the state exceeds maxStateBytes', async () => {
   const list = defineMachine({
     initial: () => ({ items: [] as string[] }),
     commands: {

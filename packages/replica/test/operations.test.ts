@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { readBackup, type ReplicaOptions, restoreBackup } from '../src/index.ts'
 import { counter, directory, start, startInRealTime, virtualNetwork } from './support.ts'
 
-test('reads a backup offline, and restores it with its idempotency keys', async () => {
+test('a backup preserves the state and the idempotency keys', async () => {
   const original = await startInRealTime(counter, { location: await directory() })
   const key = { idempotencyKey: 'first' }
   await original.commands.add(5, key)
@@ -36,7 +36,7 @@ test('rejects a key-value server backup with a descriptive error', async () => {
   }
 })
 
-test('stops leader-only tasks cleanly on close', async () => {
+test('close() stops a running lead() callback without an error', async () => {
   const replica = await start(counter, { storage: memoryDisk().open() })
   const leading = replica.lead(async () => {
     for (;;) await replica.commands.add(1)
@@ -58,7 +58,7 @@ async function startFour() {
   return { leader: leader!, follower: follower!, learner }
 }
 
-test('does not promote a draining replica to voter', async () => {
+test('does not promote a learner that is shutting down', async () => {
   const { leader, follower, learner } = await startFour()
   const { id } = learner.status()
   const reading = learner.read(() => 0, { consistency: { atLeast: 1e9 } }).catch(() => {})
@@ -67,7 +67,7 @@ test('does not promote a draining replica to voter', async () => {
   expect(leader.status().members.find((each) => each.id === id)).toMatchObject({ isVoter: false })
 })
 
-test('without a quorum, serves local reads at startup and queues commands', async () => {
+test('a replica that starts without a quorum serves local reads', async () => {
   const shared = { network: virtualNetwork(), founders: ['a', 'b'] }
   const disks = { a: memoryDisk(), b: memoryDisk() }
   const startAt = (address: 'a' | 'b', options: ReplicaOptions = {}) => {
@@ -86,7 +86,7 @@ test('without a quorum, serves local reads at startup and queues commands', asyn
   await until('the replica is ready', () => a.health().isReady)
 })
 
-test('runs leader-only tasks after a failed leave()', async () => {
+test('lead() still works after leave() fails', async () => {
   const replica = await start(counter, { storage: memoryDisk().open() })
   await expect(replica.leave()).rejects.toThrow('the last member')
   await replica.lead(() => replica.commands.add(1))

@@ -68,16 +68,16 @@ async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   return after.divergence.finding?.doubt
 }
 
-test('allows changed code to replay an unacknowledged call after a clean shutdown', async () => {
+test('new code may replay a call that was still in flight during a clean shutdown', async () => {
   expect(await doubtAfter('final', CALL)).toBe('unverified')
   expect(await doubtAfter('at rest', CLOSE, CALL)).toBe('unverified')
 })
 
-test('does not allow changed code to replay a call after a crash', async () => {
+test('new code may not replay a call after a crash', async () => {
   expect(await doubtAfter('at rest', CALL)).toBe('contradicted')
 })
 
-test('does not allow changed code to replay a call whose result another member already returned', async () => {
+test('new code may not replay a call that has already returned a result', async () => {
   expect(await doubtAfter('final', CALL, RECEIPT)).toBe('contradicted')
   expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
 })
@@ -114,6 +114,6 @@ test.each<[Partial<ReplayFacts>, Finding['doubt'] | undefined]>([
   [{ ...EDITED, membersDisagreed: true }, 'unverified'],
   [{ wasTransferred: true, matchesChecksum: true }, 'unverified'],
   [{ matchesChecksum: false }, 'unverified'],
-])('given the observations %o, classifies the replayed state as %s', (facts, doubt) => {
+])('classifyReplay(%o) reports %s', (facts, doubt) => {
   expect(classifyReplay({ ...CONSISTENT, ...facts })?.doubt).toBe(doubt)
 })

@@ -27,7 +27,7 @@ const upgrade = defineMachine({
   migrate: ({ count }) => ({ total: BigInt(count) }),
 })
 
-test('a single replica needs only the `location` option, and drains pending calls on close', async () => {
+test('a standalone replica keeps its state across a restart', async () => {
   const location = await directory()
   const first = await startReplica(counter, { location })
   const [count] = await Promise.all([first.commands.add(2), first.close(), first.close()])
@@ -87,7 +87,7 @@ test('watch yields changed values until it is aborted or the replica closes', as
   expect((await Promise.all([values.next(), replica.close()]))[0].done).toBe(true)
 })
 
-test('without a quorum, reads time out and excess reads are rejected', async () => {
+test('reads fail when the cluster has no quorum', async () => {
   const run = clusterOf(['a', 'b'], { requestTimeoutTicks: 1_000, maxPendingReads: 2 })
   const [a, b] = await Promise.all([run('a', counter, { timeoutMs: 50 }), run('b', counter)])
   await b.close()
@@ -125,7 +125,7 @@ test('log replay does not report alarms that were already cleared', async () => 
   expect(logged).toContain('state-large')
 })
 
-test("rejects with INVALID_RESULT if an applied command's result cannot be returned", async () => {
+test('rejects with INVALID_RESULT if a result is too large or cannot be encoded', async () => {
   const results = {
     url: () => new URL('https://example.com'),
     getter: () => Object.defineProperty({}, 'a', { enumerable: true, get: () => JSON.parse('') }),
@@ -161,7 +161,7 @@ test('keeps serving the old version until all members are upgraded', async () =>
 })
 
 test.each(['closed', 'crashed'])(
-  'the health report warns immediately if an upgrade is blocked only by a %s member',
+  'the health report warns that an upgrade is waiting for a %s member',
   async (how) => {
     const run = clusterOf(['a', 'b', 'c'], { checkIntervalMs: 1e9 })
     const [, , c] = await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
@@ -236,7 +236,7 @@ test('onDivergence controls whether a diverged replica stops or raises an alarm'
   expect(await a!.commands.add(1)).toBe(2)
 })
 
-test("diverged replicas adopt the leader's state and raise an alarm if no majority agrees", async () => {
+test("replicas adopt the leader's state if no state has a majority", async () => {
   const run = clusterOf(['a', 'b'])
   const replicas = await Promise.all([run('a', box), run('b', box)])
   await replicas[0].commands.roll()

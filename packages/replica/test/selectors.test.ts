@@ -50,7 +50,7 @@ test.each<[string, Selector]>([
     'calls state.admins.add()',
     ({ admins, users }) => [admins.add(users.get('ada')!).size, admins.delete(users.get('ada')!)],
   ],
-])('warns once and leaves the state unchanged when a selector %s', (change, selector) => {
+])('protects the state and warns when a selector %s', (change, selector) => {
   const warnings: string[] = []
   const [readOnly, state] = [new ReadOnly(({ message }) => warnings.push(message)), createState()]
   for (let read = 0; read < 2; read++)
@@ -118,7 +118,7 @@ test('runs a selector only once, even if it reads many values or throws', () => 
   expect(seen).toHaveLength(40_001)
 })
 
-test('falls back to running a selector without the read-only proxy if the proxy causes an error', () => {
+test('reruns a selector without the read-only proxy if the proxy causes an error', () => {
   const [readOnly, state] = [createReadOnly(), createState()]
   let runs = 0
   for (let read = 0; read < 3; read++)
@@ -174,7 +174,7 @@ test('gives each watcher its own copy of a shared result', async () => {
   expect([new Set(values).size, values[49]]).toEqual([50, ['a', 'b']])
 })
 
-test('a selector that sorts in place runs once and does not affect other reads', async () => {
+test('sorting an array in a selector does not affect other reads', async () => {
   const machine = defineMachine({ initial: () => ({ scores: [2, 1] }), commands: {} })
   const run = clusterOf(['a'], { electionTicks: 2 })
   const { read } = await run('a', machine)
