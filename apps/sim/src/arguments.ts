@@ -64,32 +64,32 @@ export function parseArguments(args: readonly string[], cores: number): Argument
     },
   })
   const shared = {
-    workers: Math.max(1, wholeNumber('workers', values.workers ?? `${cores}`)),
-    lines: wholeNumber('lines', values.lines ?? '60'),
+    workers: Math.max(1, parseInteger('workers', values.workers ?? `${cores}`)),
+    lines: parseInteger('lines', values.lines ?? '60'),
     keepGoing: values['keep-going'] ?? false,
     machine: machineOf(values.machine ?? 'kv'),
     memoryStorage: isMemory('storage', values.storage ?? 'virtual'),
     memoryTransport: isMemory('transport', values.transport ?? 'virtual'),
     coverage: values.coverage ?? false,
   }
-  const hasOwnWorld = shared.machine !== 'kv' && shared.machine !== 'simple'
-  if (hasOwnWorld && (shared.memoryStorage || shared.memoryTransport))
+  const isVirtualOnly = shared.machine !== 'kv' && shared.machine !== 'simple'
+  if (isVirtualOnly && (shared.memoryStorage || shared.memoryTransport))
     throw new TypeError(
       `--machine ${shared.machine} runs on virtual disks and a virtual network only`,
     )
   if (values.seed !== undefined) {
     const isMore = [values.seeds, values.from, values.seconds].some((value) => value !== undefined)
     if (isMore) throw new TypeError('--seed excludes --seeds, --seconds and --from')
-    const from = wholeNumber('seed', values.seed)
+    const from = parseInteger('seed', values.seed)
     return { ...shared, from, count: 1, seconds: Number.POSITIVE_INFINITY }
   }
   if (values.seeds === undefined && values.seconds === undefined)
     throw new TypeError('one of --seed, --seeds and --seconds is required')
   return {
     ...shared,
-    from: wholeNumber('from', values.from ?? '1'),
-    count: wholeNumberOrNone('seeds', values.seeds),
-    seconds: wholeNumberOrNone('seconds', values.seconds),
+    from: parseInteger('from', values.from ?? '1'),
+    count: parseLimit('seeds', values.seeds),
+    seconds: parseLimit('seconds', values.seconds),
   }
 }
 
@@ -106,11 +106,11 @@ function isMemory(name: string, kind: string): boolean {
   return kind === 'memory'
 }
 
-function wholeNumberOrNone(name: string, text: string | undefined): number {
-  return text === undefined ? Number.POSITIVE_INFINITY : wholeNumber(name, text)
+function parseLimit(name: string, text: string | undefined): number {
+  return text === undefined ? Number.POSITIVE_INFINITY : parseInteger(name, text)
 }
 
-function wholeNumber(name: string, text: string): number {
+function parseInteger(name: string, text: string): number {
   const number = Number(text)
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(number))
     throw new TypeError(`--${name} must be a non-negative integer, not ${text}`)

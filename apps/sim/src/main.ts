@@ -11,8 +11,8 @@ import { Progress } from './progress.ts'
 import { runSeeds } from './threads.ts'
 
 const OK = 0
-const BROKEN = 1
-const MISUSED = 2
+const FAILED = 1
+const USAGE_ERROR = 2
 
 process.exitCode = await main()
 
@@ -27,31 +27,31 @@ async function main(): Promise<number> {
     args = parseArguments(given, availableParallelism())
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n\n${USAGE}`)
-    return MISUSED
+    return USAGE_ERROR
   }
-  const { broken, missing } = await run(args)
-  const [first] = broken.toSorted((a, b) => a.seed - b.seed)
+  const { failures, missing } = await run(args)
+  const [first] = failures.toSorted((a, b) => a.seed - b.seed)
   if (first === undefined && missing.length > 0) {
     console.error(`faults that were never injected: ${missing.join(', ')}`)
-    return BROKEN
+    return FAILED
   }
   if (first === undefined) return OK
-  console.error(tellFailure(first, args))
+  console.error(formatFailure(first, args))
   if (args.keepGoing)
-    console.error(`${broken.length} failing seeds: ${broken.map(({ seed }) => seed).join(' ')}`)
-  return BROKEN
+    console.error(`${failures.length} failing seeds: ${failures.map(({ seed }) => seed).join(' ')}`)
+  return FAILED
 }
 
 /**
  * Minimum number of seeds for the fault coverage check, which fails the run if some fault type was
  * never injected.
  */
-const MANY_SEEDS = 200
+const MIN_COVERAGE_SEEDS = 200
 
 interface Outcome {
-  readonly broken: readonly Report[]
+  readonly failures: readonly Report[]
   /**
-   * Fault types that were never injected. Only reported for runs with at least `MANY_SEEDS` seeds.
+   * Fault types that were never injected. Only reported for runs with at least `MIN_COVERAGE_SEEDS` seeds.
    */
   readonly missing: readonly string[]
 }
@@ -64,8 +64,8 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   const progress = new Progress(count)
   const deadline = performance.now() + seconds * 1000
   const coverage = new CoverageTable(['kv', 'simple'].includes(how.machine) ? FAULTS : [])
-  const broken: Report[] = []
-  const prints: string[] = []
+  const failures: Report[] = []
+  const fingerprints: string[] = []
   let seed = from
   await runSeeds({
     workers: how.workers,
@@ -77,29 +77,30 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
     },
     next() {
       const isOver = seed >= from + count || performance.now() >= deadline
-      return isOver || (broken.length > 0 && !how.keepGoing) ? null : seed++
+      return isOver || (failures.length > 0 && !how.keepGoing) ? null : seed++
     },
     done(report) {
       progress.add(report)
       coverage.add(report)
-      prints[report.seed - from] = report.fingerprint
-      if (report.violation !== null) broken.push(report)
+      fingerprints[report.seed - from] = report.fingerprint
+      if (report.violation !== null) failures.push(report)
     },
   })
   progress.end()
   if (how.coverage) console.log(coverage.toString())
-  if (broken.length === 0) console.log(`all invariants held; fingerprint ${hash(prints.join(' '))}`)
+  if (failures.length === 0)
+    console.log(`all invariants held; fingerprint ${hash(fingerprints.join(' '))}`)
   // Check fault coverage only in the default configuration. The other configurations do not support
   // every fault type.
-  const isWhole =
-    prints.length >= MANY_SEEDS &&
+  const checksCoverage =
+    fingerprints.length >= MIN_COVERAGE_SEEDS &&
     how.machine === 'kv' &&
     !how.memoryStorage &&
     !how.memoryTransport
-  return { broken, missing: isWhole ? coverage.missing : [] }
+  return { failures, missing: checksCoverage ? coverage.missing : [] }
 }
 
-function tellFailure({ seed, violation, trace, plan }: Report, { machine }: Arguments): string {
+function formatFailure({ seed, violation, trace, plan }: Report, { machine }: Arguments): string {
   return [
     '',
     ...trace,

@@ -70,14 +70,14 @@ export interface Mutant extends AsyncDisposable {
  * apply.
  */
 export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
-  const folder = await mkdtemp(join(tmpdir(), 'coracle-mutant-'))
-  const dispose = (): Promise<void> => rm(folder, { recursive: true, force: true })
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-mutant-'))
+  const dispose = (): Promise<void> => rm(directory, { recursive: true, force: true })
   try {
-    await copySources(folder)
-    if (mutation !== null) await applyPatch(mutation, folder)
-    const worker = join(folder, 'worker.js')
+    await copySources(directory)
+    if (mutation !== null) await applyPatch(mutation, directory)
+    const worker = join(directory, 'worker.js')
     await build({
-      entryPoints: [join(folder, 'apps/sim/src/worker.ts')],
+      entryPoints: [join(directory, 'apps/sim/src/worker.ts')],
       outfile: worker,
       bundle: true,
       format: 'esm',
@@ -102,22 +102,22 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
   }
 }
 
-async function applyPatch({ name }: Mutation, folder: string): Promise<void> {
-  await run('git', ['apply', join(PATCHES, `${name}.patch`)], { cwd: folder })
+async function applyPatch({ name }: Mutation, directory: string): Promise<void> {
+  await run('git', ['apply', join(PATCHES, `${name}.patch`)], { cwd: directory })
 }
 
 /** Copies the workspace packages and symlinks them into node_modules. */
-async function copySources(folder: string): Promise<void> {
-  await mkdir(join(folder, 'node_modules/@coracle'), { recursive: true })
+async function copySources(directory: string): Promise<void> {
+  await mkdir(join(directory, 'node_modules/@coracle'), { recursive: true })
   const packages = (await readdir(join(root, 'packages'))).map((name) => `packages/${name}`)
-  await Promise.all([...packages, 'apps/sim'].map((path) => copyOne(folder, path)))
+  await Promise.all([...packages, 'apps/sim'].map((path) => copyOne(directory, path)))
 }
 
-async function copyOne(folder: string, path: string): Promise<void> {
+async function copyOne(directory: string, path: string): Promise<void> {
   const manifest = await readFile(join(root, path, 'package.json'), 'utf8').catch(() => null)
   if (manifest === null) return
-  await cp(join(root, path, 'src'), join(folder, path, 'src'), { recursive: true })
-  await cp(join(root, path, 'package.json'), join(folder, path, 'package.json'))
+  await cp(join(root, path, 'src'), join(directory, path, 'src'), { recursive: true })
+  await cp(join(root, path, 'package.json'), join(directory, path, 'package.json'))
   const { name } = JSON.parse(manifest) as { readonly name: string }
-  await symlink(join(folder, path), join(folder, 'node_modules', name))
+  await symlink(join(directory, path), join(directory, 'node_modules', name))
 }

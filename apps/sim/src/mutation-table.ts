@@ -26,15 +26,15 @@ export function withRows(
  * `T5.1-figure-8`.
  */
 export function nameIn(row: string): string {
-  const [, trap = '', words = ''] = /^\| (\S+) \| ([^|]+) \|/.exec(row) ?? []
-  return `${trap}-${words.replaceAll(' ', '-')}`
+  const [, id = '', words = ''] = /^\| (\S+) \| ([^|]+) \|/.exec(row) ?? []
+  return `${id}-${words.replaceAll(' ', '-')}`
 }
 
 function rowOf({ mutation, found, seeds }: MutationResult): string {
-  const [trap = '', ...words] = mutation.name.split('-')
+  const [id = '', ...words] = mutation.name.split('-')
   // The table does not list the failing seed, because that seed changes whenever the code changes.
   const outcome = found?.rule ?? `survived ${seeds} seeds`
-  const cells = [trap, words.join(' '), mutation.description, mutation.origin, outcome]
+  const cells = [id, words.join(' '), mutation.description, mutation.origin, outcome]
   // Escape pipes, which delimit table cells.
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
 }

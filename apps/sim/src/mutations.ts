@@ -48,7 +48,7 @@ async function main(): Promise<number> {
     try {
       const result = await tryMutation(mutation, args)
       results.push(result)
-      console.log(tell(result))
+      console.log(formatResult(result))
     } catch (error) {
       console.error(`${mutation.name} failed: ${String(error)}`)
     }
@@ -119,7 +119,7 @@ function atLeastOne(name: string, text: string): number {
   return number
 }
 
-function tell({ mutation, found, seeds, seconds }: MutationResult): string {
+function formatResult({ mutation, found, seeds, seconds }: MutationResult): string {
   const outcome =
     found === null ? `SURVIVED ${seeds} seeds` : `killed by seed ${found.seed}: ${found.rule}`
   return `${mutation.name.padEnd(36)} ${outcome} (${seconds.toFixed(1)} s)`

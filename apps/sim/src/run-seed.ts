@@ -45,20 +45,20 @@ export function runSeed(
   return new Promise((resolve, reject) => {
     const end = (settle: () => void): void => {
       clearInterval(timer)
-      worker.off('message', answer).off('error', crash).off('exit', leave)
+      worker.off('message', onReport).off('error', crash).off('exit', onExit)
       settle()
     }
     const fail = (rule: SeedFailure['rule'], cause: unknown): void =>
       end(() => reject(new SeedFailure(seed, rule, cause)))
-    const answer = (report: Report): void => end(() => resolve(report))
+    const onReport = (report: Report): void => end(() => resolve(report))
     const crash = (cause: unknown): void => fail('no crash', cause)
-    const leave = (code: number): void => crash(new Error(`the thread exited with code ${code}`))
+    const onExit = (code: number): void => crash(new Error(`the thread exited with code ${code}`))
     const late = new Error(`the simulation did not finish within ${timeoutMs / 1_000} s`)
     const check = (): void => {
       if (spentMs() >= timeoutMs) fail('termination', late)
     }
     const timer = setInterval(check, Math.min(timeoutMs, CHECK_MS))
-    worker.on('message', answer).on('error', crash).on('exit', leave)
+    worker.on('message', onReport).on('error', crash).on('exit', onExit)
     worker.postMessage(seed)
   })
 }

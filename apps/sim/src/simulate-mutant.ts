@@ -28,15 +28,15 @@ export async function simulateMutant(
   const startedAt = performance.now()
   let next = 1
   const limits = { timeoutMs: SEED_TIMEOUT_MS, threads: workers }
-  const broken: { readonly seed: number; readonly rule: string }[] = []
+  const failures: { readonly seed: number; readonly rule: string }[] = []
   const work = async (): Promise<void> => {
     const thread = new Worker(worker, { workerData: { machine: mutation.machine, traceLines: 0 } })
     try {
-      while (broken.length === 0 && next <= seeds) {
+      while (failures.length === 0 && next <= seeds) {
         const seed = next
         next += 1
         const rule = await violationOf(thread, seed, limits)
-        if (rule !== null) broken.push({ seed, rule })
+        if (rule !== null) failures.push({ seed, rule })
       }
     } finally {
       await thread.terminate()
@@ -45,7 +45,7 @@ export async function simulateMutant(
   await Promise.all(Array.from({ length: workers }, work))
   const seconds = (performance.now() - startedAt) / 1000
   // Report the lowest failing seed, regardless of completion order.
-  const [found = null] = broken.sort((a, b) => a.seed - b.seed)
+  const [found = null] = failures.sort((a, b) => a.seed - b.seed)
   return { mutation, found, seeds: next - 1, seconds }
 }
 

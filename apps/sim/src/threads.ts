@@ -10,7 +10,7 @@ import { runSeed } from './run-seed.ts'
 const SEED_TIMEOUT_MS = 300_000
 
 /** Options that all seeds share. */
-export interface Setting {
+export interface SeedOptions {
   readonly machine: Machine
   /** Number of trace lines to keep. */
   readonly traceLines: number
@@ -22,7 +22,7 @@ export interface Work {
   /** Returns the next seed, or null if there are no more seeds. */
   readonly next: () => number | null
   readonly workers: number
-  readonly setting: Setting
+  readonly setting: SeedOptions
   readonly done: (report: Report) => void
 }
 

@@ -13,12 +13,12 @@ import { simulateMistakes } from './replicas/mistakes.ts'
 import { simulateReplicas } from './replicas/simulate.ts'
 import type { Report } from './report.ts'
 import { simulateTables } from './tables/simulate.ts'
-import type { Setting } from './threads.ts'
+import type { SeedOptions } from './threads.ts'
 
 // Skip stack trace capture, because injected faults cause thousands of expected errors.
 Error.stackTraceLimit = 0
 
-const { machine, traceLines, memoryStorage, memoryTransport } = workerData as Setting
+const { machine, traceLines, memoryStorage, memoryTransport } = workerData as SeedOptions
 
 const how = {
   traceLines,

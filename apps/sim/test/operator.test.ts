@@ -1,7 +1,7 @@
 import type { MemberOptions } from '@coracle/cluster'
 import { expect, test } from 'vitest'
 import { AddressNetwork } from '../src/operator/address-network.ts'
-import { found } from '../src/operator/bootstraps.ts'
+import { bootstrap } from '../src/operator/bootstraps.ts'
 import { Deployment } from '../src/operator/deployment.ts'
 import type { Host } from '../src/operator/host.ts'
 import { restartEach } from '../src/operator/rollouts.ts'
@@ -17,8 +17,8 @@ async function runScript(voters: number, script: Script): Promise<void> {
   const deployment = new Deployment('a', world, new AddressNetwork(world))
   deployment.voters = voters
   const run = async (): Promise<void> => {
-    await found(deployment)
-    await deployment.whole()
+    await bootstrap(deployment)
+    await deployment.waitUntilHealthy()
     const leader = deployment.hosts.find(leads)!
     await script(
       deployment,
@@ -70,7 +70,7 @@ test('a restarted voter is not demoted when another voter is replaced', () =>
     await deployment.world.eventually('the member restarted', () => restarted!.member !== null)
     deployment.drop(replaced!)
     await deployment.startAll(deployment.addHosts(1))
-    deployment.checkVotersRun('after the replacement started')
+    deployment.checkVotersRunning('after the replacement started')
     expect(deployment.membership?.voters).toContain(restarted!.member!.node.id)
   }))
 

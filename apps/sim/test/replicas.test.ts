@@ -18,7 +18,7 @@ test('Clients.finish() waits until a removed member has been replaced', async ()
       host.disk.endFaults()
       host.start()
     }
-    await fleet.whole()
+    await fleet.waitUntilHealthy()
     const removed = fleet.hosts.find((host) => host !== fleet.leader)!
     const { id } = removed
     // Block replication so that the member is still lagging when the final check starts.

@@ -6,9 +6,9 @@ const LONG = { timeoutMs: 60_000, threads: 1 }
 const SHORT = { timeoutMs: 1, threads: 1 }
 
 /** Starts a worker that runs the given code for each seed. */
-function thread(deed: string): Worker {
+function thread(code: string): Worker {
   const source = `const { parentPort } = require('node:worker_threads')
-parentPort.on('message', (seed) => { ${deed} })`
+parentPort.on('message', (seed) => { ${code} })`
   const worker = new Worker(source, { eval: true })
   onTestFinished(async () => {
     await worker.terminate()
@@ -29,8 +29,8 @@ describe('runSeed', () => {
     ['exits', 'process.exit(3)', LONG, 'no crash'],
     ['does not respond', '', SHORT, 'termination'],
     ['loops forever', 'for (;;);', SHORT, 'termination'],
-  ])('rejects if the worker %s', async (_, deed, limits, rule) => {
-    await expect(runSeed(thread(deed), 7, limits)).rejects.toMatchObject({
+  ])('rejects if the worker %s', async (_, code, limits, rule) => {
+    await expect(runSeed(thread(code), 7, limits)).rejects.toMatchObject({
       message: 'the simulation of seed 7 failed',
       rule,
     })

@@ -22,7 +22,7 @@ export async function createBacklog({ world, victim }: Deployment): Promise<void
   }
   for (let writer = 0; writer < WRITERS; writer++) {
     world.spawn(write())
-    await world.pass(0.03)
+    await world.sleepTimeouts(0.03)
   }
 }
 
@@ -33,7 +33,7 @@ export async function createBacklog({ world, victim }: Deployment): Promise<void
 export async function checkCommitDelay({ world, victim, healthy }: Deployment): Promise<void> {
   for (let sample = 0; sample < 10; sample++) {
     const { commitIndex = Infinity, peers = [] } = victim.node?.status() ?? {}
-    await world.pass(MAX_COMMIT_DELAY)
+    await world.sleepTimeouts(MAX_COMMIT_DELAY)
     for (const { id, address, node } of healthy) {
       const matchIndex = peers.find((peer) => peer.id === id)?.matchIndex ?? Infinity
       if ((node?.status().commitIndex ?? 0) < Math.min(commitIndex, matchIndex))

@@ -36,7 +36,7 @@ export class Deployment {
     const { plan } = world
     for (const host of this.#hosts) {
       host.start()
-      await world.pass(world.random.next() / 10)
+      await world.sleepTimeouts(world.random.next() / 10)
     }
     await world.eventually('all members started', () =>
       this.#hosts.every(({ node }) => node !== null),
@@ -49,7 +49,7 @@ export class Deployment {
       if ((node.id === victim.id) === (plan.victim === 'leader')) return
       await node.transferLeadership(plan.victim === 'leader' ? victim.id : undefined)
     })
-    await world.pass(2)
+    await world.sleepTimeouts(2)
   }
 
   /** Sends a request to the current leader, retrying until it succeeds. */
@@ -77,7 +77,7 @@ export class Deployment {
     this.victim.crash()
     const commands = Array.from({ length: 3 * KEEP_ENTRIES }, () => Uint8Array.of(0))
     await this.atLeader((node) => Promise.all(commands.map((command) => node.propose(command))))
-    await this.world.pass(3)
+    await this.world.sleepTimeouts(3)
     this.victim.start()
   }
 }

@@ -41,7 +41,7 @@ export class Host {
   /** Hook that runs before each incoming snapshot chunk. If it throws, the transfer fails. */
   beforeChunk: () => Promise<void> = async () => {}
   /** Returns true if an outgoing message should be silently dropped. */
-  loses: (message: Message) => boolean = () => false
+  shouldDrop: (message: Message) => boolean = () => false
   readonly #world: World
   readonly #founders: readonly string[]
   readonly #priority: number
@@ -152,7 +152,7 @@ export class Host {
             return receiving.finally(() => (offers -= 1))
           },
         }),
-      send: (message) => (this.loses(message) ? undefined : inner.send(message)),
+      send: (message) => (this.shouldDrop(message) ? undefined : inner.send(message)),
       setPeers: inner.setPeers.bind(inner),
       sendSnapshot: (message, open, { signal }) =>
         inner.sendSnapshot(message, open, { signal: this.#withReset(signal) }),

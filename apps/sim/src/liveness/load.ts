@@ -32,7 +32,7 @@ export class SustainedLoad {
     const { world, healthy, term } = this.#deployment
     this.#strictFromMs = world.clock.now
     for (let passed = 0; passed < timeouts; passed++) {
-      await world.pass(1)
+      await world.sleepTimeouts(1)
       const elections = this.#deployment.term - term
       if (elections > maxElections)
         world.violated('elections stop', `${elections} elections under a constant fault`)

@@ -14,7 +14,7 @@ export interface Scenario {
    * Time that the cluster gets to stabilise before the liveness checks start. Default: 15 election
    * timeouts.
    */
-  readonly settling?: number
+  readonly gracePeriod?: number
   /** How long the liveness checks run. Default: 20 election timeouts. */
   readonly duration?: number
   /** Maximum number of elections allowed while the liveness checks run. Default: 0. */
@@ -31,18 +31,18 @@ const EQUAL = { priorities: [1, 1] } as const
 const LIGHT_LOAD = { ...EQUAL, load: 'light' } as const
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  'no fault': { plan: EQUAL, settling: 0, inject() {} },
+  'no fault': { plan: EQUAL, gracePeriod: 0, inject() {} },
   'member is down': { inject: ({ victim }) => victim.crash() },
   'member receives nothing': { inject: (deployment) => deployment.cut('incoming') },
   'member sends nothing': { inject: (deployment) => deployment.cut('outgoing') },
 
   'leader of distant followers is down': {
     plan: { ...EQUAL, victim: 'leader', voters: 3, roundTripMs: 500 },
-    settling: 0,
+    gracePeriod: 0,
     async inject(deployment) {
       const { world, victim, term } = deployment
       victim.crash()
-      await world.pass(10)
+      await world.sleepTimeouts(10)
       if (deployment.term > term + 2) world.violated('elections stop', 'the vote split repeatedly')
     },
   },
@@ -57,14 +57,14 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 
   'learner is removed while it is down': {
     plan: { victim: 'learner' },
-    settling: 0,
+    gracePeriod: 0,
     async inject(deployment) {
       const { victim, world } = deployment
       victim.crash()
       await deployment.atLeader((node) =>
         node.changeMembership([{ type: 'remove', id: victim.id }]),
       )
-      await world.pass(3)
+      await world.sleepTimeouts(3)
       victim.start()
     },
     verify({ world, victim }) {
@@ -87,7 +87,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 
   'leadership is transferred behind a backlog': {
     plan: { ...EQUAL, victim: 'follower', load: 'saturating', roundTripMs: 80 },
-    settling: 0,
+    gracePeriod: 0,
     duration: 5,
     inject() {},
     async verify({ world, victim, leader }) {
@@ -109,7 +109,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       tickMs: 200,
       roundTripMs: 2,
     },
-    settling: 60,
+    gracePeriod: 60,
     duration: 30,
     maxElections: 4,
     inject({ world, victim, healthy }) {
@@ -127,7 +127,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 
   'leader probes its followers while large entries are in transit': {
     plan: { ...EQUAL, victim: 'leader', load: 'large commands' },
-    settling: 12,
+    gracePeriod: 12,
     inject({ world, victim, healthy }) {
       world.clock.after(2.5 * ELECTION_MS, () => {
         for (const { id } of healthy) world.network.handlersOf(victim.id)?.onUnreachable(id)
@@ -145,7 +145,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       hasBulkLane: true,
       snapshotEntries: 1_000,
     },
-    settling: 0,
+    gracePeriod: 0,
     duration: 5,
     inject: createBacklog,
     verify: checkCommitDelay,
@@ -159,9 +159,9 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     plan: { ...LIGHT_LOAD, victim: 'leader' },
     // Allow extra time. If the healthy members split the vote, the faulty leader can be re-elected
     // because its log is longer.
-    settling: 35,
+    gracePeriod: 35,
     inject({ world, victim, healthy }) {
-      victim.loses = ({ type }) => type === 'append-entries'
+      victim.shouldDrop = ({ type }) => type === 'append-entries'
       const reconnect = (): void => {
         for (const { id } of healthy) world.network.handlersOf(victim.id)?.onUnreachable(id)
         world.clock.after(4 * ELECTION_MS, reconnect)
@@ -174,15 +174,15 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'read index requests are lost': loseOccasionally('read-index'),
 
   'snapshot receiver stalls permanently': {
-    settling: 5,
+    gracePeriod: 5,
     duration: 35,
     inject: (deployment) => receiveSnapshot(deployment, never),
   },
 
   'snapshot receiver is slower than the writes': {
-    settling: 5,
+    gracePeriod: 5,
     duration: 35,
-    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.pass(12)),
+    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.sleepTimeouts(12)),
   },
 
   'snapshot receiver fails every transfer': {
@@ -220,7 +220,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       return receiveSnapshot(deployment, async () => {
         if (paused === victim.transfers) return
         paused = victim.transfers
-        await world.pass(32)
+        await world.sleepTimeouts(32)
       })
     },
     verify: (deployment) => checkCaughtUp(deployment, 2),
@@ -236,7 +236,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'snapshot transfer is slow': {
     plan: { ...LIGHT_LOAD, voters: 3, stateBytes: 120_000 },
     duration: 50,
-    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.pass(0.5)),
+    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.sleepTimeouts(0.5)),
     verify: (deployment) => checkCaughtUp(deployment, 1),
   },
 }
@@ -244,11 +244,11 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 function loseOccasionally(lostType: Message['type']): Scenario {
   return {
     plan: LIGHT_LOAD,
-    settling: 0,
+    gracePeriod: 0,
     inject({ world, healthy }) {
       for (const host of healthy) {
         let lostAtMs = -Infinity
-        host.loses = ({ type }) => {
+        host.shouldDrop = ({ type }) => {
           if (type !== lostType || world.clock.now < lostAtMs + 8 * ELECTION_MS) return false
           lostAtMs = world.clock.now
           return true

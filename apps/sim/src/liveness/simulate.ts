@@ -27,13 +27,13 @@ export function simulateLiveness(options: {
 }
 
 async function run(world: World, scenario: Scenario): Promise<void> {
-  const { settling = 15, duration = 20, maxElections = 0 } = scenario
+  const { gracePeriod = 15, duration = 20, maxElections = 0 } = scenario
   const deployment = new Deployment(world)
   await deployment.start()
   world.record(`scenario: ${world.plan.scenario}`, deployment.victim.address)
   await scenario.inject(deployment)
   const load = new SustainedLoad(deployment)
-  await world.pass(settling)
+  await world.sleepTimeouts(gracePeriod)
   await load.check(duration, maxElections)
   await scenario.verify?.(deployment)
 }

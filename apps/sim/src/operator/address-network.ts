@@ -122,17 +122,17 @@ export class AddressNetwork {
   #request(own: Listener, address: string, request: string): Promise<string> {
     const { clock, plan } = this.#world
     return new Promise((resolve, reject) => {
-      const answer = (ms: number, settle: () => void): void =>
+      const respond = (ms: number, settle: () => void): void =>
         clock.after(ms, () => this.#deliver(own, settle))
-      const refuse = (why: string): void => answer(this.#delay(), () => reject(new Error(why)))
-      answer(own.endpoint.timeoutMs, () => reject(new Error('timed out')))
+      const refuse = (why: string): void => respond(this.#delay(), () => reject(new Error(why)))
+      respond(own.endpoint.timeoutMs, () => reject(new Error('timed out')))
       clock.after(this.#delay(), () => {
         const receiver = this.#reach(own, address)
         if (receiver === undefined) return plan.hasBlackHoles ? undefined : refuse('refused')
         this.requests += 1
         this.#deliver(receiver, () => {
           receiver.endpoint.reply(request).then(
-            (reply) => this.#isListening(receiver) && answer(this.#delay(), () => resolve(reply)),
+            (reply) => this.#isListening(receiver) && respond(this.#delay(), () => resolve(reply)),
             (error: Error) => refuse(error.message),
           )
         })

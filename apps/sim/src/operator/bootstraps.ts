@@ -4,11 +4,11 @@ import { Deployment } from './deployment.ts'
 import { createEnvironment, type Host } from './host.ts'
 
 export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
-  found,
+  bootstrap,
 
-  async 'found five'(deployment) {
+  async 'bootstrap five'(deployment) {
     deployment.voters = 5
-    await found(deployment)
+    await bootstrap(deployment)
   },
 
   /**
@@ -18,7 +18,7 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
   async 'grow from one'(deployment) {
     const { world } = deployment
     const [first] = deployment.addHosts(1) as [Host]
-    await runAlone(first, deployment)
+    await runStandalone(first, deployment)
     await deployment.startAll([first])
     await deployment.startAll(deployment.addHosts(1))
     if (deployment.membership?.voters.length !== 1)
@@ -41,23 +41,23 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
     const hosts = addFounders(deployment)
     const [first, ...others] = hosts as [Host, ...Host[]]
     const isImage = world.random.chance(0.5)
-    await runAlone(first, deployment)
+    await runStandalone(first, deployment)
     for (const host of others)
       if (isImage) await first.copyDiskTo(host)
-      else await runAlone(host, deployment)
-    for (const host of hosts) host.mayBeRefused = true
+      else await runStandalone(host, deployment)
+    for (const host of hosts) host.mayBeRejected = true
     await deployment.launch(hosts)
-    await world.pass(5)
+    await world.sleepTimeouts(5)
     if (hosts.some(({ member }) => member !== null))
       world.violated('one cluster', 'a member started although another host has conflicting data')
     for (const host of hosts) host.kill()
     for (const host of others) host.wipe()
-    for (const host of hosts) host.mayBeRefused = false
+    for (const host of hosts) host.mayBeRejected = false
     await deployment.startAll(hosts)
   },
 }
 
-export async function found(deployment: Deployment): Promise<void> {
+export async function bootstrap(deployment: Deployment): Promise<void> {
   await deployment.startAll(addFounders(deployment))
 }
 
@@ -69,7 +69,7 @@ export async function restore(original: Deployment, name: string): Promise<Deplo
   const { member } = world.random.pick(original.hosts)
   const environment = createEnvironment(world, () => true)
   await restoreBackup(member?.backup() ?? [], { storage: host.openDisk(), environment })
-  restored.tickets = original.tickets
+  restored.lastSequence = original.lastSequence
   await restored.startAll(restored.hosts)
   if (restored.clusterId === original.clusterId)
     world.violated(
@@ -79,7 +79,7 @@ export async function restore(original: Deployment, name: string): Promise<Deplo
   return restored
 }
 
-export async function runAlone(host: Host, { world }: Deployment): Promise<void> {
+export async function runStandalone(host: Host, { world }: Deployment): Promise<void> {
   host.start({ address: '' }, () => {})
   await world.eventually(`${host.address} is running standalone`, () => host.member !== null)
   await host.close()

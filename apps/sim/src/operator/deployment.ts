@@ -31,7 +31,7 @@ export class Deployment {
   policy: Pick<ClusterOptions, 'replaceAfterMs' | 'removeAfterMs'> = {}
   clusterId: number | null = null
   /** The highest sequence number issued so far. */
-  tickets = 0
+  lastSequence = 0
   #calls = 0
   #hostCount = 0
 
@@ -53,13 +53,13 @@ export class Deployment {
     return statuses.sort((a, b) => b.membershipIndex - a.membershipIndex)[0]?.membership
   }
 
-  drawAddress(): string {
+  nextAddress(): string {
     this.#hostCount += 1
     return `${this.name}${String(this.#hostCount).padStart(2, '0')}`
   }
 
   /** Creates a host without adding it to the deployment. */
-  createHost(address: string = this.drawAddress()): Host {
+  createHost(address: string = this.nextAddress()): Host {
     return new Host(address, this.world, this.addresses)
   }
 
@@ -99,12 +99,12 @@ export class Deployment {
     const spread = random.pick([0, 0.3])
     for (const host of random.shuffle(hosts)) {
       this.start(host)
-      await this.world.pass(spread * random.next())
+      await this.world.sleepTimeouts(spread * random.next())
     }
   }
 
   /** Resolves once all hosts are ready and the cluster has the expected voters. */
-  async whole(): Promise<void> {
+  async waitUntilHealthy(): Promise<void> {
     await this.world.eventually(`${this.name} is healthy with ${this.voters} voters`, () => {
       if (!this.hosts.every(({ member }) => member?.health().isReady)) return false
       const { voters = [], outgoing = [] } = this.membership ?? {}
@@ -124,20 +124,20 @@ export class Deployment {
     const { world } = this
     const command = encodeCall(256 * this.name.charCodeAt(0) + (this.#calls += 1))
     const sinceMs = world.clock.now
-    const ticket: { value?: number } = {}
+    const sequence: { value?: number } = {}
     let attempt: RunningMember<number> | null = null
     await world.eventually('a request succeeded', () => {
-      if (ticket.value !== undefined) return true
+      if (sequence.value !== undefined) return true
       if (mustSucceed && world.clock.now - sinceMs > CALL_TIMEOUTS * ELECTION_MS + TICK_MS)
         world.violated('a rollout fails no call', `a request sent at ${sinceMs} ms got no response`)
       const serving = this.hosts.flatMap(({ member }) => member ?? [])
-      const isPatient = world.random.chance(0.7)
-      if (serving.length === 0 || (isPatient && attempt !== null && serving.includes(attempt)))
+      const keepsWaiting = world.random.chance(0.7)
+      if (serving.length === 0 || (keepsWaiting && attempt !== null && serving.includes(attempt)))
         return false
       attempt = world.random.pick(serving)
       world.spawn(
         attempt.node.propose(command).then(
-          ({ result }) => (ticket.value = result),
+          ({ result }) => (sequence.value = result),
           (error: unknown) => {
             if (!(error instanceof RaftError)) throw error
             attempt = null
@@ -147,10 +147,10 @@ export class Deployment {
       return false
     })
     world.tally.acknowledged += 1
-    if (ticket.value !== (this.tickets += 1))
+    if (sequence.value !== (this.lastSequence += 1))
       world.violated(
         'exact count',
-        `${this.name} returned ${ticket.value}, expected ${this.tickets}`,
+        `${this.name} returned ${sequence.value}, expected ${this.lastSequence}`,
       )
   }
 
@@ -161,14 +161,14 @@ export class Deployment {
     const load = async (): Promise<void> => {
       while (!progress.isOver) {
         await this.call({ mustSucceed: world.plan.loss === 0 })
-        await world.pass(0.5)
+        await world.sleepTimeouts(0.5)
       }
     }
     await Promise.all([load(), steps().then(() => (progress.isOver = true))])
   }
 
   /** Reports an invariant violation if any voter is not running. */
-  checkVotersRun(moment: string): void {
+  checkVotersRunning(moment: string): void {
     if (this.world.plan.loss > 0) return
     const { voters = [], peers = [] } = this.membership ?? {}
     const absent = peers.find(

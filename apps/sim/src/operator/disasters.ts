@@ -13,14 +13,14 @@ import { TICK_MS } from './world.ts'
 
 export const DISASTERS: Readonly<Record<string, Operation>> = {
   async 'recover in any order'(deployment) {
-    await survive(deployment, (host) => recoverMember({ storage: host.openDisk() }))
+    await recoverFromDisaster(deployment, (host) => recoverMember({ storage: host.openDisk() }))
   },
 
   async 'restore in any order'(deployment) {
     const { world, hosts } = deployment
     const backup: Uint8Array[] = []
     for await (const chunk of world.random.pick(hosts).member?.backup() ?? []) backup.push(chunk)
-    await survive(deployment, async (host) => {
+    await recoverFromDisaster(deployment, async (host) => {
       host.wipe()
       const environment = createEnvironment(world, () => true)
       await restoreBackup(backup, { storage: host.openDisk(), environment })
@@ -28,7 +28,7 @@ export const DISASTERS: Readonly<Record<string, Operation>> = {
   },
 }
 
-async function survive(
+async function recoverFromDisaster(
   deployment: Deployment,
   choose: (host: Host) => Promise<unknown>,
 ): Promise<void> {
@@ -54,13 +54,15 @@ async function survive(
 
   // If the wiped hosts start before the recovered host, they may find no existing cluster and
   // bootstrap a new one.
-  const mayFound = founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
-  if (forgotten.length + alsoChosen.length > 0 || mayFound) await followAdvice(deployment, chosen)
-  for (const host of deployment.hosts) host.mayBeRefused = false
+  const mayBootstrap =
+    founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
+  if (forgotten.length + alsoChosen.length > 0 || mayBootstrap)
+    await wipeConflictingHosts(deployment, chosen)
+  for (const host of deployment.hosts) host.mayBeRejected = false
   await world.eventually('all serve', () => deployment.hosts.every(({ member }) => member !== null))
   deployment.clusterId = chosen.member?.health().clusterId ?? null
   deployment.voters = Math.max(3, founders.length)
-  await deployment.whole()
+  await deployment.waitUntilHealthy()
   await deployment.retire(deployment.hosts.slice(deployment.voters))
 }
 
@@ -76,10 +78,10 @@ async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void
       const [read] = await Promise.allSettled([member?.node.read()])
       return read.status === 'fulfilled'
     })
-  await world.pass(0.5)
-  const isGentle = world.random.chance(0.7)
+  await world.sleepTimeouts(0.5)
+  const isGraceful = world.random.chance(0.7)
   for (const host of hosts)
-    if (isGentle) await host.close()
+    if (isGraceful) await host.close()
     else host.kill()
 }
 
@@ -89,13 +91,13 @@ async function startInAnyOrder(deployment: Deployment, chosen: Host): Promise<re
   const order = world.random.chance(0.5) ? [...new Set([chosen, ...stopped])] : stopped
   const watch = async (timeouts: number): Promise<void> => {
     const progress = { isOver: false }
-    world.spawn(world.pass(timeouts).then(() => (progress.isOver = true)))
+    world.spawn(world.sleepTimeouts(timeouts).then(() => (progress.isOver = true)))
     while (!progress.isOver) {
       checkOneCluster(deployment)
       await world.clock.sleep(TICK_MS / 2)
     }
   }
-  for (const host of hosts) host.mayBeRefused = true
+  for (const host of hosts) host.mayBeRejected = true
   const spread = world.random.pick([0, 1, 8])
   for (const host of order) {
     host.start(deployment.options, () => {})
@@ -110,7 +112,7 @@ function checkOneCluster({ world, hosts }: Deployment): void {
     const { isReady, id, leader } = member?.health() ?? {}
     return isReady && leader === id
   })
-  if (leading.some((a) => leading.some((b) => !serveTogether(a, b))))
+  if (leading.some((a) => leading.some((b) => !isSameCluster(a, b))))
     world.violated('one cluster', `${leading.map(({ address }) => address).join(' and ')} lead`)
 }
 
@@ -118,14 +120,14 @@ function checkOneCluster({ world, hosts }: Deployment): void {
  * Wipes and restarts every host that is not in the same cluster as `chosen`. This is the fix that
  * the startup error message recommends.
  */
-async function followAdvice(deployment: Deployment, chosen: Host): Promise<void> {
+async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promise<void> {
   const { world, hosts } = deployment
   const others = hosts.filter((host) => host !== chosen)
-  const complaint = chosen.warnings.at(-1) ?? ''
-  const isNamed = others.some(({ address }) => complaint.includes(address))
-  if (chosen.member === null && chosen.refusal !== 'REMOVED' && !isNamed)
-    world.violated('a refusal names a machine', `${chosen.address} says: ${complaint}`)
-  const strays = others.filter((host) => !serveTogether(host, chosen))
+  const lastWarning = chosen.warnings.at(-1) ?? ''
+  const isNamed = others.some(({ address }) => lastWarning.includes(address))
+  if (chosen.member === null && chosen.errorCode !== 'REMOVED' && !isNamed)
+    world.violated('a refusal names a machine', `${chosen.address} says: ${lastWarning}`)
+  const strays = others.filter((host) => !isSameCluster(host, chosen))
   for (const host of strays) host.wipe()
   if (chosen.member === null) {
     chosen.kill()
@@ -139,7 +141,7 @@ async function followAdvice(deployment: Deployment, chosen: Host): Promise<void>
  * because disaster recovery creates a separate cluster with the same ID. The function therefore
  * also checks that neither host lists the other as removed.
  */
-function serveTogether({ member: a }: Host, { member: b }: Host): boolean {
+function isSameCluster({ member: a }: Host, { member: b }: Host): boolean {
   if (a === null || b === null || a.health().clusterId !== b.health().clusterId) return false
   const removed = [a, b].flatMap(({ node }) => node.status().membership.removed)
   return !removed.some(({ id }) => id === a.node.id || id === b.node.id)

@@ -13,14 +13,14 @@ export class Host {
   /** The running member, or null while it is starting, closing or stopped. */
   member: RunningMember<number> | null = null
   /** The error code that the member's process exited with, or null if it did not fail. */
-  refusal: string | null = null
+  errorCode: string | null = null
   /** Warnings and errors reported by the latest process. */
   warnings: string[] = []
   /**
    * Whether the cluster is allowed to reject this host. Scenarios set this flag when they
    * misconfigure the host on purpose.
    */
-  mayBeRefused = false
+  mayBeRejected = false
   readonly #world: World
   readonly #addresses: AddressNetwork
   #process: object | null = null
@@ -45,7 +45,7 @@ export class Host {
     const isAlive = (): boolean => this.#process === process
     const { address } = this
     this.#process = process
-    this.refusal = null
+    this.errorCode = null
     this.warnings = []
     world.tally.lives += 1
     world.record('operator: start', address)
@@ -99,7 +99,7 @@ export class Host {
     world.record('operator: stall', this.address)
     this.#stalledUntilMs = world.clock.now + timeouts * ELECTION_MS + 1e-3
     this.#addresses.stall(this.address, this.#stalledUntilMs)
-    await world.pass(timeouts)
+    await world.sleepTimeouts(timeouts)
   }
 
   /** Blocks all disk writes until the returned function is called. */
@@ -153,9 +153,9 @@ export class Host {
     this.kill()
     if (cause === null) return
     this.warnings.push(cause.message)
-    this.refusal = 'code' in cause ? String(cause.code) : cause.name
-    this.#world.record(`ending: ${this.refusal}`, `${this.address}: ${cause.message}`)
-    if (!this.mayBeRefused || !['WRONG_STORAGE', 'REMOVED'].includes(this.refusal))
+    this.errorCode = 'code' in cause ? String(cause.code) : cause.name
+    this.#world.record(`ending: ${this.errorCode}`, `${this.address}: ${cause.message}`)
+    if (!this.mayBeRejected || !['WRONG_STORAGE', 'REMOVED'].includes(this.errorCode))
       this.#world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
   }
 }

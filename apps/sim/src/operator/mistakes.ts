@@ -3,7 +3,7 @@
  * without harming the cluster, and the recovery procedure must work.
  */
 import { recoverMember } from '@coracle/cluster'
-import { found, restore, runAlone } from './bootstraps.ts'
+import { bootstrap, restore, runStandalone } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'
@@ -25,20 +25,20 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
       copies.push(copy)
     }
     const founders = copies.map(({ address }) => address)
-    const isCutOff = copies.length === 1 && world.plan.loss === 0 && world.random.chance(0.5)
-    if (isCutOff) {
+    const isPartitioned = copies.length === 1 && world.plan.loss === 0 && world.random.chance(0.5)
+    if (isPartitioned) {
       // Block traffic between the clone and the original member. Both can still reach the rest of
       // the cluster.
       addresses.cut(founders[0] ?? '', originals[0]?.address ?? '')
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
     }
     for (const copy of copies) {
-      copy.mayBeRefused = true
+      copy.mayBeRejected = true
       deployment.start(copy, copies.length > 1 ? { founders } : deployment.options)
     }
-    if (isCutOff) await world.pass(8)
+    if (isPartitioned) await world.sleepTimeouts(8)
     addresses.heal()
-    await awaitRefusals(copies, deployment)
+    await awaitRejections(copies, deployment)
   },
 
   /**
@@ -54,17 +54,17 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     deployment.founders = []
     await deployment.startAll([copy])
     await deployment.call({ mustSucceed: false })
-    original.mayBeRefused = true
+    original.mayBeRejected = true
     deployment.start(original)
-    await awaitRefusals([original], deployment)
+    await awaitRejections([original], deployment)
   },
 
   async 'add a member with standalone data'(deployment) {
     const host = deployment.createHost()
-    await runAlone(host, deployment)
-    host.mayBeRefused = true
+    await runStandalone(host, deployment)
+    host.mayBeRejected = true
     deployment.start(host)
-    await awaitRefusals([host], deployment)
+    await awaitRejections([host], deployment)
   },
 
   /** The initial members restart with empty disks after other members replaced them as voters. */
@@ -76,10 +76,10 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await deployment.startAll(added)
     for (const host of founders) await host.close()
     await deployment.call({ mustSucceed: false })
-    await world.pass(3 * world.random.next())
+    await world.sleepTimeouts(3 * world.random.next())
     for (const host of founders) host.wipe()
     await deployment.startAll(founders)
-    await deployment.whole()
+    await deployment.waitUntilHealthy()
     await deployment.retire(added)
     return undefined
   },
@@ -99,7 +99,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     const further = deployment.createHost()
     addresses.staleNames.set(survivor.address, world.random.pick([further, second]).address)
     await deployment.launch([first, second, further])
-    await world.pass(6)
+    await world.sleepTimeouts(6)
     further.kill()
     addresses.heal()
     await recoverMember({ storage: survivor.openDisk() })
@@ -119,7 +119,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await deployment.call({ mustSucceed: false })
     await recoverMember({ storage: host.openDisk() })
     deployment.start(host)
-    await world.pass(6)
+    await world.sleepTimeouts(6)
     if (host.member !== null)
       world.violated('one cluster', 'a recovered member is serving alongside the original cluster')
     host.wipe()
@@ -133,8 +133,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    */
   async 'swap addresses with another cluster'(deployment) {
     const { world, addresses } = deployment
-    const other = new Deployment(drawName(deployment), world, addresses)
-    await found(other)
+    const other = new Deployment(nextName(deployment), world, addresses)
+    await bootstrap(other)
     const pair = world.random.shuffle([deployment, other])
     const vacated: string[] = []
     for (const each of pair) {
@@ -150,9 +150,9 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
       // Temporarily make the host reachable only from the other cluster.
       for (const { address } of each.hosts) addresses.cut(address, host.address)
       each.start(host)
-      await world.pass(3)
+      await world.sleepTimeouts(3)
       addresses.heal()
-      await each.whole()
+      await each.waitUntilHealthy()
     }
     await other.call({ mustSucceed: false })
     for (const host of other.hosts) other.drop(host)
@@ -164,29 +164,29 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    */
   async 'restore a backup'(deployment) {
     if (deployment.world.plan.loss > 0) return false
-    const restored = await restore(deployment, drawName(deployment))
-    await restored.whole()
+    const restored = await restore(deployment, nextName(deployment))
+    await restored.waitUntilHealthy()
     await restored.call({ mustSucceed: false })
     const stray = deployment.world.random.pick(restored.hosts)
     for (const host of restored.hosts) restored.drop(host)
-    stray.mayBeRefused = true
+    stray.mayBeRejected = true
     deployment.start(stray)
-    await awaitRefusals([stray], deployment)
+    await awaitRejections([stray], deployment)
     return undefined
   },
 }
 
-async function awaitRefusals(hosts: readonly Host[], { world }: Deployment): Promise<void> {
+async function awaitRejections(hosts: readonly Host[], { world }: Deployment): Promise<void> {
   await world.eventually(
     `${hosts.map(({ address }) => address).join()} exited with an error`,
     () => {
       const serving = hosts.find(({ member }) => member !== null)
       if (serving !== undefined) world.violated('mistakes are refused', `${serving.address} serves`)
-      return hosts.every(({ refusal }) => refusal !== null)
+      return hosts.every(({ errorCode }) => errorCode !== null)
     },
   )
 }
 
-function drawName({ addresses }: Deployment): string {
+function nextName({ addresses }: Deployment): string {
   return String.fromCharCode('a'.charCodeAt(0) + addresses.services.size)
 }

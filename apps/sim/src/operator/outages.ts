@@ -15,14 +15,14 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     const old = deployment.hosts.slice()
     deployment.founders = []
     await deployment.startAll(deployment.addHosts(deployment.voters))
-    const isAtOnce = world.random.chance(0.5)
+    const isConcurrent = world.random.chance(0.5)
     const end = async (host: Host): Promise<void> => {
       // Keep the pauses short when all hosts stop together. A long pause would leave the cluster
       // without a quorum, and graceful shutdown would time out.
-      await host.stall(world.random.pick([0, 1.2, isAtOnce ? 1.2 : 4]))
+      await host.stall(world.random.pick([0, 1.2, isConcurrent ? 1.2 : 4]))
       await deployment.retire([host])
     }
-    if (isAtOnce) await Promise.all(old.map(end))
+    if (isConcurrent) await Promise.all(old.map(end))
     else for (const host of old) await end(host)
     await deployment.call({ mustSucceed: false })
     return undefined
@@ -37,9 +37,9 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     if (world.plan.loss > 0 || founders.length !== hosts.length) return false
     const learners = deployment.addHosts(world.random.pick([1, 2, 4]))
     await deployment.startAll(learners)
-    await deployment.whole()
+    await deployment.waitUntilHealthy()
     const stop = async (host: Host): Promise<void> => {
-      await world.pass(world.random.pick([0, 0.5]) * world.random.next())
+      await world.sleepTimeouts(world.random.pick([0, 0.5]) * world.random.next())
       await host.close()
     }
     await Promise.all(hosts.map(stop))
@@ -54,7 +54,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     await withPolicy(deployment, { replaceAfterMs: 6 * ELECTION_MS }, async () => {
       const spares = deployment.addHosts(1)
       await deployment.startAll(spares)
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       const resume = stuck.hangDisk()
       await deployment.call({ mustSucceed: false })
       await world.eventually(`${stuck.address} is neither ready nor a voter`, () => {
@@ -62,7 +62,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
         return !isReady && deployment.membership?.voters.includes(id) === false
       })
       resume()
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       await deployment.retire(spares)
     })
   },
@@ -115,7 +115,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
       const id = gone[0]?.member?.node.id ?? ''
       await deployment.retire(gone)
       await world.eventually('the machine is removed', async () => {
-        await world.pass(6)
+        await world.sleepTimeouts(6)
         const leaders = deployment.hosts.filter(
           (each) => each.member?.node.status().role === 'leader',
         )

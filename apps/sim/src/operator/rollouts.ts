@@ -22,7 +22,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         await host.close()
         host.wipe()
         await deployment.startAll([host])
-        deployment.checkVotersRun(`after ${host.address} started`)
+        deployment.checkVotersRunning(`after ${host.address} started`)
       }
     })
   },
@@ -39,7 +39,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         deployment.drop(host)
         await deployment.startAll(deployment.addHosts(1))
         if (!isKilled || deployment.hosts.length === deployment.voters)
-          deployment.checkVotersRun(`after the replacement for ${host.address} started`)
+          deployment.checkVotersRunning(`after the replacement for ${host.address} started`)
       })
     }
   },
@@ -51,7 +51,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         await deployment.startAll(deployment.addHosts(1))
         await host.close()
         deployment.drop(host)
-        deployment.checkVotersRun(`after ${host.address} shut down`)
+        deployment.checkVotersRunning(`after ${host.address} shut down`)
       }
     })
   },
@@ -70,7 +70,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
       await deployment.startAll(added)
       await restartEach(deployment, hosts.slice(0, 3))
       deployment.voters = 5
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       deployment.founders = founders
       deployment.voters = 3
       const isRolledFirst = world.random.chance(0.3)
@@ -87,11 +87,11 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
       const added = deployment.addHosts(2)
       await deployment.startAll(added)
       await restartEach(deployment, pickTwo(deployment))
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       if (deployment.membership?.peers.length === deployment.hosts.length) {
-        await world.pass(3)
+        await world.sleepTimeouts(3)
         const before = addresses.requests
-        await world.pass(3)
+        await world.sleepTimeouts(3)
         const sent = addresses.requests - before
         if (
           world.plan.loss === 0 &&
@@ -108,7 +108,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     const host = deployment.world.random.pick(deployment.hosts)
     await deployment.rollOut(async () => {
       await host.close()
-      host.address = deployment.drawAddress()
+      host.address = deployment.nextAddress()
       deployment.founders = []
       await deployment.startAll([host])
     })
@@ -122,7 +122,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     const { hosts, world, founders } = deployment
     for (const host of hosts) host.kill()
     const old = hosts.map(({ address }) => address)
-    const fresh = hosts.map(() => deployment.drawAddress())
+    const fresh = hosts.map(() => deployment.nextAddress())
     const pool = world.random.shuffle(world.random.chance(0.5) ? fresh : [...fresh, ...old])
     for (const [at, host] of hosts.entries()) host.address = pool[at] ?? ''
     deployment.founders = founders.length > 0 ? hosts.map(({ address }) => address) : []
@@ -136,7 +136,7 @@ export async function restartEach(
 ): Promise<void> {
   for (const host of hosts) {
     await host.close()
-    await deployment.world.pass(deployment.world.random.pick([0, 0, 0, 1, 5]))
+    await deployment.world.sleepTimeouts(deployment.world.random.pick([0, 0, 0, 1, 5]))
     await deployment.startAll([host])
   }
 }

@@ -26,7 +26,7 @@ export function simulateOperator(options: {
 async function operate(world: World): Promise<void> {
   const deployment = new Deployment('a', world, new AddressNetwork(world))
   const check = async (name: string): Promise<void> => {
-    await deployment.whole()
+    await deployment.waitUntilHealthy()
     await deployment.call({ mustSucceed: false })
     world.record(`scenario: ${name}`, 'is complete')
   }

@@ -36,7 +36,7 @@ export class World extends RecordedWorld {
   }
 
   /** Sleeps for the given number of election timeouts. */
-  pass(timeouts: number): Promise<void> {
+  sleepTimeouts(timeouts: number): Promise<void> {
     return this.clock.sleep(timeouts * ELECTION_MS)
   }
 }

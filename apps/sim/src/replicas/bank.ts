@@ -16,9 +16,9 @@ interface State {
 }
 
 /** A payment's position in the payment history, and the resulting balance. */
-export type Paid = readonly [position: number, balance: number]
+export type PaymentResult = readonly [position: number, balance: number]
 
-type Pay = (context: Context<State>, id: number) => Paid
+type Pay = (context: Context<State>, id: number) => PaymentResult
 
 export type BankReplica = Replica<State, Partial<Record<'pay' | 'deposit', Pay>>>
 
@@ -52,7 +52,7 @@ const initial = (): State => ({ balances: [], ids: new Set(), notes: null })
  * function source.
  */
 export function createBank(mistake: Mistake | null, world: World): Machine {
-  const book = (state: State, id: number, sum: number): Paid => {
+  const book = (state: State, id: number, sum: number): PaymentResult => {
     if (state.ids.has(id)) world.violated('at most once', `payment ${id} is applied again`)
     state.ids.add(id)
     const balance = (state.balances.at(-1) ?? 0) + sum

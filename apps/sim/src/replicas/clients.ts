@@ -13,7 +13,7 @@ export class Clients {
   readonly #fleet: Fleet<LedgerReplica>
   readonly #ledger: Ledger
   /** IDs of operations that the cluster rejected. These operations must never be applied. */
-  readonly #refused: number[] = []
+  readonly #rejected: number[] = []
   /** Operations with an idempotency key, which may be retried at any time. */
   readonly #keyed: Operation[] = []
   #nextId = 0
@@ -41,7 +41,7 @@ export class Clients {
       'all replicas have every operation, and every timer has fired',
       () => unfinished === 0,
     )
-    const applied = this.#refused.find((id) => this.#ledger.history.includes(id))
+    const applied = this.#rejected.find((id) => this.#ledger.history.includes(id))
     if (applied !== undefined)
       world.violated('call outcome', `operation ${applied} was rejected but still applied`)
   }
@@ -83,7 +83,11 @@ export class Clients {
     if (this.#keyed.length > 0 && random.chance(0.15))
       return this.#call(replica, random.pick(this.#keyed))
     const delayMs = random.chance(0.3) ? null : random.whole(0, 3 * ELECTION_MS)
-    const operation = { id: this.#nextId++, timer: `timer ${random.whole(1, 8)}`, delayMs }
+    const operation = {
+      id: this.#nextId++,
+      timer: `timer ${random.whole(1, 8)}`,
+      delayMs,
+    }
     if (random.chance(0.15)) this.#keyed.push(operation)
     return this.#call(replica, operation)
   }
@@ -92,11 +96,11 @@ export class Clients {
     const world = this.#world
     const { id } = operation
     const idempotencyKey = this.#keyed.includes(operation) ? `key ${id}` : undefined
-    const position = await this.#answerOf(
+    const position = await this.#awaitResponse(
       'call',
       replica.commands.append(operation, { idempotencyKey }),
     )
-    if (position === 'UNAVAILABLE' && idempotencyKey === undefined) this.#refused.push(id)
+    if (position === 'UNAVAILABLE' && idempotencyKey === undefined) this.#rejected.push(id)
     if (typeof position !== 'number') return
     world.tally.acknowledged += 1
     this.#acknowledged = Math.max(this.#acknowledged, position + 1)
@@ -106,7 +110,7 @@ export class Clients {
 
   async #read(replica: LedgerReplica): Promise<void> {
     const least = this.#acknowledged
-    const seen = await this.#answerOf(
+    const seen = await this.#awaitResponse(
       'read',
       replica.read(({ ids }) => ids.length),
     )
@@ -116,7 +120,7 @@ export class Clients {
       this.#world.violated('no stale read', `a read saw ${seen} of ${least} operations`)
   }
 
-  async #answerOf(
+  async #awaitResponse(
     kind: string,
     request: Promise<number>,
   ): Promise<number | 'UNAVAILABLE' | 'OUTCOME_UNKNOWN'> {

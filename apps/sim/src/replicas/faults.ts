@@ -10,8 +10,8 @@ export async function injectFaults<Running extends AnyReplica>(
   fleet: Fleet<Running>,
   {
     untilMs,
-    strikes,
-  }: { readonly untilMs: number; readonly strikes?: (host: Host<Running>) => void },
+    onFault,
+  }: { readonly untilMs: number; readonly onFault?: (host: Host<Running>) => void },
 ): Promise<void> {
   const { clock, random, plan, network } = world
   const duration = (): number => random.next() * random.pick([0.1, 2, 6]) * ELECTION_MS
@@ -57,14 +57,14 @@ export async function injectFaults<Running extends AnyReplica>(
       // The cluster may shrink to a single voter: if two voters remain after this member leaves,
       // one of them is demoted.
       fleet.minVoters = 1
-      if (host.replica !== null) world.spawn(host.replica.leave().catch(unlessOperational))
+      if (host.replica !== null) world.spawn(host.replica.leave().catch(ignoreExpectedError))
     },
   }
   while (clock.now < untilMs) {
     await clock.sleep(random.exponential(plan.meanFaultMs))
     const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
     const [name, inject] = random.pick(Object.entries(faults))
-    strikes?.(host)
+    onFault?.(host)
     // Inject `leave` only in the `recovery` scenario. A `leave()` call that fails can still remove
     // the member later, which would break the other scenarios.
     if (name === 'leave' && (plan.scenario !== 'recovery' || host.replica === null)) continue
@@ -88,7 +88,7 @@ export async function injectFaults<Running extends AnyReplica>(
  * Injects faults during cluster bootstrap. When a host responds to a request, the response may be
  * delayed, and the host may crash or lose its disk.
  */
-export async function disturbFounding<Running extends AnyReplica>(
+export async function disruptBootstrap<Running extends AnyReplica>(
   world: World,
   fleet: Fleet<Running>,
 ): Promise<void> {
@@ -114,6 +114,6 @@ export async function disturbFounding<Running extends AnyReplica>(
   await clock.sleep(3 * plan.faultsMs)
 }
 
-function unlessOperational(error: unknown): void {
+function ignoreExpectedError(error: unknown): void {
   if (!(error instanceof RaftError)) throw error
 }

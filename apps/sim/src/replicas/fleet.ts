@@ -16,7 +16,7 @@ export class Fleet<Running extends AnyReplica> {
   minVoters: number
   readonly #world: World
   /** The initial voters, as recorded in the first log entry on each disk. */
-  readonly #foundings = new Map<VirtualDisk, string>()
+  readonly #initialVoters = new Map<VirtualDisk, string>()
 
   constructor(world: World, program: Program<Running>) {
     const { founders, joiners } = world.plan
@@ -39,7 +39,7 @@ export class Fleet<Running extends AnyReplica> {
    * Resolves once the cluster has fully recovered: every host is a serving member, there are no
    * other members, and the number of voters is back to normal.
    */
-  whole(): Promise<void> {
+  waitUntilHealthy(): Promise<void> {
     return this.#world.eventually('the cluster is healthy', () =>
       this.hosts.every(({ replica }) => {
         const members = replica?.status().members ?? []
@@ -57,10 +57,10 @@ export class Fleet<Running extends AnyReplica> {
     if (voters.length < this.minVoters)
       this.#world.violated('voters never shrink', `entry ${index} has ${voters.length} voters`)
     if (index !== 1) return
-    const founding = voters.join()
-    this.#foundings.set(host.disk, founding)
+    const initialVoters = voters.join()
+    this.#initialVoters.set(host.disk, initialVoters)
     const other = this.hosts.find(
-      ({ disk }) => (this.#foundings.get(disk) ?? founding) !== founding,
+      ({ disk }) => (this.#initialVoters.get(disk) ?? initialVoters) !== initialVoters,
     )
     if (other !== undefined)
       this.#world.violated(

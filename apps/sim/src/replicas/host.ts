@@ -23,7 +23,7 @@ export interface Program<Running extends AnyReplica> {
   stopped(host: Host<Running>, code: string, wasReady: boolean): boolean
 }
 
-interface Parts<Running extends AnyReplica> {
+interface Dependencies<Running extends AnyReplica> {
   readonly world: World
   readonly requests: RequestRouter
   readonly program: Program<Running>
@@ -31,7 +31,7 @@ interface Parts<Running extends AnyReplica> {
 }
 
 /** The state of one replica process. A new object is created on every restart. */
-interface Life<Running> {
+interface ReplicaProcess<Running> {
   replica: Running | null
   wasReady: boolean
   stalledUntil: number
@@ -44,40 +44,40 @@ export class Host<Running extends AnyReplica = AnyReplica> {
   /** The persisted node ID, or an empty string if not yet known. */
   id: NodeId = ''
   /** If true, `start()` does nothing, so the host stays down. */
-  isHeld = false
-  readonly #parts: Parts<Running>
-  #life: Life<Running> | null = null
+  isDisabled = false
+  readonly #deps: Dependencies<Running>
+  #instance: ReplicaProcess<Running> | null = null
 
-  constructor(address: string, parts: Parts<Running>) {
+  constructor(address: string, deps: Dependencies<Running>) {
     this.address = address
-    this.#parts = parts
-    this.disk = this.#emptyDisk(parts.world.plan.disk)
+    this.#deps = deps
+    this.disk = this.#emptyDisk(deps.world.plan.disk)
   }
 
   /** The running replica, or null while it is starting, closing or stopped. */
   get replica(): Running | null {
-    return this.#life?.replica ?? null
+    return this.#instance?.replica ?? null
   }
 
   get isDown(): boolean {
-    return this.#life === null
+    return this.#instance === null
   }
 
   start(): void {
-    if (this.#life !== null || this.isHeld) return
-    const { world } = this.#parts
-    const life: Life<Running> = { replica: null, wasReady: false, stalledUntil: 0 }
-    this.#life = life
+    if (this.#instance !== null || this.isDisabled) return
+    const { world } = this.#deps
+    const instance: ReplicaProcess<Running> = { replica: null, wasReady: false, stalledUntil: 0 }
+    this.#instance = instance
     world.tally.lives += 1
-    const ended = this.#run(life).catch((error: Error) => error)
-    world.spawn(ended.then((cause) => this.#stopped(life, cause)))
+    const ended = this.#run(instance).catch((error: Error) => error)
+    world.spawn(ended.then((cause) => this.#stopped(instance, cause)))
   }
 
   /** Simulates power loss. */
   crash(): void {
-    this.#life = null
-    this.#parts.requests.endpoints.delete(this.address)
-    this.#parts.world.network.leave(this.id)
+    this.#instance = null
+    this.#deps.requests.endpoints.delete(this.address)
+    this.#deps.world.network.leave(this.id)
     this.disk.crash()
   }
 
@@ -89,21 +89,24 @@ export class Host<Running extends AnyReplica = AnyReplica> {
 
   /** Restarts the replica gracefully. */
   restart(): void {
-    const life = this.#life
-    if (life === null || life.replica === null) return
-    this.#parts.world.spawn(life.replica.close())
-    life.replica = null
+    const instance = this.#instance
+    if (instance === null || instance.replica === null) return
+    this.#deps.world.spawn(instance.replica.close())
+    instance.replica = null
   }
 
   stall(ms: number): void {
-    if (this.#life !== null) this.#life.stalledUntil = this.#parts.world.clock.now + ms
+    if (this.#instance !== null) this.#instance.stalledUntil = this.#deps.world.clock.now + ms
   }
 
-  async #run(life: Life<Running>): Promise<Error | null> {
-    const { world, program, persisted } = this.#parts
+  async #run(instance: ReplicaProcess<Running>): Promise<Error | null> {
+    const { world, program, persisted } = this.#deps
     const { plan, clock, random } = world
     const { address } = this
-    const process = { isAlive: () => this.#life === life, stalledUntil: () => life.stalledUntil }
+    const process = {
+      isAlive: () => this.#instance === instance,
+      stalledUntil: () => instance.stalledUntil,
+    }
     const skewMs = random.whole(-1e6, 1e6)
     const { name, machine, options } = program.launch(this)
     world.record('event: start', `${address} with ${name}`)
@@ -133,22 +136,22 @@ export class Host<Running extends AnyReplica = AnyReplica> {
       wallClock: () => clock.now + skewMs,
       log: ({ type, message }) => world.record(`event: ${type}`, `${address}: ${message}`),
     })
-    life.replica = replica as AnyReplica as Running
-    life.wasReady = true
+    instance.replica = replica as AnyReplica as Running
+    instance.wasReady = true
     world.record('event: ready', `${address} (${this.id})`)
     return await replica.stopped
   }
 
-  #stopped(life: Life<Running>, cause: Error | null): void {
-    if (this.#life !== life) return
-    const { world, program } = this.#parts
+  #stopped(instance: ReplicaProcess<Running>, cause: Error | null): void {
+    if (this.#instance !== instance) return
+    const { world, program } = this.#deps
     const code = cause !== null && 'code' in cause ? String(cause.code) : 'closed'
     world.record(`ending: replica ${code}`, `${this.address} ${cause?.message ?? ''}`)
     this.crash()
     if (code === 'REMOVED') this.loseDisk()
-    else if (cause !== null && !program.stopped(this, code, life.wasReady))
+    else if (cause !== null && !program.stopped(this, code, instance.wasReady))
       world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
-    if (life.wasReady) this.start()
+    if (instance.wasReady) this.start()
     else world.clock.after(2 * ELECTION_MS, () => this.start())
   }
 
@@ -156,7 +159,7 @@ export class Host<Running extends AnyReplica = AnyReplica> {
     readonly isAlive: () => boolean
     readonly stalledUntil: () => number
   }): Network {
-    const { world, requests } = this.#parts
+    const { world, requests } = this.#deps
     const sent = (): number => (world.tally.messages += 1)
     return {
       attach: (endpoint) => {
@@ -174,7 +177,7 @@ export class Host<Running extends AnyReplica = AnyReplica> {
   }
 
   #emptyDisk(conditions: VirtualDisk['conditions']): VirtualDisk {
-    const { clock, random, coverage } = this.#parts.world
+    const { clock, random, coverage } = this.#deps.world
     return new VirtualDisk({
       clock,
       random: random.derive(`disk ${this.address} ${clock.now}`),

@@ -9,7 +9,7 @@ import { injectFaults } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import type { Host, Program } from './host.ts'
 import { PaymentClients } from './payment-clients.ts'
-import { drawPlanOfMistakes, ELECTION_MS } from './plan.ts'
+import { drawBuggyRolloutPlan, ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
 export async function simulateMistakes(options: {
@@ -17,7 +17,7 @@ export async function simulateMistakes(options: {
   readonly traceLines: number
 }): Promise<Report> {
   const { seed, traceLines } = options
-  const world = new World(seed, traceLines, drawPlanOfMistakes)
+  const world = new World(seed, traceLines, drawBuggyRolloutPlan)
   const mistake = world.random.pick(MISTAKES)
   return await world.run(new BuggyRollout(world, mistake).run(), {
     seed,
@@ -34,7 +34,7 @@ class BuggyRollout implements Program<BankReplica> {
   readonly #deployed = new Set<string>()
   /** Addresses of the hosts that failed to start after the fix was deployed to all hosts. */
   readonly #rejectingFix = new Set<string>()
-  #wasRefused = false
+  #hasFailedStart = false
 
   constructor(world: World, mistake: Mistake) {
     this.#world = world
@@ -48,26 +48,26 @@ class BuggyRollout implements Program<BankReplica> {
     const fleet = this.#fleet
     this.#world.record(`scenario: ${this.#mistake}`, 'begins')
     for (const host of fleet.hosts) host.start()
-    await fleet.whole()
+    await fleet.waitUntilHealthy()
     this.#world.spawn(this.#payers.run())
     await clock.sleep(random.next() * 2 * ELECTION_MS)
     if (this.#mistake === 'edited everywhere' || fleet.hosts.length === 1) await this.#replaceAll()
     else await this.#rollOut()
-    await fleet.whole()
+    await fleet.waitUntilHealthy()
     await this.#payers.finish()
   }
 
   launch({ address }: Host<BankReplica>): ReturnType<Program<BankReplica>['launch']> {
     const mistake = this.#deployed.has(address) ? this.#mistake : null
     const options = { maxResultBytes: 256, ...(mistake === 'full state' && { maxStateBytes: 1 }) }
-    return { name: mistake ?? 'sound code', machine: createBank(mistake, this.#world), options }
+    return { name: mistake ?? 'correct code', machine: createBank(mistake, this.#world), options }
   }
 
   stopped({ address }: Host<BankReplica>, code: string, wasReady: boolean): boolean {
-    const isRefusal = !wasReady && (code === 'DIVERGED' || code === 'VERSION_MISSING')
-    this.#wasRefused ||= isRefusal
-    if (isRefusal && this.#deployed.size === 0) this.#rejectingFix.add(address)
-    return isRefusal
+    const isStartupFailure = !wasReady && (code === 'DIVERGED' || code === 'VERSION_MISSING')
+    this.#hasFailedStart ||= isStartupFailure
+    if (isStartupFailure && this.#deployed.size === 0) this.#rejectingFix.add(address)
+    return isStartupFailure
   }
 
   /** Deploys the bug to some members, then rolls out the fix one member at a time. */
@@ -83,7 +83,7 @@ class BuggyRollout implements Program<BankReplica> {
     // A replica fails to start if the fixed code cannot reproduce its state. If all members ran the
     // buggy release, they may all fail this way.
     const wasEverywhere = this.#deployed.size === hosts.length
-    const allRefuse = (): boolean => wasEverywhere && this.#allRefuse
+    const allFailedToStart = (): boolean => wasEverywhere && this.#allFailedToStart
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
@@ -92,10 +92,13 @@ class BuggyRollout implements Program<BankReplica> {
       // the fix.
       await world.eventually(
         `${host.address} is running the fixed code`,
-        () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
+        () =>
+          host.replica !== null ||
+          (this.#hasFailedStart && this.#deployed.size > 0) ||
+          allFailedToStart(),
       )
     }
-    if (allRefuse()) await this.#followRecoverySteps()
+    if (allFailedToStart()) await this.#followRecoverySteps()
   }
 
   /**
@@ -107,8 +110,8 @@ class BuggyRollout implements Program<BankReplica> {
     this.#world.record('scenario: recovery from a startup failure', 'begins')
     await this.#stopAll({ isCrash: true })
     this.#deployEverywhere()
-    await this.#fleet.whole()
-    await this.#withdrawEverywhere()
+    await this.#fleet.waitUntilHealthy()
+    await this.#deployFixEverywhere()
   }
 
   /** Deploys the bug and then the fix, each with a full cluster restart. */
@@ -120,15 +123,15 @@ class BuggyRollout implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually(
       'all replicas started, or one failed to start',
-      () => this.#wasRefused || serves(),
+      () => this.#hasFailedStart || serves(),
     )
     await world.clock.sleep(2 * ELECTION_MS)
     // After a crash, starting with changed code should fail with an error. Test this only in a
     // single-member cluster. In a larger cluster, both versions briefly run side by side, and the
     // replicas only log a warning.
     const mayCrash =
-      hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
-    await (mayCrash ? this.#crashAndDeployFix() : this.#withdrawEverywhere())
+      hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#hasFailedStart
+    await (mayCrash ? this.#crashAndDeployFix() : this.#deployFixEverywhere())
   }
 
   async #crashAndDeployFix(): Promise<void> {
@@ -139,12 +142,12 @@ class BuggyRollout implements Program<BankReplica> {
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await this.#world.eventually(
       'all replicas started, or all failed to start',
-      () => serves() || this.#allRefuse,
+      () => serves() || this.#allFailedToStart,
     )
-    if (this.#allRefuse) await this.#followRecoverySteps()
+    if (this.#allFailedToStart) await this.#followRecoverySteps()
   }
 
-  get #allRefuse(): boolean {
+  get #allFailedToStart(): boolean {
     return this.#fleet.hosts.every((host) => this.#rejectingFix.has(host.address) && !host.replica)
   }
 
@@ -154,7 +157,7 @@ class BuggyRollout implements Program<BankReplica> {
     for (const host of hosts) host.start()
   }
 
-  async #withdrawEverywhere(): Promise<void> {
+  async #deployFixEverywhere(): Promise<void> {
     // Shut down cleanly so that each replica takes a snapshot. Otherwise the fixed code would have
     // to replay commands that the buggy release applied.
     await this.#stopAll({ isCrash: false })
@@ -165,11 +168,11 @@ class BuggyRollout implements Program<BankReplica> {
   async #stopAll({ isCrash }: { readonly isCrash: boolean }): Promise<void> {
     const { hosts } = this.#fleet
     for (const host of hosts) {
-      host.isHeld = true
+      host.isDisabled = true
       this.#restart(host, isCrash)
     }
     await this.#world.eventually('all replicas stopped', () => hosts.every(({ isDown }) => isDown))
-    for (const host of hosts) host.isHeld = false
+    for (const host of hosts) host.isDisabled = false
   }
 
   #restart(host: Host<BankReplica>, isCrash = this.#world.random.chance(0.5)): void {

@@ -1,5 +1,5 @@
 import { ReplicaError } from '@coracle/replica'
-import type { BankReplica, Mistake, Paid } from './bank.ts'
+import type { BankReplica, Mistake, PaymentResult } from './bank.ts'
 import type { Fleet } from './fleet.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
@@ -22,7 +22,7 @@ export class PaymentClients {
    */
   readonly #balances = new Map<number, number>()
   readonly #acknowledged: number[] = []
-  readonly #refused: number[] = []
+  readonly #rejected: number[] = []
   #change: string | null = null
   #nextId = 1
   #isStopped = false
@@ -68,11 +68,11 @@ export class PaymentClients {
 
   #checkOutcomes(ids: readonly number[], acknowledged: readonly number[]): void {
     const world = this.#world
-    const wasTold = WARNINGS.some((type) => `event: ${type}` in world.coverage.counts)
-    if (this.#change !== null && !wasTold) world.violated('no silent change', this.#change)
+    const wasReported = WARNINGS.some((type) => `event: ${type}` in world.coverage.counts)
+    if (this.#change !== null && !wasReported) world.violated('no silent change', this.#change)
     const lost = acknowledged.find((id) => !ids.includes(id))
     if (lost !== undefined) world.violated('call outcome', `payment ${lost} is lost`)
-    const applied = this.#refused.find((id) => ids.includes(id))
+    const applied = this.#rejected.find((id) => ids.includes(id))
     if (applied !== undefined)
       world.violated('call outcome', `payment ${applied} was rejected but still applied`)
   }
@@ -83,7 +83,7 @@ export class PaymentClients {
       this.#fleet.hosts.map(async ({ replica }) =>
         replica
           ?.read(({ balances, ids }) => ({ balances, ids: [...ids] }))
-          .catch(unlessOperational),
+          .catch(ignoreExpectedError),
       ),
     )
     for (const state of states)
@@ -96,7 +96,7 @@ export class PaymentClients {
   async #pay({ commands }: BankReplica): Promise<boolean> {
     const { random, tally, coverage } = this.#world
     const id = this.#nextId++
-    const command = random.pick(Object.values(commands)) as (id: number) => Promise<Paid>
+    const command = random.pick(Object.values(commands)) as (id: number) => Promise<PaymentResult>
     try {
       const paid = await command(id)
       if (Array.isArray(paid)) this.#checkBalance(paid)
@@ -104,7 +104,7 @@ export class PaymentClients {
       const isTooLarge = error instanceof TypeError && error.message.includes('deposit was applied')
       const code = isTooLarge ? 'result too large' : (error as ReplicaError).code
       coverage.add(`ending: call ${code}`)
-      if (code === 'UNAVAILABLE' || code === 'UPGRADE_PENDING') this.#refused.push(id)
+      if (code === 'UNAVAILABLE' || code === 'UPGRADE_PENDING') this.#rejected.push(id)
       else if (code !== 'OUTCOME_UNKNOWN' && !isTooLarge) throw error
       if (!isTooLarge) return false
     }
@@ -117,12 +117,12 @@ export class PaymentClients {
     const writes = this.#mistake === 'selector that writes'
     const balances = await replica
       .read((state) => (writes ? state.balances.reverse().toReversed() : state.balances))
-      .catch(unlessOperational)
+      .catch(ignoreExpectedError)
     this.#world.tally.reads += 1
     balances?.forEach((balance, position) => this.#checkBalance([position, balance]))
   }
 
-  #checkBalance([position, balance]: Paid): void {
+  #checkBalance([position, balance]: PaymentResult): void {
     const world = this.#world
     const first = this.#balances.get(position) ?? balance
     world.fingerprint.addData(balance)
@@ -134,6 +134,6 @@ export class PaymentClients {
   }
 }
 
-function unlessOperational(error: unknown): undefined {
+function ignoreExpectedError(error: unknown): undefined {
   if (!(error instanceof ReplicaError && error.code === 'UNAVAILABLE')) throw error
 }

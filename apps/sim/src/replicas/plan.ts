@@ -8,12 +8,12 @@ export const ELECTION_MS = 80
 export interface Plan {
   /**
    * The scenario to run:
-   * - `founding`: disks are wiped during cluster bootstrap. Only safety is checked, not liveness.
+   * - `bootstrap`: disks are wiped during cluster bootstrap. Only safety is checked, not liveness.
    * - `mistake`: a buggy release is deployed during fault injection and then fixed.
    * - All other scenarios start once fault injection has ended and the cluster has recovered.
    */
   readonly scenario:
-    | 'founding'
+    | 'bootstrap'
     | 'rolling restart'
     | 'divergence'
     | 'dead voter'
@@ -32,18 +32,18 @@ export interface Plan {
 
 export function drawPlan(random: Random): Plan {
   const scenario = random.pick([
-    'founding',
+    'bootstrap',
     'rolling restart',
     'divergence',
     'dead voter',
     'recovery',
   ] as const)
-  const hasJoiner = scenario === 'dead voter' || (scenario !== 'founding' && random.chance(0.3))
+  const hasJoiner = scenario === 'dead voter' || (scenario !== 'bootstrap' && random.chance(0.3))
   return {
     scenario,
     founders: ['a', 'b', 'c', 'd', 'e'].slice(0, random.chance(0.1) ? 5 : 3),
     joiners: hasJoiner ? ['j'] : [],
-    upgrades: scenario !== 'founding' && random.chance(0.5),
+    upgrades: scenario !== 'bootstrap' && random.chance(0.5),
     faultsMs: random.whole(8, 20) * ELECTION_MS,
     meanFaultMs: random.pick([1, 2, 4]) * ELECTION_MS,
     network: {
@@ -85,7 +85,7 @@ export function drawPlan(random: Random): Plan {
  * Generates the parameters for `--machine mistakes`: a short run on a small cluster. This
  * simulation tests application bugs, so it does not exercise member replacement.
  */
-export function drawPlanOfMistakes(random: Random): Plan {
+export function drawBuggyRolloutPlan(random: Random): Plan {
   const { network, disk, meanFaultMs } = drawPlan(random)
   return {
     scenario: 'mistake',

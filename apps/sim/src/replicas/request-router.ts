@@ -24,14 +24,14 @@ export class RequestRouter {
       const deliver = async (): Promise<void> => {
         const to = this.endpoints.get(address)
         if (to === undefined)
-          return this.#carry(
+          return this.#transmit(
             0,
             unlessDead(() => reject(new Error('refused'))),
           )
         if (network.isCut(from.id, to.id)) return
         const reply = await to.reply(request)
         if (!this.#isRunning(to) || network.isCut(to.id, from.id)) return
-        this.#carry(
+        this.#transmit(
           this.onReply(address, reply),
           unlessDead(() => resolve(reply)),
         )
@@ -41,7 +41,7 @@ export class RequestRouter {
         from.timeoutMs,
         unlessDead(() => reject(new Error('timed out'))),
       )
-      this.#carry(0, () => this.#world.spawn(deliver()))
+      this.#transmit(0, () => this.#world.spawn(deliver()))
     })
   }
 
@@ -49,7 +49,7 @@ export class RequestRouter {
     return this.endpoints.get(endpoint.address) === endpoint
   }
 
-  #carry(extraMs: number, arrive: () => void): void {
+  #transmit(extraMs: number, arrive: () => void): void {
     const { clock, network, random } = this.#world
     const { loss, hold, holdMs } = network.conditions
     // Drop and delay these requests less often than Raft messages. Otherwise bootstrap would rarely

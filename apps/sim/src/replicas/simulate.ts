@@ -1,6 +1,6 @@
 import type { Report } from '../report.ts'
 import { Clients } from './clients.ts'
-import { disturbFounding, injectFaults } from './faults.ts'
+import { disruptBootstrap, injectFaults } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import type { Host } from './host.ts'
 import { Ledger, type LedgerReplica, type Release } from './ledger.ts'
@@ -17,7 +17,7 @@ export async function simulateReplicas(options: {
   return await world.run(run(world), { seed, plan: world.plan })
 }
 
-interface Scene {
+interface ScenarioContext {
   readonly world: World
   readonly fleet: Fleet<LedgerReplica>
   readonly ledger: Ledger
@@ -29,13 +29,13 @@ async function run(world: World): Promise<void> {
   const fleet = new Fleet(world, ledger)
   const scene = { world, fleet, ledger }
   for (const host of fleet.hosts) clock.after(random.next() * ELECTION_MS, () => host.start())
-  if (plan.scenario === 'founding') return await disturbFounding(world, fleet)
+  if (plan.scenario === 'bootstrap') return await disruptBootstrap(world, fleet)
   const clients = new Clients(world, fleet, ledger)
-  const strikes = ({ address }: Host<LedgerReplica>): void => {
+  const onFault = ({ address }: Host<LedgerReplica>): void => {
     if (plan.upgrades) ledger.releases.set(address, random.chance(0.8) ? 'v2' : 'v1')
   }
-  await injectFaults(world, fleet, { untilMs: plan.faultsMs, strikes })
-  await fleet.whole()
+  await injectFaults(world, fleet, { untilMs: plan.faultsMs, onFault })
+  await fleet.waitUntilHealthy()
   world.record(`scenario: ${plan.scenario}`, 'begins')
   if (plan.scenario === 'dead voter') killVoter(scene)
   if (plan.scenario === 'divergence') await corruptState(scene)
@@ -44,11 +44,11 @@ async function run(world: World): Promise<void> {
     await rollOut(plan.upgrades ? 'v2' : 'v1', scene)
     if (plan.upgrades) await dropPrevious(scene)
   }
-  await fleet.whole()
+  await fleet.waitUntilHealthy()
   await clients.finish()
 }
 
-function killVoter({ fleet }: Scene): void {
+function killVoter({ fleet }: ScenarioContext): void {
   const { leader } = fleet
   leader?.crash()
   fleet.hosts = fleet.hosts.filter((host) => host !== leader)
@@ -58,22 +58,22 @@ function killVoter({ fleet }: Scene): void {
  * Corrupts a follower's state. The leader is excluded because it could spread the corruption
  * through a snapshot.
  */
-async function corruptState({ world, fleet, ledger }: Scene): Promise<void> {
+async function corruptState({ world, fleet, ledger }: ScenarioContext): Promise<void> {
   const host = world.random.pick(fleet.hosts.filter((each) => each !== fleet.leader))
   ledger.faulty.add(host.address)
   await world.eventually('the diverged replica stops', () => ledger.faulty.size === 0)
 }
 
-async function rollOut(release: Release, { fleet, ledger }: Scene): Promise<void> {
+async function rollOut(release: Release, { fleet, ledger }: ScenarioContext): Promise<void> {
   for (const host of fleet.hosts) {
     ledger.releases.set(host.address, release)
     host.restart()
-    await fleet.whole()
+    await fleet.waitUntilHealthy()
   }
 }
 
 /** Checks that a new member can join an upgraded cluster without the previous version's code. */
-async function dropPrevious({ world, fleet, ledger }: Scene): Promise<void> {
+async function dropPrevious({ world, fleet, ledger }: ScenarioContext): Promise<void> {
   await world.eventually('the cluster is upgraded', () =>
     fleet.hosts.every(({ replica }) => replica?.status().version === 2),
   )

@@ -9,22 +9,22 @@ import {
   VirtualCluster,
 } from '@coracle/test-fixtures/tables'
 import { SerializabilityChecker, PREFIX } from './serializability-checker.ts'
-import { type Parts, Service } from './service.ts'
+import { type Dependencies, Service } from './service.ts'
 import type { World } from './world.ts'
 
 /** A backup, together with the value of `Deployment.#clearedAt` when the backup was taken. */
-interface Saved {
+interface SavedBackup {
   readonly backup: Backup
-  readonly emptiedAt: number
+  readonly clearedAt: number
 }
 
-export class Deployment implements Parts {
+export class Deployment implements Dependencies {
   readonly world: World
   readonly cluster: VirtualCluster
   readonly checker: SerializabilityChecker
   readonly services: Service[] = []
-  readonly #backups: Saved[] = []
-  #emptiedAt = 0
+  readonly #backups: SavedBackup[] = []
+  #clearedAt = 0
   #hasCallers = true
 
   constructor(world: World, cluster: VirtualCluster) {
@@ -62,34 +62,34 @@ export class Deployment implements Parts {
 
   /** Returns the revisions written since the database was last cleared. */
   async readHistory(): Promise<readonly Revision[]> {
-    return (await this.cluster.readHistory()).slice(this.#emptiedAt)
+    return (await this.cluster.readHistory()).slice(this.#clearedAt)
   }
 
-  async backUp(): Promise<Saved> {
-    const saved = { backup: await this.cluster.backUp(), emptiedAt: this.#emptiedAt }
+  async backUp(): Promise<SavedBackup> {
+    const saved = { backup: await this.cluster.backUp(), clearedAt: this.#clearedAt }
     this.#backups.push(saved)
     return saved
   }
 
   async restore(
-    { backup, emptiedAt }: Saved = this.world.random.pick(this.#backups),
+    { backup, clearedAt }: SavedBackup = this.world.random.pick(this.#backups),
   ): Promise<void> {
     const lostAt = this.checker.mark()
-    this.checker.check((await this.cluster.stop()).slice(this.#emptiedAt), lostAt)
+    this.checker.check((await this.cluster.stop()).slice(this.#clearedAt), lostAt)
     await this.cluster.restore(backup)
-    this.#emptiedAt = emptiedAt
-    this.checker.beginTimeline(backup.history.slice(emptiedAt))
+    this.#clearedAt = clearedAt
+    this.checker.beginTimeline(backup.history.slice(clearedAt))
   }
 
   /** Deletes all data, as a test suite does between test cases. */
   async empty(): Promise<void> {
-    const askedAt = this.checker.mark()
+    const requestedAt = this.checker.mark()
     const { revision } = await this.cluster.admin.client.delete({ prefix: PREFIX })
     this.checker.check(
-      (await this.cluster.readHistory()).slice(this.#emptiedAt, revision - 1),
-      askedAt,
+      (await this.cluster.readHistory()).slice(this.#clearedAt, revision - 1),
+      requestedAt,
     )
-    this.#emptiedAt = revision - 1
+    this.#clearedAt = revision - 1
     this.checker.beginTimeline([])
   }
 

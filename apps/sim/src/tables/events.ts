@@ -41,7 +41,9 @@ export const EVENTS: Readonly<Record<string, Event>> = {
 
   async 'a process is disconnected'({ services, world }) {
     const { random } = world
-    await random.pick(services).cutOff(random.pick(['refused', 'silent']), random.whole(10, 200))
+    await random
+      .pick(services)
+      .disconnect(random.pick(['refused', 'silent']), random.whole(10, 200))
   },
 
   async 'a process crashes'(deployment) {

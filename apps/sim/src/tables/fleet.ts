@@ -5,7 +5,7 @@
  */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
 import { VirtualLink } from '@coracle/test-fixtures/tables'
-import type { Parts } from './service.ts'
+import type { Dependencies } from './service.ts'
 
 export const FLEET_PREFIX = 'fleet/'
 
@@ -16,7 +16,7 @@ export interface Process<Tables extends Definitions> {
 
 /** Starts one application process for each entry in `plan.delaysMs`, and enables network faults. */
 export async function startFleet<Tables extends Definitions>(
-  { world, cluster }: Parts,
+  { world, cluster }: Dependencies,
   tables: Tables,
 ): Promise<Process<Tables>[]> {
   const { delaysMs, faults, maxTxnOps } = world.plan
@@ -35,16 +35,16 @@ export async function startFleet<Tables extends Definitions>(
 
 /** Checks that the indexes match the rows, then shuts down the processes that are still running. */
 export async function stopFleet<Tables extends Definitions>(
-  { world }: Parts,
+  { world }: Dependencies,
   fleet: readonly Process<Tables>[],
   indexes: readonly string[],
 ): Promise<void> {
-  const living = fleet.filter(({ link }) => link.isAlive)
-  for (const { link } of living) link.faults = 0
+  const alive = fleet.filter(({ link }) => link.isAlive)
+  for (const { link } of alive) link.faults = 0
   for (const index of indexes) {
-    const report = await world.random.pick(living).db.checkIndex(index)
+    const report = await world.random.pick(alive).db.checkIndex(index)
     if (report.missing + report.stale > 0)
       world.violated('indexes agree with rows', `${index} has ${JSON.stringify(report)}`)
   }
-  await Promise.all(living.map(({ db }) => db.close()))
+  await Promise.all(alive.map(({ db }) => db.close()))
 }

@@ -5,7 +5,7 @@
 import { database, type Job, JobError, queue, table } from '@coracle/tables'
 import { type Revision, VirtualLink } from '@coracle/test-fixtures/tables'
 import { isSame } from './serializability-checker.ts'
-import type { Parts } from './service.ts'
+import type { Dependencies } from './service.ts'
 import type { World } from './world.ts'
 
 const PREFIX = 'hooks/'
@@ -19,14 +19,14 @@ const DRAIN_MS = 20_000
 
 type Process = ReturnType<typeof open>
 
-export async function shareJobs(parts: Parts): Promise<void> {
-  const { world, cluster } = parts
+export async function processJobs(deps: Dependencies): Promise<void> {
+  const { world, cluster } = deps
   const { clock, random, plan } = world
   world.record('event: jobs with keys and groups', '')
   const limit = random.whole(1, 2)
   const pauseMs = random.pick([1, 10, 40])
-  const producer = open(parts, 1)
-  const workers = plan.delaysMs.map((delayMs) => open(parts, delayMs))
+  const producer = open(deps, 1)
+  const workers = plan.delaysMs.map((delayMs) => open(deps, delayMs))
   for (const each of workers) {
     each.link.faults = plan.faults
     world.spawn(work(world, each, limit))
@@ -36,18 +36,18 @@ export async function shareJobs(parts: Parts): Promise<void> {
     await clock.sleep(random.exponential(pauseMs))
     if (random.chance(0.02)) (workers[0] as Process).link.isAlive = false
   }
-  const living = workers.filter(({ link }) => link.isAlive)
-  for (const { link } of living) link.faults = 0
+  const alive = workers.filter(({ link }) => link.isAlive)
+  for (const { link } of alive) link.faults = 0
   const late = new AbortController()
   clock.after(DRAIN_MS, () => late.abort())
   for await (const count of producer.db.watch(({ jobs }) => jobs.count(), { signal: late.signal }))
     if (count === 0) break
   if (late.signal.aborted) world.violated('liveness', 'a job is left in the queue')
   check(world, await cluster.readHistory(), limit)
-  await Promise.all([producer, ...living].map(({ db }) => db.close()))
+  await Promise.all([producer, ...alive].map(({ db }) => db.close()))
 }
 
-function open({ world, cluster }: Parts, delayMs: number) {
+function open({ world, cluster }: Dependencies, delayMs: number) {
   const link = new VirtualLink(world, cluster, delayMs)
   const onError = ({ message }: Error): void => {
     if (!/after attempt|does not answer/.test(message))
@@ -65,7 +65,12 @@ function work({ clock, random }: World, { db }: Process, limit: number): Promise
       if (random.chance(0.2)) throw new JobError('later', { retryAfterMs: random.pick([0, 100]) })
       await finish(({ ended }) => ended.put(id, id))
     },
-    { concurrency: random.whole(1, 3), concurrencyPerGroup: limit, maxAttempts: Infinity, ttl: 1 },
+    {
+      concurrency: random.whole(1, 3),
+      concurrencyPerGroup: limit,
+      maxAttempts: Infinity,
+      ttl: 1,
+    },
   )
 }
 
@@ -104,7 +109,7 @@ function check(world: World, history: readonly Revision[], limit: number): void 
       if (type === 'put') state.set(key, pair.text)
       else state.delete(key)
     }
-    const jobs = new Map(list('jobs/').map(([place, text]) => [place, JSON.parse(text) as Job]))
+    const jobs = new Map(list('jobs/').map(([rowKey, text]) => [rowKey, JSON.parse(text) as Job]))
     const ids = new Set(Array.from(jobs.values(), ({ id }) => id))
     for (const id of ids) added.add(id)
     for (const [id] of list('jobs.claims/')) {
@@ -115,17 +120,17 @@ function check(world: World, history: readonly Revision[], limit: number): void 
       if (list(`jobs/!running ${group} `).length > limit)
         world.violated('limit of a group', `more than ${limit} jobs are running in group ${group}`)
     const pointers = list('jobs.keys/')
-    const keyed = [...jobs].filter(([, { key }]) => key !== undefined).map(([place]) => place)
-    if (!isSame(pointers.map(([, place]) => place).sort(), keyed.sort()))
+    const keyed = [...jobs].filter(([, { key }]) => key !== undefined).map(([rowKey]) => rowKey)
+    if (!isSame(pointers.map(([, rowKey]) => rowKey).sort(), keyed.sort()))
       world.violated('keys of jobs', 'keyed jobs and their pointers do not match one to one')
-    for (const [key, place] of pointers)
-      if (!key.includes(' !') && state.has(`jobs.claims/${jobs.get(place)?.id}`))
+    for (const [key, rowKey] of pointers)
+      if (!key.includes(' !') && state.has(`jobs.claims/${jobs.get(rowKey)?.id}`))
         world.violated('keys of jobs', `the running job still holds the deduplication key ${key}`)
-    for (const [place, { id, key }] of jobs)
+    for (const [rowKey, { id, key }] of jobs)
       if (
         key !== undefined &&
         !started.has(id) &&
-        state.get(`jobs.keys/${key as string}`) !== place
+        state.get(`jobs.keys/${key as string}`) !== rowKey
       )
         world.violated('keys of jobs', `the new job ${id} does not hold its key`)
   }

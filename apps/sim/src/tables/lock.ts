@@ -7,13 +7,13 @@ import type { Revision } from '@coracle/test-fixtures/tables'
 
 const KEY = 'lock'
 
-export interface Held {
+export interface HeldLock {
   readonly key: string
   readonly createRevision: number
 }
 
 /** Acquires the lock by force. Returns undefined on failure. */
-export async function stealLock(etcd: EtcdClient): Promise<Held | undefined> {
+export async function stealLock(etcd: EtcdClient): Promise<HeldLock | undefined> {
   const once = { retry: false, waitForReady: false }
   try {
     await etcd.delete(KEY, once)
@@ -24,7 +24,7 @@ export async function stealLock(etcd: EtcdClient): Promise<Held | undefined> {
 }
 
 /** Returns the first revision committed with a stale fencing token, if any. */
-export function findUnheld(
+export function findFencingViolation(
   history: readonly Revision[],
   listHeld: (revision: Revision) => readonly number[],
 ): Revision | undefined {

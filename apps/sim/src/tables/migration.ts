@@ -4,7 +4,7 @@
  */
 import { table, typed } from '@coracle/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
-import type { Parts } from './service.ts'
+import type { Dependencies } from './service.ts'
 
 const ROWS = 60
 const TABLES = {
@@ -17,11 +17,11 @@ const TABLES = {
 
 type Member = Process<typeof TABLES>
 
-export async function migrateRows(parts: Parts): Promise<void> {
-  const { world, cluster } = parts
+export async function migrateRows(deps: Dependencies): Promise<void> {
+  const { world, cluster } = deps
   const { clock, random, below } = world
   world.record('event: a migration', '')
-  const fleet = await startFleet(parts, TABLES)
+  const fleet = await startFleet(deps, TABLES)
   const [editor, victim] = fleet as [Member, Member]
   for (let first = 0; first < ROWS; first += 20)
     await editor.db.transaction(({ rows }) => {
@@ -31,11 +31,11 @@ export async function migrateRows(parts: Parts): Promise<void> {
   const running = new Set(fleet)
   for (const member of fleet) world.spawn(migrate(member).then(() => running.delete(member)))
   const edits = 8
-  const troubleAt = below(edits)
+  const faultAt = below(edits)
   for (let count = 0; count < edits; count++) {
     await edit(editor, below(ROWS))
     await clock.sleep(random.exponential(5))
-    if (count !== troubleAt) continue
+    if (count !== faultAt) continue
     if (random.chance(0.5)) victim.link.isAlive = false
     // Delete the lock instead of waiting for its lease to expire.
     await cluster.admin.client.delete({ prefix: `${FLEET_PREFIX}.locks/` })
@@ -51,7 +51,7 @@ export async function migrateRows(parts: Parts): Promise<void> {
     world.violated('exactly once', `a migration left ${JSON.stringify(wrong)}`)
   if (all.reduce((sum, { value }) => sum + value.edits, 0) !== edits)
     world.violated('serializability', 'a migration overwrote an edit')
-  await stopFleet(parts, fleet, ['rows.byVisits'])
+  await stopFleet(deps, fleet, ['rows.byVisits'])
 }
 
 function migrate({ db }: Member): Promise<number> {

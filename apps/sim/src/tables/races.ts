@@ -26,8 +26,8 @@ export const RACES: Readonly<Record<string, Event>> = {
       world.random.pick([{ type: 'delete', key }, put(world, key)]),
       { type: 'put', key: (key + 1) % 23, row: newRow(1, 'red', 2) },
     ]
-    const neighbours = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
-    await race(a, neighbours, async () => {
+    const batch = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
+    await race(a, batch, async () => {
       // Insert a conflicting row from another process, so that the first transaction in the batch
       // violates the unique index.
       if (world.random.chance(0.7))
@@ -80,7 +80,7 @@ export const RACES: Readonly<Record<string, Event>> = {
     await services[0]?.call([{ type: 'put', key: world.below(24), row: newRow(1, 'red') }])
     await world.clock.sleep(300)
     const { length } = await cluster.readHistory()
-    const back = services[1]?.cutOff('refused', 500)
+    const back = services[1]?.disconnect('refused', 500)
     await deployment.restore(saved)
     while ((await cluster.readHistory()).length <= length)
       await cluster.admin.client.put('elsewhere', '')
@@ -91,14 +91,14 @@ export const RACES: Readonly<Record<string, Event>> = {
 async function race(
   service: Service | undefined,
   calls: readonly (readonly Step[])[],
-  meanwhile: () => Promise<unknown>,
+  beforeCommit: () => Promise<unknown>,
 ): Promise<void> {
   if (service === undefined) return
-  let overtaking: Promise<unknown> | undefined
-  service.link.beforeCommit = () => (overtaking = meanwhile())
+  let racing: Promise<unknown> | undefined
+  service.link.beforeCommit = () => (racing = beforeCommit())
   await Promise.all(calls.map((steps) => service.call(steps)))
   service.link.beforeCommit = null
-  await overtaking
+  await racing
 }
 
 function readThenWrite(world: World): Step[] {

@@ -16,7 +16,7 @@ import {
   runOnModel,
   type Step,
 } from '@coracle/test-fixtures/tables'
-import { findUnheld } from './lock.ts'
+import { findFencingViolation } from './lock.ts'
 import type { World } from './world.ts'
 
 export const PREFIX = 'db/'
@@ -42,11 +42,15 @@ export interface Operation {
    * - `unknown`: may or may not have committed.
    * - `failed`: did not commit.
    */
-  outcome: 'open' | 'unknown' | 'failed' | { readonly output: Output; readonly hasThrown: boolean }
+  outcome:
+    | 'pending'
+    | 'unknown'
+    | 'failed'
+    | { readonly output: Output; readonly hasThrown: boolean }
 }
 
 /** A row in the `log` table. */
-export interface Logged {
+export interface LogRow {
   readonly id: number
   readonly output: Output
   readonly hasJob: boolean
@@ -57,24 +61,24 @@ export interface Logged {
 export class SerializabilityChecker {
   readonly #world: World
   readonly #operations: Operation[] = []
-  #moments = 0
+  #logicalTime = 0
   /**
    * The logical time at which the database was last restored or cleared, and the number of `log`
    * rows at that time.
    */
-  #since = { moment: 0, logged: 0 }
+  #since = { time: 0, logged: 0 }
 
   constructor(world: World) {
     this.#world = world
   }
 
   get open(): readonly Operation[] {
-    return this.#operations.filter(({ outcome }) => outcome === 'open')
+    return this.#operations.filter(({ outcome }) => outcome === 'pending')
   }
 
   /** Returns the next logical timestamp. */
   mark(): number {
-    return ++this.#moments
+    return ++this.#logicalTime
   }
 
   begin(steps: readonly Step[], how: Pick<Operation, 'caller' | 'isLocal'> = {}): Operation {
@@ -85,7 +89,7 @@ export class SerializabilityChecker {
       steps,
       calledAt: this.mark(),
       returnedAt: Infinity,
-      outcome: 'open',
+      outcome: 'pending',
     }
     this.#operations.push(operation)
     this.#world.trace.add(`call ${id}: ${JSON.stringify(steps)}`)
@@ -106,7 +110,7 @@ export class SerializabilityChecker {
    * that are still in the database.
    */
   beginTimeline(history: readonly Revision[]): void {
-    this.#since = { moment: this.mark(), logged: readLog(history).length }
+    this.#since = { time: this.mark(), logged: readLog(history).length }
   }
 
   /**
@@ -116,22 +120,22 @@ export class SerializabilityChecker {
   check(history: readonly Revision[], until: number): Rows {
     const log = readLog(history)
     const states = this.#replay(log)
-    const places = new Map(log.map(({ id }, at) => [id, at + 1]))
-    const ended: { readonly operation: Operation; readonly place: number }[] = []
+    const positions = new Map(log.map(({ id }, at) => [id, at + 1]))
+    const ended: { readonly operation: Operation; readonly position: number }[] = []
     for (const operation of this.#operations) {
       const { calledAt, returnedAt } = operation
-      if (calledAt < this.#since.moment) continue
+      if (calledAt < this.#since.time) continue
       const before = ended.filter(
         ({ operation: other }) =>
           other.returnedAt < calledAt &&
-          (!operation.isLocal || (other.caller === operation.caller && places.has(other.id))),
+          (!operation.isLocal || (other.caller === operation.caller && positions.has(other.id))),
       )
       // Skip a local read if its process has not written anything since the database was restored
       // or cleared. Such a read is allowed to return the old data.
       if (operation.isLocal && before.length === 0) continue
-      const floor = Math.max(this.#since.logged, ...before.map(({ place }) => place))
-      const place = places.get(operation.id)
-      if (place !== undefined && place <= floor)
+      const floor = Math.max(this.#since.logged, ...before.map(({ position }) => position))
+      const position = positions.get(operation.id)
+      if (position !== undefined && position <= floor)
         this.#violated(
           'real time',
           operation,
@@ -140,10 +144,14 @@ export class SerializabilityChecker {
       if (returnedAt >= until) continue
       ended.push({
         operation,
-        place: this.#checkOutcome(operation, { log, states, place, floor }),
+        position: this.#checkOutcome(operation, { log, states, position, floor }),
       })
     }
-    if (findUnheld(history, (revision) => readLog([revision]).flatMap(({ held }) => held ?? [])))
+    if (
+      findFencingViolation(history, (revision) =>
+        readLog([revision]).flatMap(({ held }) => held ?? []),
+      )
+    )
       this.#world.violated('fencing', 'a transaction committed without holding its lock')
     const done = readPuts(history, 'done')
     if (new Set(done).size < done.length)
@@ -155,21 +163,21 @@ export class SerializabilityChecker {
    * Replays the committed transactions. Returns the initial state, followed by the state after each
    * transaction.
    */
-  #replay(log: readonly Logged[]): Rows[] {
+  #replay(log: readonly LogRow[]): Rows[] {
     const states: Rows[] = [new Map()]
     const seen = new Set<number>()
     for (const { id, output } of log) {
       const operation = this.#operations[id] as Operation
-      const alone = runOnModel(states.at(-1) as Rows, operation.steps)
+      const serial = runOnModel(states.at(-1) as Rows, operation.steps)
       if (seen.has(id)) this.#violated('exactly once', operation, 'was committed twice')
-      if (!isSame(alone.output, output))
+      if (!isSame(serial.output, output))
         this.#violated(
           'serializability',
           operation,
-          `read ${JSON.stringify(output)}, but serial execution reads ${JSON.stringify(alone.output)}`,
+          `read ${JSON.stringify(output)}, but serial execution reads ${JSON.stringify(serial.output)}`,
         )
       seen.add(id)
-      states.push(alone.rows)
+      states.push(serial.rows)
     }
     return states
   }
@@ -180,28 +188,28 @@ export class SerializabilityChecker {
     {
       log,
       states,
-      place,
+      position,
       floor,
     }: {
-      log: readonly Logged[]
+      log: readonly LogRow[]
       states: readonly Rows[]
-      place: number | undefined
+      position: number | undefined
       floor: number
     },
   ): number {
     const { outcome, steps, returnedAt } = operation
     const hasCommitted = typeof outcome === 'object' && !outcome.hasThrown && mayWrite(steps)
-    if (hasCommitted !== (place !== undefined))
+    if (hasCommitted !== (position !== undefined))
       this.#violated(
         'outcome',
         operation,
         hasCommitted ? 'succeeded but was not committed' : 'failed but was committed',
       )
     if (typeof outcome === 'string') return floor
-    if (place !== undefined) {
-      if (!isSame(log[place - 1]?.output, outcome.output))
+    if (position !== undefined) {
+      if (!isSame(log[position - 1]?.output, outcome.output))
         this.#violated('outcome', operation, 'has the result of another attempt')
-      return place
+      return position
     }
     // A read-only operation has no position in the commit order. Find the earliest database state
     // that matches the values it read.
@@ -227,10 +235,10 @@ export class SerializabilityChecker {
  * into the `log` table. Delete-only transactions are found by the row that they delete from the
  * `tokens` table.
  */
-export function readLog(history: readonly Revision[]): Logged[] {
+export function readLog(history: readonly Revision[]): LogRow[] {
   return history.flat().flatMap(({ type, pair }) => {
     const [table, key] = pair.keyText.slice(PREFIX.length).split('/')
-    if (type === 'put') return table === 'log' ? (pair.json() as Logged) : []
+    if (type === 'put') return table === 'log' ? (pair.json() as LogRow) : []
     return table === 'tokens' ? { id: Number(key), output: DELETED, hasJob: false } : []
   })
 }

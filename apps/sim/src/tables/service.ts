@@ -23,25 +23,25 @@ import {
 import {
   DELETED,
   type SerializabilityChecker,
-  type Logged,
+  type LogRow,
   type Operation,
   PREFIX,
 } from './serializability-checker.ts'
-import { type Held, stealLock } from './lock.ts'
+import { type HeldLock, stealLock } from './lock.ts'
 import type { World } from './world.ts'
 
 type ByNumber<Row> = TableDefinition<{ key: number; row: Row; input: Row; indexes: {} }>
 
 const TABLES: {
   readonly rows: typeof ROWS
-  readonly log: ByNumber<Logged>
+  readonly log: ByNumber<LogRow>
   readonly done: ByNumber<number>
   readonly tokens: TableDefinition<{ key: string; row: number; input: number; indexes: {} }>
   readonly padding: ByNumber<string>
   readonly jobs: QueueDefinition<number>
 } = {
   rows: ROWS,
-  log: table<Logged, number>(),
+  log: table<LogRow, number>(),
   done: table<number, number>(),
   tokens: table<number>(),
   padding: table<string, number>(),
@@ -55,7 +55,7 @@ const MAX_REQUEST_BYTES = 16_384
 /** Maximum time by which a request may overrun its timeout. */
 const GRACE_MS = 1_002
 
-export interface Parts {
+export interface Dependencies {
   readonly world: World
   readonly cluster: VirtualCluster
   readonly checker: SerializabilityChecker
@@ -76,7 +76,7 @@ export class Service {
   readonly link: VirtualLink
   readonly db: OpenDatabase<typeof TABLES>
   /** The latest live query result. */
-  shown: unknown
+  liveResult: unknown
   readonly #isStrict: boolean
   readonly #world: World
   readonly #cluster: VirtualCluster
@@ -84,7 +84,7 @@ export class Service {
   readonly #calls = new Set<Operation>()
 
   constructor(
-    { world, cluster, checker }: Parts,
+    { world, cluster, checker }: Dependencies,
     delayMs: number,
     { hasIndexes = true }: { readonly hasIndexes?: boolean } = {},
   ) {
@@ -103,7 +103,7 @@ export class Service {
       prefix: PREFIX,
       tables: hasIndexes ? TABLES : EARLIER_TABLES,
       limits: { maxTxnOps: world.plan.maxTxnOps, maxRequestBytes: MAX_REQUEST_BYTES },
-      onError: (error) => this.#noteReport(error),
+      onError: (error) => this.#onError(error),
     })
     world.tally.lives++
   }
@@ -114,7 +114,7 @@ export class Service {
    */
   async start(): Promise<void> {
     await this.db.ready()
-    if (!this.#world.plan.hasFollowers) return
+    if (!this.#world.plan.hasConsumers) return
     this.#world.spawn(this.#work())
     this.#world.spawn(this.#follow())
   }
@@ -124,7 +124,7 @@ export class Service {
     for (const operation of this.#calls) this.#checker.end(operation, 'unknown')
   }
 
-  async cutOff(reach: 'refused' | 'silent', ms: number): Promise<void> {
+  async disconnect(reach: 'refused' | 'silent', ms: number): Promise<void> {
     this.link.reach = reach
     await this.#world.clock.sleep(ms)
     this.link.reach = 'open'
@@ -136,11 +136,11 @@ export class Service {
    * Other transactions record their commit by inserting a `log` row, but a full database rejects
    * inserts. This transaction deletes a marker row from the `tokens` table instead.
    */
-  async deleteOnly(key: number, meanwhile: () => Promise<AsyncDisposable>): Promise<void> {
+  async deleteOnly(key: number, fillDatabase: () => Promise<AsyncDisposable>): Promise<void> {
     const operation = this.#checker.begin([{ type: 'delete', key }])
     const { id } = operation
     await this.#cluster.admin.client.put(`${PREFIX}tokens/${id}`, `${id}`)
-    await using _ = await meanwhile()
+    await using _ = await fillDatabase()
     const deleted = this.db.transaction(
       ({ rows, tokens }) => (rows.delete(key), tokens.delete(`${id}`), DELETED),
     )
@@ -165,9 +165,9 @@ export class Service {
     const stop = new AbortController()
     const options = { timeoutMs, signal: stop.signal }
     if (abortMs !== undefined) clock.after(abortMs, () => stop.abort(new Error('ABORTED')))
-    const body = this.#toBody(operation, isLarge, held)
+    const body = this.#createCallback(operation, isLarge, held)
     const send = (): Promise<Output> =>
-      this.#inTime(
+      this.#checkTimeout(
         operation,
         timeoutMs,
         isQuery
@@ -191,12 +191,12 @@ export class Service {
     return code
   }
 
-  #toBody(
+  #createCallback(
     { id, steps, isLocal }: Operation,
     isLarge: boolean,
-    held: Held | undefined,
+    held: HeldLock | undefined,
   ): (tables: TransactionTables<typeof TABLES>) => Promise<Output> {
-    const hasJob = this.#world.plan.hasFollowers && this.#world.random.chance(0.2)
+    const hasJob = this.#world.plan.hasConsumers && this.#world.random.chance(0.2)
     return async (tables) => {
       const output = await runSteps(tables, steps, {
         db: this.db,
@@ -212,7 +212,7 @@ export class Service {
     }
   }
 
-  #inTime({ id }: Operation, timeoutMs: number, call: Promise<Output>): Promise<Output> {
+  #checkTimeout({ id }: Operation, timeoutMs: number, call: Promise<Output>): Promise<Output> {
     let hasEnded = false
     this.#world.clock.after(timeoutMs + GRACE_MS, () => {
       if (!hasEnded && this.link.isAlive)
@@ -227,7 +227,7 @@ export class Service {
       'jobs',
       async (id, { finish }) => {
         if (random.chance(0.5)) await this.#pause()
-        if (random.chance(0.05)) await this.cutOff('refused', 1_500)
+        if (random.chance(0.05)) await this.disconnect('refused', 1_500)
         if (random.chance(0.1)) throw new Error('the handler has failed')
         await finish(({ done }) => done.put(id, id))
       },
@@ -237,7 +237,7 @@ export class Service {
 
   async #follow(): Promise<void> {
     for await (const red of this.db.watch(({ rows }) => rows.byColor.list('red'))) {
-      this.shown = red
+      this.liveResult = red
       await this.#world.clock.sleep(100)
     }
   }
@@ -248,7 +248,7 @@ export class Service {
     if (!this.link.isAlive) await new Promise(() => {})
   }
 
-  #noteReport({ message }: Error): void {
+  #onError({ message }: Error): void {
     this.#world.trace.add(`onError: ${message}`)
     if (/has stopped:|are not ready(?!.*space exceeded)/.test(message))
       this.#world.violated('no unexpected error', message)

@@ -7,7 +7,7 @@ import { table, typed } from '@coracle/tables'
 import { toOutput } from '@coracle/test-fixtures/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
 import { isSame } from './serializability-checker.ts'
-import type { Parts } from './service.ts'
+import type { Dependencies } from './service.ts'
 import type { World } from './world.ts'
 
 const TABLES = {
@@ -26,10 +26,10 @@ const SLOW_MS = 300
 
 type Member = Process<typeof TABLES>
 
-export async function expireSessions(parts: Parts): Promise<void> {
-  const { world, cluster } = parts
+export async function expireSessions(deps: Dependencies): Promise<void> {
+  const { world, cluster } = deps
   world.record('event: sessions expire', '')
-  const fleet = await startFleet(parts, TABLES)
+  const fleet = await startFleet(deps, TABLES)
   const sessions = new Sessions(world)
   const [slowest, ...others] = fleet as [Member, ...Member[]]
   for (const { link } of others) link.skewMs = world.random.pick([0, 100, 2_000])
@@ -49,7 +49,7 @@ export async function expireSessions(parts: Parts): Promise<void> {
   const kept = [...sessions.kept].sort((a, b) => a - b)
   if (!isSame(left, kept))
     world.violated('expiry', `expected sessions [${kept.join()}], found [${left.join()}]`)
-  await stopFleet(parts, fleet, ['sessions.byToken', 'sessions._expiry'])
+  await stopFleet(deps, fleet, ['sessions.byToken', 'sessions._expiry'])
 }
 
 class Sessions {
@@ -67,18 +67,18 @@ class Sessions {
     for (let count = 0; count < 5; count++) {
       await this.open(member, below(400))
       await clock.sleep(below(100))
-      await this.#look(member)
+      await this.#checkReads(member)
       if (random.chance(0.3)) await this.keep(member, this.latest, random.pick([0, SLOW_MS]))
     }
   }
 
   /** Creates a session, unless its token is already in use. */
-  async open(member: Member, lifeMs: number): Promise<void> {
+  async open(member: Member, ttlMs: number): Promise<void> {
     const key = ++this.latest
     const token = this.#world.random.pick([key % 3, key])
     await member.db
       .transaction(({ sessions }) =>
-        sessions.put(key, { token, until: this.#date(member) + lifeMs }),
+        sessions.put(key, { token, until: this.#date(member) + ttlMs }),
       )
       .catch(toOutput)
   }
@@ -97,7 +97,7 @@ class Sessions {
       this.#world.violated('expiry', `session ${key} was renewed ${-leftMs} ms after it expired`)
   }
 
-  async #look(member: Member): Promise<void> {
+  async #checkReads(member: Member): Promise<void> {
     const date = this.#date(member)
     const found = await member.db.read(({ sessions }) =>
       Promise.all([sessions.list(), sessions.byToken.list()]),

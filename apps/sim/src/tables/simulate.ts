@@ -2,7 +2,7 @@ import { AUDIT, type Rows } from '@coracle/test-fixtures/tables'
 import type { Report } from '../report.ts'
 import { Deployment } from './deployment.ts'
 import { EVENTS } from './events.ts'
-import { shareJobs } from './jobs.ts'
+import { processJobs } from './jobs.ts'
 import { isSame, readLog, readPuts } from './serializability-checker.ts'
 import { migrateRows } from './migration.ts'
 import { RACES } from './races.ts'
@@ -33,7 +33,7 @@ async function serve(world: World): Promise<void> {
   await settle(deployment)
   const isAboutRows = random.chance(0.2)
   if (isAboutRows) await random.pick([expireSessions, migrateRows])(deployment)
-  else if (random.chance(0.2)) await shareJobs(deployment)
+  else if (random.chance(0.2)) await processJobs(deployment)
   await close(deployment)
 }
 
@@ -50,18 +50,18 @@ async function settle(deployment: Deployment): Promise<void> {
   const code = await world.random.pick(services).call(AUDIT)
   if (code !== null) world.violated('liveness', `the final call failed with ${code}`)
   const rows = checker.check(await deployment.readHistory(), Infinity)
-  if (world.plan.hasFollowers) await awaitFollowers(deployment, rows)
+  if (world.plan.hasConsumers) await awaitConsumers(deployment, rows)
 }
 
 /** Checks that all live queries converge and that every job completes exactly once. */
-async function awaitFollowers(deployment: Deployment, rows: Rows): Promise<void> {
+async function awaitConsumers(deployment: Deployment, rows: Rows): Promise<void> {
   const { world, checker, services } = deployment
   let history = await deployment.readHistory()
   const red = [...rows]
     .sort(([a], [b]) => a - b)
     .flatMap(([key, value]) => (value.color === 'red' ? { key, value } : []))
   await world.eventually('the live queries show the last state', () =>
-    services.every(({ shown }) => isSame(shown, red)),
+    services.every(({ liveResult }) => isSame(liveResult, red)),
   )
   const jobs = readLog(history).filter(({ hasJob }) => hasJob)
   await world.eventually('every job is finished', async () => {

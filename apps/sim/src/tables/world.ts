@@ -16,7 +16,7 @@ export interface Plan {
   readonly pauseMs: number
   readonly maxTxnOps: number
   /** Whether each process also runs a queue worker and a live query. */
-  readonly hasFollowers: boolean
+  readonly hasConsumers: boolean
 }
 
 export class World extends RecordedWorld {
@@ -34,7 +34,7 @@ export class World extends RecordedWorld {
       faults: random.pick([0, 0, 0.03, 0.1]),
       pauseMs: random.pick([2, 30]),
       maxTxnOps: random.pick([64, 128]),
-      hasFollowers: random.chance(0.3),
+      hasConsumers: random.chance(0.3),
     }
   }
 
