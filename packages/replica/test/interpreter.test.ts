@@ -3,7 +3,7 @@ import { finish } from '../src/codec/work.ts'
 import { defineMachine, Versions } from '../src/machine.ts'
 import type { Call, Entry } from '../src/state/entries.ts'
 import { Interpreter } from '../src/state/interpreter.ts'
-import { sumOutcomes } from '../src/state/outcome.ts'
+import { checksumOutcomes } from '../src/state/outcome.ts'
 import { describeRelease } from '../src/state/release.ts'
 
 const v1 = defineMachine({
@@ -197,7 +197,7 @@ test('the result of a consistency check does not change once it is decided', () 
 
 test('checksums of command results are stable across releases', () => {
   const outcomes = [1.5, 'a', Uint8Array.of(0x80), { code: 'COMMAND_THREW', message: '' } as const]
-  expect(sumOutcomes(outcomes)).toMatchInlineSnapshot(`3384854570`)
+  expect(checksumOutcomes(outcomes)).toMatchInlineSnapshot(`3384854570`)
 })
 
 test('a repaired replica stays consistent when commands store a shared constant in the state', () => {

@@ -158,7 +158,7 @@ test('a leader does not fire timers while its state is diverged', async () => {
   for (let ticks = 0; ticks < 50; ticks++) await tick(100)
   expect(isRunning()).toBe(true)
   local.divergence.finding = null
-  local.divergence.isUnsaved = false
+  local.divergence.needsSnapshot = false
   await tick(100)
   expect(isRunning()).toBe(false)
 })

@@ -95,7 +95,7 @@ describe('a single replica restarted with changed code', () => {
     /**
      * Runs a command, waits until the state checksum is in the log, and then crashes the replica.
      */
-    async function crashAtRest() {
+    async function crashWhileIdle() {
       const run = clusterOf(['a'], { electionTicks: 2, checkIntervalMs: 3_600_000 })
       const { commands, read, status } = await run('a', silent(1))
       await commands.add(100)
@@ -105,7 +105,7 @@ describe('a single replica restarted with changed code', () => {
     }
 
     test('fails to start if log replay produces a different state', async () => {
-      const run = await crashAtRest()
+      const run = await crashWhileIdle()
       await expect(run('a', edited)).rejects.toThrow(
         /produces a different state: start the previous code/,
       )
@@ -113,7 +113,7 @@ describe('a single replica restarted with changed code', () => {
     })
 
     test('starts if log replay produces the same state', async () => {
-      const run = await crashAtRest()
+      const run = await crashWhileIdle()
       await (await run('a', refactored)).commands.add(1)
       run.crash('a')
       expect(await count(await run('a', refactored))).toBe(101)
@@ -121,7 +121,7 @@ describe('a single replica restarted with changed code', () => {
     })
 
     test('warns if unchanged source code produces a different state during log replay', async () => {
-      const run = await crashAtRest()
+      const run = await crashWhileIdle()
       await run('a', silent(2))
       expect(run.logged('state-unverified')).toEqual([expect.stringContaining('a different state')])
     })
@@ -334,16 +334,16 @@ test('a diverged replica saves its old state and blocks reads until it is repair
 })
 
 test('yields to the event loop after applying a command with a large argument', async () => {
-  let hasTurned = false
+  let hasYielded = false
   const machine = defineMachine({
     initial: counter.initial,
     commands: {
-      load: (_context, _text: string) => virtualTime().schedule(() => (hasTurned = true)),
+      load: (_context, _text: string) => virtualTime().schedule(() => (hasYielded = true)),
     },
   })
   const { commands } = await clusterOf(['a'], { electionTicks: 2 })('a', machine)
   await commands.load('x'.repeat(200_000))
-  expect(hasTurned).toBe(true)
+  expect(hasYielded).toBe(true)
 })
 
 test('accepts only calls with `shrinks: true` once the state exceeds maxStateBytes', async () => {

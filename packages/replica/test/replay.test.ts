@@ -6,7 +6,7 @@ import { type ReplayFacts, type Finding, classifyReplay } from '../src/local/rep
 import { defineMachine, type Machine, Versions } from '../src/machine.ts'
 import { DEFAULT_LIMITS, resolveSettings } from '../src/options.ts'
 import type { Batch, Entry, Register } from '../src/state/entries.ts'
-import { sumOutcomes } from '../src/state/outcome.ts'
+import { checksumOutcomes } from '../src/state/outcome.ts'
 import { describeRelease } from '../src/state/release.ts'
 import { counter } from './support.ts'
 
@@ -39,7 +39,11 @@ const CALL: Batch = {
   seed: 0,
   calls: [['add', null]],
 }
-const RECEIPT: Entry = { type: 'receipt', session: 2, receipts: [0, sumOutcomes([undefined])] }
+const CHECKSUM: Entry = {
+  type: 'receipt',
+  session: 2,
+  receipts: [0, checksumOutcomes([undefined])],
+}
 
 function create(machine: Machine): LocalState {
   const versions = new Versions(machine)
@@ -78,8 +82,8 @@ test('new code may not replay a call after a crash', async () => {
 })
 
 test('new code may not replay a call that has already returned a result', async () => {
-  expect(await doubtAfter('final', CALL, RECEIPT)).toBe('contradicted')
-  expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
+  expect(await doubtAfter('final', CALL, CHECKSUM)).toBe('contradicted')
+  expect(await doubtAfter('at rest', CLOSE, CALL, CHECKSUM)).toBe('contradicted')
 })
 
 const CONSISTENT: ReplayFacts = {

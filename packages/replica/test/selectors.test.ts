@@ -144,19 +144,19 @@ test('yields to the event loop while migrating the state for a read', async () =
     initial: () => ({ items: Array.from({ length: 20_000 }, () => 0) }),
     commands: { add: ({ state }) => state.items.push(0) },
   })
-  let hasTurned = false
+  let hasYielded = false
   const migrate = ({ items }: { items: number[] }) => {
-    hasTurned = false
-    virtualTime().schedule(() => (hasTurned = true))
+    hasYielded = false
+    virtualTime().schedule(() => (hasYielded = true))
     return { items }
   }
   const run = clusterOf(['a', 'b'])
   await Promise.all([run('a', previous), run('b', previous)])
   const a = await run('a', defineMachine({ ...previous, version: 2, previous, migrate }))
   await a.commands.add()
-  expect(await a.read(({ items }) => [items.length, hasTurned])).toEqual([20_001, true])
+  expect(await a.read(({ items }) => [items.length, hasYielded])).toEqual([20_001, true])
   await a.commands.add()
-  const watch = a.watch(({ items }) => [items.length, hasTurned])[Symbol.asyncIterator]()
+  const watch = a.watch(({ items }) => [items.length, hasYielded])[Symbol.asyncIterator]()
   expect((await watch.next()).value).toEqual([20_002, true])
 })
 

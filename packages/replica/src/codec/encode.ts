@@ -3,7 +3,7 @@
  * behaves exactly like the original.
  */
 import { stepTo } from './children.ts'
-import { classify, describeForeign, type Kind } from './kinds.ts'
+import { classify, describeUnsupported, type Kind } from './kinds.ts'
 import { Seen } from './seen.ts'
 import { TAGS } from './tags.ts'
 import { finish, type Work } from './work.ts'
@@ -141,7 +141,7 @@ class Encoder {
         return this.#object(this.#options.resolve?.(value) ?? value)
       case 'function':
       case 'symbol':
-        return this.#refuse(`a ${typeof value}`)
+        return this.#reject(`a ${typeof value}`)
     }
   }
 
@@ -153,7 +153,7 @@ class Encoder {
       return at % 2 === 0 ? key : (container as Record<string, unknown>)[key]
     }
     if (entries === null)
-      return at in container ? (container as unknown[])[at] : this.#refuse('a hole in an array')
+      return at in container ? (container as unknown[])[at] : this.#reject('a hole in an array')
     if (isMap && at % 2 === 1) return frame.entry?.[1]
     frame.entry = entries.next().value
     return frame.entry?.[0]
@@ -184,7 +184,7 @@ class Encoder {
 
   #object(value: object): void {
     const writer = this.#writer
-    const kind = classify(value) ?? this.#refuse(describeForeign(value))
+    const kind = classify(value) ?? this.#reject(describeUnsupported(value))
     const keys = kind === 'Object' || kind === 'bare' ? Object.keys(value) : null
     if (!this.#seen.add(value, keys)) {
       this.#shared.add(value)
@@ -201,10 +201,10 @@ class Encoder {
   }
 
   #record(value: object, keys: readonly string[], bare: EncodeOptions['bare']): void {
-    if (bare === 'refused') this.#refuse('an object without a prototype')
+    if (bare === 'refused') this.#reject('an object without a prototype')
     if (bare === 'kept') this.#writer.head(MAJOR.tag, TAGS.bare)
     if (Object.getOwnPropertySymbols(value).length > 0)
-      this.#refuse('an object with a symbol as key')
+      this.#reject('an object with a symbol as key')
     this.#enter(value, MAJOR.map, keys.length, keys, null)
   }
 
@@ -243,7 +243,7 @@ class Encoder {
       throw new TooLarge(`${this.#root} has more than ${maxBytes} bytes`)
   }
 
-  #refuse(what: string): never {
+  #reject(what: string): never {
     const steps = this.#frames.map(({ container, keys, entry, next }) =>
       stepTo(container, next - 1, keys?.[(next - 1) >> 1] ?? entry?.[0]),
     )

@@ -29,7 +29,7 @@ export function classify(value: object): Kind | null {
 }
 
 /** Describes an unsupported object for an error message. */
-export function describeForeign(value: object): string {
+export function describeUnsupported(value: object): string {
   const prototype = Object.getPrototypeOf(value) as object
   if (KINDS.has(prototype)) return `a proxy of a ${KINDS.get(prototype)}`
   if (Object.hasOwn(prototype, 'constructor'))

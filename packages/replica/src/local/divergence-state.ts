@@ -42,7 +42,7 @@ export class DivergenceState {
    * Whether the replica must take a snapshot soon. This is the case when replaying the log would
    * not rebuild the current state, for example after a repair.
    */
-  isUnsaved = false
+  needsSnapshot = false
   repairs = 0
   readonly #settings: Settings
   readonly #alarms: Alarms
@@ -64,7 +64,7 @@ export class DivergenceState {
 
   replayed(finding: Finding): void {
     this.#progressed()
-    this.isUnsaved = true
+    this.needsSnapshot = true
     if (this.#settings.onDivergence === 'alarm') this.#warn(finding)
     else this.finding = finding
   }
@@ -81,24 +81,24 @@ export class DivergenceState {
   compare(comparison: Comparison): void {
     if (this.own === null) return
     const { check, digest } = this.own
-    const verdict = checkResultFor(digest, comparison)
+    const result = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
     // The cluster agreed on a state that cannot be serialised, so no member can send that state to
     // this replica. Do not start a repair that could never finish.
     if (agreed === INVALID)
       return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
-    if (verdict === 'confirmed') return this.#confirm(comparison)
-    if (verdict === 'open' || (verdict === 'disputed' && this.finding !== null)) return
+    if (result === 'confirmed') return this.#confirm(comparison)
+    if (result === 'open' || (result === 'disputed' && this.finding !== null)) return
     const others = {
       outvoted: 'the majority state',
       overruled: 'the state chosen by the leader',
       disputed: 'the state of another voter',
-    }[verdict]
+    }[result]
     const why = `the state at entry ${check} differs from ${others}: ${this.finding?.why ?? CAUSES}`
-    if (verdict === 'disputed') return this.#alarms.raise('diverged', why)
+    if (result === 'disputed') return this.#alarms.raise('diverged', why)
     this.wasCompared = true
     const { onDivergence } = this.#settings
-    if (onDivergence === 'stop' && (verdict === 'outvoted' || this.finding !== null))
+    if (onDivergence === 'stop' && (result === 'outvoted' || this.finding !== null))
       throw new ReplicaError(
         'DIVERGED',
         `${why}. Fix the code, then start once without onDivergence to repair this replica`,
@@ -118,7 +118,7 @@ export class DivergenceState {
   repaired(): void {
     this.replaced()
     this.finding = null
-    this.isUnsaved = true
+    this.needsSnapshot = true
     this.repairs += 1
   }
 
@@ -126,7 +126,7 @@ export class DivergenceState {
    * Creates the error that aborts startup when log replay produced the wrong state and no other
    * member can supply the correct state.
    */
-  refusal({ why, isMissing }: Finding): ReplicaError {
+  createError({ why, isMissing }: Finding): ReplicaError {
     return new ReplicaError(
       isMissing ? 'VERSION_MISSING' : 'DIVERGED',
       `${why}: start the previous code once more and close() it, or accept the changed state by ` +

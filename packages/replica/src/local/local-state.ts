@@ -17,7 +17,7 @@ import type {
   Call,
   Entry,
   SnapshotChunk,
-  Receipt,
+  ChecksumEntry,
   Release,
   StateChecksum,
 } from '../state/entries.ts'
@@ -27,7 +27,7 @@ import { isLarge } from '../state/results.ts'
 import { Alarms } from './alarms.ts'
 import { reportRepair } from './repair-report.ts'
 import { Notifier } from './notifier.ts'
-import { Receipts } from './receipts.ts'
+import { ResultChecksums } from './receipts.ts'
 import { ReplayVerifier } from './replay.ts'
 import { StateSize } from './size.ts'
 import { TimeSlicer } from './time-slicer.ts'
@@ -91,7 +91,7 @@ export class LocalState implements StateMachine<LocalResult> {
   readonly #settings: Settings
   /** Commands that have already triggered a large-result warning. */
   readonly #warnedCommands = new Set<string>()
-  #receipts = new Receipts()
+  #checksums = new ResultChecksums()
   /** Verifies log replay at startup. Null once replay is complete. */
   #replay: ReplayVerifier | null
   #member: NodeId | null = null
@@ -111,7 +111,7 @@ export class LocalState implements StateMachine<LocalResult> {
     this.interpreter = new Interpreter(versions, {
       ran: (batch, caller, outcomes) => {
         const { replicated } = this.interpreter
-        if (replicated.format === 2) this.#receipts.ran(batch, outcomes)
+        if (replicated.format === 2) this.#checksums.ran(batch, outcomes)
         this.#replay?.ran(batch, caller, outcomes, replicated)
         if (caller.member === this.#member) this.#warnOfLargeResults(batch, outcomes)
       },
@@ -262,8 +262,8 @@ export class LocalState implements StateMachine<LocalResult> {
     return result
   }
 
-  #compareOutcomes(entry: Batch | Receipt): void {
-    const differing = this.#receipts.compare(entry)
+  #compareOutcomes(entry: Batch | ChecksumEntry): void {
+    const differing = this.#checksums.compare(entry)
     if (differing === null) return
     if (this.#replay === null) this.mismatch ??= differing
     else this.#replay.differed(differing)
@@ -277,7 +277,7 @@ export class LocalState implements StateMachine<LocalResult> {
     // finished already or will be repeated.
     if (this.#replay !== null) return
     if (entry.type === 'register' || entry.type === 'unregister') {
-      this.#receipts.retain(replicated.sessions)
+      this.#checksums.retain(replicated.sessions)
       // The process that was sending the snapshot exited, so the remaining chunks will never
       // arrive.
       if (entry.member === this.incoming?.source) this.abandonTransfer()
@@ -302,12 +302,12 @@ export class LocalState implements StateMachine<LocalResult> {
     if (finding !== null) this.divergence.replayed(finding)
     // The application code changed, so take a snapshot soon. Otherwise the log would contain calls
     // made with both the old and the new code, and neither could safely replay it after a crash.
-    else if (!this.#replay.isConsistent) this.divergence.isUnsaved = true
+    else if (!this.#replay.isConsistent) this.divergence.needsSnapshot = true
     this.#replay = null
     this.#member = member
     // Discard the result checksums collected during log replay, so that the same mismatches are not
     // reported twice.
-    this.#receipts = new Receipts()
+    this.#checksums = new ResultChecksums()
   }
 
   *#check(check: LogIndex): Work<void> {
@@ -353,7 +353,7 @@ export class LocalState implements StateMachine<LocalResult> {
     this.mismatch = null
     this.incoming = null
     this.#snapshot = null
-    this.#receipts = new Receipts()
+    this.#checksums = new ResultChecksums()
     this.#measuredSnapshot(chunks.reduce((sum, { length }) => sum + length, 0))
     return restored
   }

@@ -1,6 +1,6 @@
 import type { LogIndex } from '@coracle/raft-core'
-import type { Batch, Call, Receipt } from '../state/entries.ts'
-import { type Outcome, sumOutcomes } from '../state/outcome.ts'
+import type { Batch, Call, ChecksumEntry } from '../state/entries.ts'
+import { type Outcome, checksumOutcomes } from '../state/outcome.ts'
 import type { Sessions } from '../state/sessions.ts'
 
 interface Computed {
@@ -13,7 +13,7 @@ interface Computed {
  * batch writes a checksum of its results to the log, and every replica compares that checksum with
  * its own.
  */
-export class Receipts {
+export class ResultChecksums {
   /**
    * Checksums of local results, kept until the submitting replica's checksum arrives. Keyed by
    * session id, then by batch sequence number.
@@ -22,14 +22,14 @@ export class Receipts {
 
   ran({ session, sequence, calls }: Batch, outcomes: readonly Outcome[]): void {
     const batches = this.#awaited.get(session) ?? new Map<number, Computed>()
-    this.#awaited.set(session, batches.set(sequence, { calls, sum: sumOutcomes(outcomes) }))
+    this.#awaited.set(session, batches.set(sequence, { calls, sum: checksumOutcomes(outcomes) }))
   }
 
   /**
    * Compares the entry's checksums with the local results. Returns the calls in the first
    * mismatching batch, or null if all batches match.
    */
-  compare(entry: Batch | Receipt): readonly Call[] | null {
+  compare(entry: Batch | ChecksumEntry): readonly Call[] | null {
     const batches = this.#awaited.get(entry.session)
     if (batches === undefined) return null
     const { receipts = [] } = entry

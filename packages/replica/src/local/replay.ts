@@ -3,9 +3,9 @@ import { decodeInSlices } from '../codec/decode.ts'
 import type { Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, Receipt, Release, StateChecksum } from '../state/entries.ts'
+import type { Batch, Call, Entry, ChecksumEntry, Release, StateChecksum } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
-import { type Outcome, sumOutcomes } from '../state/outcome.ts'
+import { type Outcome, checksumOutcomes } from '../state/outcome.ts'
 import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
 import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.ts'
 
@@ -16,7 +16,7 @@ import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.t
 const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
 /** Information collected during log replay to detect divergence. */
-type Gathered = {
+type CollectedFacts = {
   -readonly [
     Name in Exclude<keyof ReplayFacts, 'wasThawed' | 'isNondeterministic'>
   ]: ReplayFacts[Name]
@@ -37,7 +37,7 @@ export class ReplayVerifier {
   readonly #versions: Versions
   readonly #release: Release
   readonly #snapshot: Origin | null
-  readonly #facts: Gathered = {
+  readonly #facts: CollectedFacts = {
     missing: null,
     differing: null,
     edited: new Set(),
@@ -56,7 +56,7 @@ export class ReplayVerifier {
   #sum = 0
   /** Batches that call a command whose source code changed, keyed by `formatBatchId`. */
   readonly #editedBatches = new Set<string>()
-  #seal: StateChecksum | null = null
+  #stateChecksum: StateChecksum | null = null
   readonly #registered = new Set<NodeId>()
 
   constructor(versions: Versions, release: Release, snapshot: Origin | null) {
@@ -74,9 +74,10 @@ export class ReplayVerifier {
   applied(command: Command, entry: Entry): void {
     this.#commands.push(command)
     if (entry.type === 'register') this.#registered.add(entry.member)
-    if (entry.type === 'batch' || entry.type === 'receipt') this.#noteReceipts(entry)
-    if (entry.type === 'receipt') this.#seal = entry.seal ?? this.#seal
-    this.#facts.wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
+    if (entry.type === 'batch' || entry.type === 'receipt') this.#recordChecksums(entry)
+    if (entry.type === 'receipt') this.#stateChecksum = entry.seal ?? this.#stateChecksum
+    this.#facts.wasInvalid ||=
+      (entry.type === 'report' ? entry : this.#stateChecksum)?.digest === INVALID
     this.#facts.wasTransferred ||= entry.type === 'transfer'
     this.#facts.membersDisagreed ||=
       entry.type === 'transfer' || (entry.type === 'check' && !!entry.mismatch)
@@ -133,7 +134,7 @@ export class ReplayVerifier {
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
-    const seal = this.#seal
+    const seal = this.#stateChecksum
     const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
     this.#facts.matchesChecksum = isCurrent ? computeDigest() === seal.digest : null
   }
@@ -143,7 +144,7 @@ export class ReplayVerifier {
     return classifyReplay({ ...this.#facts, wasThawed: wasThawed === true, isNondeterministic })
   }
 
-  #noteReceipts({ session, receipts = [] }: Batch | Receipt): void {
+  #recordChecksums({ session, receipts = [] }: Batch | ChecksumEntry): void {
     for (let at = 0; at < receipts.length; at += 2)
       this.#facts.wasAcknowledged ||= this.#editedBatches.has(
         formatBatchId(session, receipts[at] as number),
@@ -178,5 +179,5 @@ function formatBatchId(session: LogIndex, sequence: number): string {
 }
 
 function addOutcomes(sum: number, outcomes: readonly Outcome[]): number {
-  return (sum * 31 + sumOutcomes(outcomes)) % 2 ** 32
+  return (sum * 31 + checksumOutcomes(outcomes)) % 2 ** 32
 }

@@ -11,7 +11,7 @@ const ENCODING_MS_PER_MIB = 100
 /**
  * Minimum estimated growth that triggers a new size measurement, as a fraction of `maxStateBytes`.
  */
-const LEAST_GROWTH = 1 / 32
+const MIN_GROWTH = 1 / 32
 /**
  * Limits the CPU time spent on periodic size measurements. The pause between measurements is at
  * least this many times the estimated duration of one measurement. Does not apply once the state is
@@ -55,7 +55,7 @@ export class StateSize {
     const { environment, electionMs, maxStateBytes } = this.#settings
     const ageMs = environment.now() - this.#measuredAtMs
     if (this.isFull) return ageMs >= this.encodingMs
-    const growthBytes = Math.max((maxStateBytes - this.bytes) / 2, maxStateBytes * LEAST_GROWTH)
+    const growthBytes = Math.max((maxStateBytes - this.bytes) / 2, maxStateBytes * MIN_GROWTH)
     return this.#appliedBytes >= growthBytes || ageMs >= electionMs + PAUSE_FACTOR * this.encodingMs
   }
 
@@ -78,7 +78,7 @@ export class StateSize {
       )
   }
 
-  refusal(name: string): ReplicaError {
+  createError(name: string): ReplicaError {
     return new ReplicaError('UNAVAILABLE', `${name} was not applied: ${this.#describeFull()}`)
   }
 

@@ -29,7 +29,7 @@ export class ConsistencyChecks {
    * Whether this replica needs a consistency check now. A restarted replica is checked immediately,
    * because the application code may have changed.
    */
-  isUnchecked({ membership }: NodeStatus): boolean {
+  needsCheck({ membership }: NodeStatus): boolean {
     const { divergence, interpreter } = this.#deps.local
     if (interpreter.replicated.format === 1) return false
     return divergence.finding !== null || (!divergence.wasCompared && membership.peers.length > 1)
@@ -75,7 +75,7 @@ export class ConsistencyChecks {
       this.#nowMs - (local.incoming ?? divergence).progressAtMs >= 2 * this.stepTimeoutMs
     const isAwaited = divergence.finding !== null && isStalled
     if (
-      this.isUnchecked(status) &&
+      this.needsCheck(status) &&
       ((divergence.own === null && local.incoming === null) || isAwaited)
     )
       tasks.start('own check', 0, () => {

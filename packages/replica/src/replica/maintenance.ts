@@ -42,7 +42,7 @@ export class Maintenance {
     if (status.role !== 'leader') return
     this.#tick(status)
     this.#unregister(status)
-    this.#noteDeparted(status)
+    this.#markDeparted(status)
   }
 
   #tick({ appliedIndex }: NodeStatus): void {
@@ -77,7 +77,7 @@ export class Maintenance {
    * Marks a learner as `departed` once it has been stopped for `absenceMs`, so that upgrades no
    * longer wait for it. The delay gives a learner that is only restarting time to come back.
    */
-  #noteDeparted({ membership: { learners } }: NodeStatus): void {
+  #markDeparted({ membership: { learners } }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
     const nowMs = settings.environment.now()
     const absent = [...local.interpreter.replicated.sessions.values()].filter(
@@ -106,7 +106,10 @@ export class Maintenance {
     if (revision !== this.#lastChange.revision) this.#lastChange = { revision, atMs: nowMs }
     const isIdle = node.snapshotAgeMs > 0 && nowMs - this.#lastChange.atMs >= electionMs / 2
     const save = (): Promise<void> => saveState(this.#deps)
-    if (local.divergence.isUnsaved || (isContested(comparison) && snapshotIndex < comparison.index))
+    if (
+      local.divergence.needsSnapshot ||
+      (isContested(comparison) && snapshotIndex < comparison.index)
+    )
       tasks.start('save', electionMs, save)
     else if (isIdle && snapshotIndex < changeIndex)
       tasks.start('rest', electionMs + IDLE_SNAPSHOT_FACTOR * local.size.encodingMs, save)
@@ -140,5 +143,5 @@ export async function saveState({ node, local }: ReplicaDeps): Promise<void> {
   const { divergence } = local
   const { repairs } = divergence
   await node.snapshot()
-  if (divergence.repairs === repairs) divergence.isUnsaved = false
+  if (divergence.repairs === repairs) divergence.needsSnapshot = false
 }

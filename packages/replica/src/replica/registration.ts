@@ -25,7 +25,7 @@ export function createRegistration(deps: ReplicaDeps, versions: Versions): Regis
     idempotencyMs: settings.idempotencyMs,
     maxIdempotencyBytes: settings.maxIdempotencyBytes,
     process: local.process,
-    ...offerFields(deps, versions),
+    ...findNewFields(deps, versions),
   }
 }
 
@@ -51,7 +51,7 @@ export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
  * existing state. Each field is added only once: if a command later deletes it, it stays deleted.
  * The fields are sent through the log, so replicas that still run the old code add them too.
  */
-function offerFields(
+function findNewFields(
   { local }: ReplicaDeps,
   versions: Versions,
 ): Pick<Register, 'release' | 'additions'> {

@@ -12,11 +12,11 @@ import type { Selector } from '../select/read-only.ts'
 import { Selections } from '../select/selections.ts'
 import { INVALID } from '../state/comparison.ts'
 import type { Call } from '../state/entries.ts'
-import { refuseUnknown, resultOf } from '../state/outcome.ts'
+import { unknownCommandFailure, resultOf } from '../state/outcome.ts'
 import { listLacking, sessionOf } from '../state/sessions.ts'
 import { ConsistencyChecks } from './consistency-checks.ts'
 import { Maintenance, saveState } from './maintenance.ts'
-import { Startup, unlessOperational } from './startup.ts'
+import { Startup, ignoreRaftError } from './startup.ts'
 import { Reads } from './reads.ts'
 import type { LocalStatus } from './replica.ts'
 import { Session } from './session.ts'
@@ -82,7 +82,7 @@ export class Runtime {
   /** Resolves when the replica is ready to serve requests. */
   async open(versions: Versions, waiting: Waiting): Promise<void> {
     const next = async (what: 'tick' | 'change'): Promise<void> => {
-      if (this.#isStopped) throw this.#refusal()
+      if (this.#isStopped) throw this.#unavailableError()
       await (what === 'tick' ? this.#ticks : this.#local.changes).next(waiting.signal)
     }
     const helpers = { versions, checks: this.#checks, upgrades: this.#upgrades, next }
@@ -107,24 +107,24 @@ export class Runtime {
   }
 
   submit(call: Call, options: CallOptions | undefined): Promise<unknown> {
-    if (this.#isClosing) throw this.#refusal()
+    if (this.#isClosing) throw this.#unavailableError()
     if (this.#session === null || !this.#isOpen)
       return this.#awaitOpening(options?.signal).then(() => this.submit(call, options))
     const [name, , key] = call
     const { size, interpreter } = this.#local
     const { format, version, sessions, keys } = interpreter.replicated
     if (key === undefined || !keys.calls.has(key)) {
-      if (size.isFull && options?.shrinks !== true) throw size.refusal(name)
+      if (size.isFull && options?.shrinks !== true) throw size.createError(name)
       // Reject the call if some member does not define the command. This is only needed for log
       // format 1. With format 2, the interpreter makes this check when it applies the entry.
       const lacking = format === 1 ? listLacking(sessions, version, name) : []
-      if (lacking.length > 0) resultOf(refuseUnknown(name, lacking))
+      if (lacking.length > 0) resultOf(unknownCommandFailure(name, lacking))
     }
     return this.#session.submit(call, options?.signal)
   }
 
   async read<Value>(selector: Selector, options: ReadOptions): Promise<Value> {
-    if (this.#isClosing) throw this.#refusal()
+    if (this.#isClosing) throw this.#unavailableError()
     await this.#reads.wait(options)
     const select = (): Packed => this.#selections.select(selector)
     return unpack(
@@ -164,11 +164,11 @@ export class Runtime {
       const isNew = previous === null || !isSame(previous.selection, last.selection)
       if (isNew) yield unpack(last.selection) as Value
     }
-    if (this.#failure !== null) throw this.#refusal()
+    if (this.#failure !== null) throw this.#unavailableError()
   }
 
   /** Adds the replica's readiness and alarms to the member's health report. */
-  qualify(health: Health): Health {
+  extendHealth(health: Health): Health {
     const { isTrusted, alarms } = this.#local
     return {
       ...health,
@@ -238,7 +238,7 @@ export class Runtime {
     const { environment, electionMs } = this.#settings
     const deadlineMs = environment.now() + DRAIN_TIMEOUTS * electionMs
     this.#isClosing = true
-    this.#closing.abort(this.#refusal())
+    this.#closing.abort(this.#unavailableError())
     while (this.#isBusy && environment.now() < deadlineMs) await this.#ticks.next()
     try {
       await end()
@@ -277,7 +277,7 @@ export class Runtime {
       late.abort(new RaftError('OUTCOME_UNKNOWN', 'the shutdown entry was not committed in time')),
     )
     const entry = { type: 'absence', session: this.#session.id, absence: 'closed' } as const
-    await propose(this.#deps, entry, late).catch(unlessOperational).finally(cancel)
+    await propose(this.#deps, entry, late).catch(ignoreRaftError).finally(cancel)
   }
 
   async #awaitOpening(signal: AbortSignal | undefined): Promise<void> {
@@ -311,9 +311,9 @@ export class Runtime {
     // A state that cannot be encoded cannot be saved in a snapshot, so the next process will have
     // to replay the log. Write checksums of the command results, so that it can verify the replay.
     const saving = isInvalid
-      ? this.#session?.sendReceipts({ changeIndex, digest: INVALID })
+      ? this.#session?.sendChecksums({ changeIndex, digest: INVALID })
       : saveState(this.#deps)
-    await saving?.catch(unlessOperational)
+    await saving?.catch(ignoreRaftError)
   }
 
   async #awaitShortage(): Promise<void> {
@@ -332,7 +332,7 @@ export class Runtime {
     const status = this.#member.node.status()
     if (!this.#isOpen) this.#local.changes.notify()
     session.retry(status)
-    this.#deps.tasks.start('receipts', 0, () => session.sendReceipts())
+    this.#deps.tasks.start('receipts', 0, () => session.sendChecksums())
     this.#maintenance.run(status)
     this.#checks.run(status)
     this.#upgrades.run(status)
@@ -350,15 +350,19 @@ export class Runtime {
     this.#isClosing = true
     this.#isStopped = true
     this.#session?.stop()
-    this.#reads.stop(this.#refusal())
+    this.#reads.stop(this.#unavailableError())
     this.#ticks.notify()
     this.#local.changes.notify()
     if (this.#failure !== null && this.#isOpen)
-      this.#settings.log({ level: 'error', type: 'stopped', message: this.#refusal().message })
+      this.#settings.log({
+        level: 'error',
+        type: 'stopped',
+        message: this.#unavailableError().message,
+      })
     return this.#failure ?? cause
   }
 
-  #refusal(): ReplicaError {
+  #unavailableError(): ReplicaError {
     const cause = this.#failure
     if (cause === null) return new ReplicaError('UNAVAILABLE', 'the replica is closed')
     return new ReplicaError('UNAVAILABLE', `the replica has stopped: ${cause.message}`, { cause })

@@ -10,7 +10,7 @@ import { bytesOf } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LocalResult } from '../local/local-state.ts'
 import type { Batch, Call, StateChecksum } from '../state/entries.ts'
-import { resultOf, sumOutcomes } from '../state/outcome.ts'
+import { resultOf, checksumOutcomes } from '../state/outcome.ts'
 import { describeTimeout, type ReplicaDeps, propose } from './tasks.ts'
 
 interface Caller {
@@ -38,7 +38,7 @@ interface Pending {
 
 const MAX_BATCH_BYTES = 64 << 10
 /** Maximum number of result checksums in one log entry. */
-const MAX_RECEIPTS = 4_096
+const MAX_CHECKSUMS = 4_096
 
 /**
  * The client side of a session (Raft thesis, section 6.3). Groups calls into batches, assigns
@@ -60,7 +60,7 @@ export class Session {
   #floor = 0
   #term: Term
   /** Checksums of command results that have not yet been written to the log. */
-  #receipts: number[] = []
+  #checksums: number[] = []
   /**
    * Sends the current batch. A batch has several callers, so this function is bound to the
    * session's `AsyncLocalStorage` context instead of inheriting a caller's context.
@@ -109,9 +109,9 @@ export class Session {
    * Writes any unsent checksums of command results to the log. If the session is idle, also writes
    * a checksum of the state. Rejects with a `RaftError` on failure.
    */
-  async sendReceipts(given?: StateChecksum): Promise<void> {
+  async sendChecksums(given?: StateChecksum): Promise<void> {
     const { local } = this.#deps
-    const receipts = this.#receipts.splice(0, 2 * MAX_RECEIPTS)
+    const receipts = this.#checksums.splice(0, 2 * MAX_CHECKSUMS)
     const isDue = receipts.length > 0 || given !== undefined
     if (!isDue || local.interpreter.replicated.format === 1) return
     const seal = given ?? (this.isIdle ? local.seal() : null)
@@ -152,7 +152,7 @@ export class Session {
       now,
       seed,
       calls,
-      receipts: this.#receipts.splice(0, 2 * MAX_RECEIPTS),
+      receipts: this.#checksums.splice(0, 2 * MAX_CHECKSUMS),
     }
     const batch: Pending = {
       sequence,
@@ -177,7 +177,7 @@ export class Session {
     }
     batch.proposals += 1
     this.#deps.node.propose(batch.entry, { isWanted }).then(
-      ({ result }) => this.#answer(batch, result),
+      ({ result }) => this.#handleResult(batch, result),
       (error: RaftError) => {
         batch.proposals -= 1
         batch.lastError = error
@@ -187,7 +187,7 @@ export class Session {
     )
   }
 
-  #answer(batch: Pending, outcomes: LocalResult): void {
+  #handleResult(batch: Pending, outcomes: LocalResult): void {
     batch.proposals -= 1
     if (outcomes === null) return
     // The session no longer exists, so fail the batch. Retrying in a new session could apply it
@@ -195,7 +195,7 @@ export class Session {
     if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
     if (!this.#settle(batch)) return
     if (this.#deps.local.interpreter.replicated.format === 2)
-      this.#receipts.push(batch.sequence, sumOutcomes(outcomes))
+      this.#checksums.push(batch.sequence, checksumOutcomes(outcomes))
     batch.callers.forEach(({ resolve, reject }, at) => {
       try {
         resolve(resultOf(outcomes[at]))

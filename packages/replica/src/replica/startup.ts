@@ -54,13 +54,13 @@ export class Startup {
     // Fail if the state may have diverged and the cluster still uses log format 1, which has no
     // automatic repair.
     if (finding !== null && local.interpreter.replicated.format === 1)
-      throw local.divergence.refusal(finding)
+      throw local.divergence.createError(finding)
     await this.#retry(() => upgrades.reformat())
     await this.#awaitCheck()
     if (finding !== null) await this.#tryMigrations()
     await this.#retry(() => upgrades.upgrade())
-    if (local.divergence.isUnsaved || local.interpreter.replicated.version > version)
-      await saveState(this.#deps).catch(unlessOperational)
+    if (local.divergence.needsSnapshot || local.interpreter.replicated.version > version)
+      await saveState(this.#deps).catch(ignoreRaftError)
   }
 
   async #tryMigrations(): Promise<void> {
@@ -87,7 +87,7 @@ export class Startup {
     const { node, local, settings, checks, next } = this.#deps
     const { divergence, interpreter } = local
     let sinceMs = settings.environment.now()
-    for (let status = node.status(); checks.isUnchecked(status); status = node.status()) {
+    for (let status = node.status(); checks.needsCheck(status); status = node.status()) {
       const { finding } = divergence
       const { voters, doubts } = interpreter.replicated.comparison
       if (local.incoming?.chunks.length) sinceMs = local.incoming.progressAtMs
@@ -96,7 +96,8 @@ export class Startup {
       const isUnrecoverable =
         (divergence.own !== null && voters.every((id) => doubts?.get(id) === 'contradicted')) ||
         waitedMs >= Math.max(settings.timeoutMs, 4 * checks.stepTimeoutMs)
-      if (finding?.doubt === 'contradicted' && isUnrecoverable) throw divergence.refusal(finding)
+      if (finding?.doubt === 'contradicted' && isUnrecoverable)
+        throw divergence.createError(finding)
       checks.run(status)
       await next('change')
     }
@@ -119,6 +120,6 @@ export class Startup {
  * A `catch` handler that ignores a `RaftError` and rethrows any other error. Use it for operations
  * that will be retried later.
  */
-export function unlessOperational(error: unknown): void {
+export function ignoreRaftError(error: unknown): void {
   if (!(error instanceof RaftError)) throw error
 }

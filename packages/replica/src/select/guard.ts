@@ -26,7 +26,7 @@ const SET_OPERATIONS = new Set<unknown>(
 
 type Collection = Map<unknown, unknown> | Set<unknown>
 
-interface Place {
+interface ProxyInfo {
   readonly view: object
   readonly path: () => string
 }
@@ -62,7 +62,7 @@ export class WriteGuard {
     let view = this.#views.get(value)
     if (view === undefined) {
       const maySkip = this.isSlow && this.change === null
-      if (maySkip && this.#deduct(value, RECORD_VALUES) >= 0) return value
+      if (maySkip && this.#subtractSize(value, RECORD_VALUES) >= 0) return value
       view = types.isDate(value)
         ? structuredClone(value)
         : new Proxy(value, this.#traps(value, path))
@@ -79,7 +79,7 @@ export class WriteGuard {
    * The result is always negative if a nested object already has a proxy. Otherwise the selector
    * could see both the proxy and the original, and `===` would treat them as different.
    */
-  #deduct(value: unknown, budget: number): number {
+  #subtractSize(value: unknown, budget: number): number {
     if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
     if (this.#views.has(value)) return -1
     const isRecord = Object.getPrototypeOf(value) === Object.prototype
@@ -87,7 +87,7 @@ export class WriteGuard {
     const children = isRecord ? Object.values(value) : childrenOf(value)
     let left = budget - 1
     for (let at = 0; at < children.length && left >= 0; at++)
-      left = this.#deduct(children[at], left)
+      left = this.#subtractSize(children[at], left)
     return left
   }
 
@@ -97,19 +97,19 @@ export class WriteGuard {
     const changes = isArray ? ARRAY_CHANGES : hasEntries ? COLLECTION_CHANGES : null
     const pathTo = (key: string | symbol): string =>
       path() + (isArray && key !== 'length' ? `[${String(key)}]` : stepToProperty(String(key)))
-    const assign = (_: object, key: string | symbol): never => this.#refuse(`sets ${pathTo(key)}`)
+    const assign = (_: object, key: string | symbol): never => this.#reject(`sets ${pathTo(key)}`)
     const traps: ProxyHandler<object> = {
       get: (_, key, view: object) => {
-        if (changes?.has(key)) return this.#changer(target, key, { view, path })
+        if (changes?.has(key)) return this.#interceptMutation(target, key, { view, path })
         if (hasEntries) return this.#member(target, key, { view, path })
         const child: unknown = Reflect.get(this.#asSeen(target), key)
         return Object.hasOwn(target, key) ? this.view(child, () => pathTo(key)) : child
       },
       set: assign,
       defineProperty: assign,
-      deleteProperty: (_, key) => this.#refuse(`deletes ${pathTo(key)}`),
-      setPrototypeOf: () => this.#refuse(`sets the prototype of ${path()}`),
-      preventExtensions: () => this.#refuse(`freezes ${path()}`),
+      deleteProperty: (_, key) => this.#reject(`deletes ${pathTo(key)}`),
+      setPrototypeOf: () => this.#reject(`sets the prototype of ${path()}`),
+      preventExtensions: () => this.#reject(`freezes ${path()}`),
     }
     // A selector that calls `Object.keys()` on a Map or Set has probably mistaken the proxy for a
     // plain object, so discard its result.
@@ -126,10 +126,10 @@ export class WriteGuard {
    * `sort` and `reverse` run on a copy of the array. After `MAX_STEPS`, these two methods throw as
    * well, because the selector may hold objects that have no proxy.
    */
-  #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
+  #interceptMutation(target: object, name: string | symbol, { view, path }: ProxyInfo): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {
       const what = `calls ${path()}.${String(name)}()`
-      if ((name !== 'sort' && name !== 'reverse') || this.isSlow) return this.#refuse(what)
+      if ((name !== 'sort' && name !== 'reverse') || this.isSlow) return this.#reject(what)
       this.change ??= what
       const elements = [...(view as unknown[])]
       const order = name === 'sort' ? elements.toSorted(compare) : elements.toReversed()
@@ -151,7 +151,7 @@ export class WriteGuard {
   }
 
   /** Wraps Map and Set methods, because the native methods throw if `this` is a proxy. */
-  #member(target: Collection, name: string | symbol, { view, path }: Place): unknown {
+  #member(target: Collection, name: string | symbol, { view, path }: ProxyInfo): unknown {
     const child = (value: unknown, key: unknown): unknown =>
       this.view(value, () => path() + (isObject(key) ? '…' : stepTo(target, 1, key)))
     function* each<Item>(pick: (key: unknown, value: unknown) => Item): Generator<Item> {
@@ -186,7 +186,7 @@ export class WriteGuard {
     }
   }
 
-  #refuse(what: string): never {
+  #reject(what: string): never {
     this.change ??= what
     this.isUsable = false
     throw new TypeError(`the selector ${what}, so it is retried on a copy of the state`)

@@ -31,12 +31,12 @@ type Access = 'view' | 'state' | 'copy'
  * Maximum number of selectors whose access mode is cached. Only programs that generate selectors
  * dynamically should reach this limit.
  */
-const MAX_KNOWN = 1_000
+const MAX_CACHED_SELECTORS = 1_000
 /**
  * Matches the errors thrown when built-ins such as `structuredClone` or `Map.prototype.get.call`
  * receive a proxy.
  */
-const PROXY_REFUSED = /could not be cloned|incompatible receiver/
+const PROXY_ERROR = /could not be cloned|incompatible receiver/
 /**
  * Matches selector source code that would silently behave differently with a proxy, such as a call
  * to `util.types.isMap()`.
@@ -50,7 +50,7 @@ export class ReadOnly {
    * the state. The key is the selector's source code, because most callers create a new closure for
    * each read.
    */
-  readonly #known = new Map<string, Access>()
+  readonly #accessModes = new Map<string, Access>()
 
   constructor(log: Log) {
     this.#log = log
@@ -70,23 +70,23 @@ export class ReadOnly {
       const isChanged = guard.change !== null
       if (guard.isUsable) return { value, resolve: (each) => guard.resolve(each), isChanged }
     } catch (error) {
-      guard.isUsable &&= !refusesProxy(error)
+      guard.isUsable &&= !isProxyError(error)
       if (guard.isUsable) throw error
     } finally {
-      this.#learn(source, guard)
+      this.#updateAccessMode(source, guard)
     }
     // Retry once without a proxy.
     return this.select(state, selector)
   }
 
   #chooseAccess(source: string): Access {
-    const known = this.#known.size > 0 ? this.#known.get(source) : undefined
+    const known = this.#accessModes.size > 0 ? this.#accessModes.get(source) : undefined
     return known ?? (DETECTS_PROXY.test(source) ? 'copy' : 'view')
   }
 
-  #learn(source: string, { change, isUsable, isSlow }: WriteGuard): void {
+  #updateAccessMode(source: string, { change, isUsable, isSlow }: WriteGuard): void {
     if (change === null && isUsable && !isSlow) return
-    const hasWarned = this.#known.has(source)
+    const hasWarned = this.#accessModes.has(source)
     if (change !== null && !hasWarned) {
       const message =
         `a selector ${change}, but only commands may change the state. It runs on a copy, which is ` +
@@ -94,12 +94,12 @@ export class ReadOnly {
       this.#log({ level: 'warn', type: 'selector-writes', message })
     }
     const otherwise = change !== null || hasWarned ? 'copy' : 'state'
-    if (this.#known.size === MAX_KNOWN) this.#known.clear()
-    this.#known.set(source, isUsable && !isSlow ? 'view' : otherwise)
+    if (this.#accessModes.size === MAX_CACHED_SELECTORS) this.#accessModes.clear()
+    this.#accessModes.set(source, isUsable && !isSlow ? 'view' : otherwise)
   }
 }
 
-function refusesProxy(error: unknown): boolean {
+function isProxyError(error: unknown): boolean {
   const isError = error instanceof Error || types.isNativeError(error)
-  return isError && PROXY_REFUSED.test(error.message)
+  return isError && PROXY_ERROR.test(error.message)
 }

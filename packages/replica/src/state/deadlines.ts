@@ -19,7 +19,7 @@ export interface Deadlines {
  * The current time on the replicated clock. `seen` is the last log index that the leader had
  * applied when it measured this time.
  */
-interface Moment {
+interface ClockReading {
   readonly clockMs: number
   readonly seen: LogIndex
 }
@@ -56,12 +56,12 @@ export function nextTickMs({ pending, earliestMs }: Deadlines): number {
  */
 export function advance(
   deadlines: Deadlines,
-  moment: Moment,
+  reading: ClockReading,
   expire: (name: string) => void,
 ): void {
   const { running } = deadlines
-  const { clockMs } = moment
-  startDelays(deadlines, moment)
+  const { clockMs } = reading
+  startDelays(deadlines, reading)
   if (clockMs < deadlines.earliestMs) return
   const due: (readonly [string, number])[] = []
   deadlines.earliestMs = Infinity
@@ -80,20 +80,20 @@ export function advance(
  */
 export function advanceInOrder(
   deadlines: Deadlines,
-  moment: Moment,
+  reading: ClockReading,
   expire: (name: string) => void,
 ): void {
-  startDelays(deadlines, moment)
+  startDelays(deadlines, reading)
   for (const [name, atMs] of deadlines.running) {
     deadlines.earliestMs = atMs
-    if (atMs > moment.clockMs) return
+    if (atMs > reading.clockMs) return
     deadlines.running.delete(name)
     expire(name)
   }
   deadlines.earliestMs = Infinity
 }
 
-function startDelays(deadlines: Deadlines, { clockMs, seen }: Moment): void {
+function startDelays(deadlines: Deadlines, { clockMs, seen }: ClockReading): void {
   const { pending, running } = deadlines
   for (const [name, { index, delayMs }] of pending) {
     if (index > seen) break

@@ -14,7 +14,7 @@ export type Entry = FirstFormat | SecondFormat
 
 type FirstFormat = Register | Unregister | Batch | Tick | Upgrade | Check | Report | NoOp
 
-type SecondFormat = Reformat | Absence | Receipt | TieBreak | Transfer | SnapshotChunk
+type SecondFormat = Reformat | Absence | ChecksumEntry | TieBreak | Transfer | SnapshotChunk
 
 /** An entry's timestamp and random seed, chosen by the proposer. */
 export interface Stamp {
@@ -140,23 +140,23 @@ export interface Batch extends Stamp {
    */
   readonly floor: number
   readonly calls: readonly Call[]
-  readonly receipts?: Receipts
+  readonly receipts?: ResultChecksums
 }
 
 /**
  * Checksums of the results of earlier batches, as `[sequence, checksum, sequence, checksum, …]`.
  * Replicas compare them with their own results to detect divergence.
  */
-type Receipts = readonly number[]
+type ResultChecksums = readonly number[]
 
 /**
  * A log entry that carries checksums of command results. The checksums are normally sent with the
  * next batch, so this entry is only needed when no batch follows.
  */
-export interface Receipt {
+export interface ChecksumEntry {
   readonly type: 'receipt'
   readonly session: LogIndex
-  readonly receipts: Receipts
+  readonly receipts: ResultChecksums
   readonly seal?: StateChecksum
 }
 

@@ -23,7 +23,7 @@ import type {
 } from './entries.ts'
 import { addField } from './fields.ts'
 import { applyOncePerKey, forgetKey, type Keys, noKeys } from './idempotency.ts'
-import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
+import { type Failure, failureOf, type Outcome, unknownCommandFailure } from './outcome.ts'
 import { seededRandom } from './random.ts'
 import { Results } from './results.ts'
 import {
@@ -361,7 +361,7 @@ export class Interpreter {
         // Reject the call unless all members define the command. The check uses the replicated
         // session data instead of the local code, so every replica reaches the same decision.
         const lacking = listLacking(sessions, version, call[0])
-        if (lacking.length > 0) return refuseUnknown(call[0], lacking)
+        if (lacking.length > 0) return unknownCommandFailure(call[0], lacking)
         admitted = call[0]
         return runCommand(machine, context, call, results)
       }
@@ -380,10 +380,10 @@ export class Interpreter {
     replicated.tickIndex = index
     replicated.clockMs += tick.elapsedMs
     const { clockMs, keys, timers } = replicated
-    const moment = { clockMs, seen: tick.seen }
-    advanceInOrder(keys.expiry, moment, (key) => forgetKey(keys, key))
+    const reading = { clockMs, seen: tick.seen }
+    advanceInOrder(keys.expiry, reading, (key) => forgetKey(keys, key))
     let context: Context<object> | undefined
-    advance(timers, moment, (name) => {
+    advance(timers, reading, (name) => {
       context ??= this.#beginChange(tick, index)
       this.#observer.fired(name, runTimer(this.#machine, context, name))
     })

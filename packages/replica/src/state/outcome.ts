@@ -49,7 +49,7 @@ export function resultOf(outcome: Outcome): unknown {
  * Creates the error for a command that the given members do not define. If `members` is empty, the
  * command is missing from the active state machine version.
  */
-export function refuseUnknown(name: string, members: readonly NodeId[]): Failure {
+export function unknownCommandFailure(name: string, members: readonly NodeId[]): Failure {
   const who = members.length === 0 ? 'the running version' : `the code of ${members.join(', ')}`
   return {
     code: 'UPGRADE_PENDING',
@@ -79,7 +79,7 @@ export function failureOf(thrown: unknown): Failure {
  * messages vary between Node.js versions. Checksums are stored in the log, so the algorithm must
  * never change.
  */
-export function sumOutcomes(outcomes: readonly Outcome[]): number {
+export function checksumOutcomes(outcomes: readonly Outcome[]): number {
   let sum = outcomes.length
   for (const outcome of outcomes) sum = addOutcome(sum, outcome)
   return sum >>> 0

@@ -7,7 +7,7 @@ import { bytesOf, pack, type Packed } from '../codec/packed.ts'
  * A result counts as large if it exceeds this fraction of `maxResultBytes`. Only large results are
  * added up across the calls in a batch.
  */
-const SMALL_SHARE = 1 / 64
+const LARGE_RESULT_FRACTION = 1 / 64
 
 /**
  * Encodes the command results of one batch and enforces `maxResultBytes`.
@@ -37,7 +37,10 @@ export class Results {
     const maxBytes = this.#maxBytes
     const copied = this.#copied?.get(result) ?? 0
     if (copied > maxBytes)
-      throw refuse(result, `exceeds ${maxBytes} bytes together with its copies for other calls`)
+      throw tooLargeError(
+        result,
+        `exceeds ${maxBytes} bytes together with its copies for other calls`,
+      )
     try {
       const packed = pack(result, 'result', { maxBytes })
       if (isLarge(packed, maxBytes)) this.#note(result, copied + bytesOf(packed))
@@ -45,7 +48,7 @@ export class Results {
     } catch (error) {
       if (!(error instanceof TooLarge)) throw error
       this.#note(result, Infinity)
-      throw refuse(result, `has more than ${maxBytes} bytes`)
+      throw tooLargeError(result, `has more than ${maxBytes} bytes`)
     }
   }
 
@@ -57,10 +60,10 @@ export class Results {
 
 /** Whether an encoded result is large enough to warrant a warning. */
 export function isLarge(packed: unknown, maxBytes: number): packed is Uint8Array {
-  return packed instanceof Uint8Array && packed.length > maxBytes * SMALL_SHARE
+  return packed instanceof Uint8Array && packed.length > maxBytes * LARGE_RESULT_FRACTION
 }
 
-function refuse(result: unknown, what: string): RangeError {
+function tooLargeError(result: unknown, what: string): RangeError {
   const remedy =
     types.isMap(result) || types.isSet(result)
       ? 'set() and add() return the whole collection, so wrap the call in braces'

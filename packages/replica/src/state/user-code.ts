@@ -9,7 +9,7 @@ import { finish, type Work } from '../codec/work.ts'
 import type { AnyMachine, Context, Timers } from '../machine.ts'
 import { type Deadlines, deleteDeadline, hasDeadline, setDeadline } from './deadlines.ts'
 import type { Call } from './entries.ts'
-import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
+import { type Failure, failureOf, type Outcome, unknownCommandFailure } from './outcome.ts'
 import type { Results } from './results.ts'
 
 /**
@@ -23,7 +23,7 @@ export function runCommand(
   [name, argument]: Call,
   results: Results | null,
 ): Outcome {
-  if (!Object.hasOwn(commands, name)) return refuseUnknown(name, [])
+  if (!Object.hasOwn(commands, name)) return unknownCommandFailure(name, [])
   let result: unknown
   try {
     result = synchronous(commands[name]?.(context, unpack(argument) as never))
