@@ -92,8 +92,8 @@ function subjectOf(
 function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
   if (index % COMPACT_EVERY === 0) return { type: 'compact', request: { revision: revision - 1 } }
   if (index % JUMP_EVERY !== 0) return null
-  // Raise the revision to just below a multiple of 2^31 (occasionally 2^48), so that later writes
-  // test for integer overflow. Stay well below the maximum revision of 2^53.
+  // Test for integer overflow by moving the revision to just below a multiple of 2^31 or 2^48. The
+  // next few writes then cross that boundary. The revision must stay below its maximum of 2^53.
   const step = index % (5 * JUMP_EVERY) === 0 && revision < 2 ** 52 ? 2 ** 48 : 2 ** 31
   return { type: 'new-cluster', request: { bumpRevision: step - ((revision + 5) % step) } }
 }

@@ -51,7 +51,7 @@ const MIN_COVERAGE_SEEDS = 200
 interface Outcome {
   readonly failures: readonly Report[]
   /**
-   * Fault types that were never injected. Only reported for runs with at least `MIN_COVERAGE_SEEDS` seeds.
+   * Fault types that were never injected. Empty if the run was too short to check fault coverage.
    */
   readonly missing: readonly string[]
 }

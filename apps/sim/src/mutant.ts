@@ -30,7 +30,7 @@ export interface Mutation {
   readonly name: string
   /** A description of the bug that the patch introduces. */
   readonly description: string
-  /** The project that had this bug. */
+  /** The project in which this bug originally occurred. */
   readonly origin: string
   /**
    * The simulation that should detect the bug. The first letter of `name` determines it: for

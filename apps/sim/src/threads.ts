@@ -9,7 +9,7 @@ import { runSeed } from './run-seed.ts'
  */
 const SEED_TIMEOUT_MS = 300_000
 
-/** Options that all seeds share. */
+/** Options that apply to every simulation run. */
 export interface SeedOptions {
   readonly machine: Machine
   /** Number of trace lines to keep. */

@@ -38,7 +38,7 @@ function run(seed: number): Promise<Report> {
 parentPort?.on('message', (seed: number) => {
   run(seed).then(
     (report) => parentPort?.postMessage(report),
-    // The unhandled rejection terminates the worker and propagates the error to the parent thread.
+    // Rethrow to crash the worker. The parent thread then receives the error as an `error` event.
     (error: unknown) => {
       throw error
     },

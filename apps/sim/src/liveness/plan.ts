@@ -21,8 +21,8 @@ export const LOADS: Readonly<
 > = {
   light: { writers: 2, commandBytes: 2_000, intervalMs: 1_000 },
   'small commands': { writers: 6, commandBytes: 20, intervalMs: 0 },
-  // The next two workloads saturate the network. Each queues enough data to keep a link busy for
-  // two election timeouts.
+  // The `saturating` and `large commands` workloads overload the network. Their queued data takes
+  // two election timeouts to transmit.
   saturating: { writers: 5, commandBytes: 8_000, intervalMs: 0 },
   'large commands': { writers: 1, commandBytes: 40_000, intervalMs: 0 },
 }

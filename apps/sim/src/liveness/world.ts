@@ -50,7 +50,7 @@ export class World extends RecordedWorld {
     return this.clock.sleep(timeouts * ELECTION_MS)
   }
 
-  /** Creates the network adapter for a `cluster` member. */
+  /** Creates the simulated `Network` that is passed to `startMember`. */
   connect(attach: (id: NodeId) => Transport, isAlive: () => boolean): Network {
     return {
       attach: (endpoint) => {

@@ -14,7 +14,7 @@ export class Host {
   member: RunningMember<number> | null = null
   /** The error code that the member's process exited with, or null if it did not fail. */
   errorCode: string | null = null
-  /** Warnings and errors reported by the latest process. */
+  /** Warnings and errors that the member has logged since it last started. */
   warnings: string[] = []
   /**
    * Whether the cluster is allowed to reject this host. Scenarios set this flag when they
@@ -62,8 +62,8 @@ export class Host {
         requestTimeoutTicks: 12,
         snapshotEntries: world.plan.snapshotEntries,
         keepEntries: 2,
-        // Effectively disable the automatic replacement of unresponsive voters, because rollouts
-        // must work without it.
+        // Use a very long timeout, so that unresponsive voters are never replaced automatically.
+        // Rollouts must work without that feature.
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
         log: ({ level, type, message }) => {

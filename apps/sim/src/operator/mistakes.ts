@@ -67,7 +67,10 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await awaitRejections([host], deployment)
   },
 
-  /** The initial members restart with empty disks after other members replaced them as voters. */
+  /**
+   * Three new members take over as voters. The original members then restart with empty disks, and
+   * must rejoin the cluster instead of bootstrapping a new one.
+   */
   async 'initial members restart with empty disks'(deployment) {
     const { world, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false

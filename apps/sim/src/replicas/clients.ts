@@ -18,7 +18,7 @@ export class Clients {
   readonly #keyed: Operation[] = []
   #nextId = 0
   /**
-   * The number of operations known to be committed. Every later read must see at least this many.
+   * Number of operations known to be committed. A later read that sees fewer operations is stale.
    */
   #acknowledged = 0
   #isStopped = false

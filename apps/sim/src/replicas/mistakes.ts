@@ -1,7 +1,7 @@
 /**
- * Deploys a buggy release during fault injection, and then deploys a fix. The simulated operator
- * never edits data, and just restarts a replica that fails to start. If no replica starts, the
- * operator follows the recovery steps in the error message.
+ * Simulates deploying a buggy release and then a fix, while faults are injected. The cluster must
+ * recover without manual changes to its data. A replica that fails to start is simply restarted. If
+ * all replicas fail, the simulation follows the recovery steps in the error message.
  */
 import type { Report } from '../report.ts'
 import { type BankReplica, createBank, type Mistake, MISTAKES } from './bank.ts'
@@ -70,7 +70,7 @@ class BuggyRollout implements Program<BankReplica> {
     return isStartupFailure
   }
 
-  /** Deploys the bug to some members, then rolls out the fix one member at a time. */
+  /** Deploys the buggy release to some members, then rolls out the fix one member at a time. */
   async #rollOut(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -114,7 +114,7 @@ class BuggyRollout implements Program<BankReplica> {
     await this.#deployFixEverywhere()
   }
 
-  /** Deploys the bug and then the fix, each with a full cluster restart. */
+  /** Stops the entire cluster to deploy the buggy release, and stops it again to deploy the fix. */
   async #replaceAll(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet

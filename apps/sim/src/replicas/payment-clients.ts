@@ -92,7 +92,7 @@ export class PaymentClients {
     return isAgreed ? (states[0]?.ids ?? null) : null
   }
 
-  /** Resolves with whether the payment was acknowledged. */
+  /** Submits a payment. Resolves with true if the payment was acknowledged. */
   async #pay({ commands }: BankReplica): Promise<boolean> {
     const { random, tally, coverage } = this.#world
     const id = this.#nextId++

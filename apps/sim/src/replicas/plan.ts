@@ -21,7 +21,10 @@ export interface Plan {
     | 'mistake'
   readonly founders: readonly string[]
   readonly joiners: readonly string[]
-  /** Whether restarts upgrade the state machine to v2, with occasional rollbacks to v1. */
+  /**
+   * Whether this run tests upgrades. If true, a host usually restarts with v2 of the state machine,
+   * but sometimes rolls back to v1.
+   */
   readonly upgrades: boolean
   readonly faultsMs: number
   readonly meanFaultMs: number

@@ -81,7 +81,7 @@ export class Deployment implements Dependencies {
     this.checker.beginTimeline(backup.history.slice(clearedAt))
   }
 
-  /** Deletes all data, as a test suite does between test cases. */
+  /** Deletes all data in the database. */
   async empty(): Promise<void> {
     const requestedAt = this.checker.mark()
     const { revision } = await this.cluster.admin.client.delete({ prefix: PREFIX })

@@ -1,6 +1,6 @@
 /**
- * Disruptions that are injected under load. Each function returns the deployment to a healthy state
- * before it resolves.
+ * Faults and administrative operations that run while clients are sending transactions. The
+ * deployment is healthy again when each function resolves.
  */
 import { newRow, pretendFull, type Step } from '@coracle/test-fixtures/tables'
 import type { Deployment } from './deployment.ts'

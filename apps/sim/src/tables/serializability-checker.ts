@@ -20,7 +20,7 @@ import { findFencingViolation } from './lock.ts'
 import type { World } from './world.ts'
 
 export const PREFIX = 'db/'
-/** The output of a transaction that deletes one row. */
+/** The expected output of a delete-only transaction, which reads no values. */
 export const DELETED: Output = [[]]
 
 export interface Operation {
