@@ -17,7 +17,8 @@ export function pack(value: unknown, root: string, options?: EncodeOptions): Pac
     if (bytesAtMost(value) > (options?.maxBytes ?? Infinity)) encode(value, root, options)
     return value
   }
-  // Copy the bytes, because a small Buffer would keep Node's entire pooled allocation in memory.
+  // Copy the bytes into their own array. A small Buffer is a slice of Node's shared pool, and would
+  // prevent the pool from being garbage-collected.
   return new Uint8Array(encode(value, root, options))
 }
 

@@ -34,8 +34,8 @@ export class DivergenceState {
    */
   sources: readonly NodeId[] = []
   /**
-   * The last time that this replica finished replaying the log or computed a state digest. Used to
-   * detect a stalled consistency check.
+   * Time of the last progress in verifying the state. It is updated when log replay ends and
+   * whenever the state is hashed, and is used to detect a stalled consistency check.
    */
   progressAtMs: number
   /**

@@ -57,7 +57,8 @@ function findNewFields(
 ): Pick<Register, 'release' | 'additions'> {
   const { release, interpreter } = local
   const { sessions, version: running } = interpreter.replicated
-  // Add no fields if a migration is pending, because the migration must initialise the new fields.
+  // If a migration is pending, it is responsible for creating the new fields, so do not add them
+  // here.
   if ([...versions.all].some(([version, { migrate }]) => version > running && migrate))
     return { release, additions: [] }
   const lists = [...sessions.values()].flatMap((session) => {

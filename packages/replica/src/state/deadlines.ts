@@ -45,7 +45,10 @@ export function hasDeadline({ pending, running }: Deadlines, name: string): bool
   return pending.has(name) || running.has(name)
 }
 
-/** Returns the time at which the replicated clock must next be updated. */
+/**
+ * Returns the time at which the next `tick` log entry is needed. Returns 0 if a new deadline is
+ * waiting for its countdown to start.
+ */
 export function nextTickMs({ pending, earliestMs }: Deadlines): number {
   return pending.size > 0 ? 0 : earliestMs
 }

@@ -7,8 +7,8 @@ import type { Addition } from './entries.ts'
 import { initialState } from './user-code.ts'
 
 /**
- * An object with more than this many keys is treated as a dictionary, and is not searched for new
- * fields.
+ * When looking for new fields, skip any object with more keys than this. Such an object is probably
+ * a lookup table rather than a fixed structure.
  */
 const MAX_KEYS = 100
 const MAX_FIELDS = 1_000

@@ -1,4 +1,7 @@
-/** Invokes user code. Exceptions from commands and timers must not stop the replicas. */
+/**
+ * Wrappers for calling user code. They catch exceptions from commands and timers, which would
+ * otherwise stop every replica.
+ */
 import type { LogIndex } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
 import { clone } from '../codec/clone.ts'

@@ -103,7 +103,8 @@ class VirtualCluster {
     let leftMs = ms
     do {
       this.#tick(0)
-      // Advance at least 1 ms, so that a timer that re-arms with zero delay cannot loop forever.
+      // Advance by at least 1 ms. Otherwise, a timer that keeps rescheduling itself with a delay of
+      // 0 would cause an infinite loop.
       const stepMs = Math.min(leftMs, Math.max(1, this.#lockstep.first.nextTickInMs))
       this.#tick(stepMs)
       leftMs -= stepMs
