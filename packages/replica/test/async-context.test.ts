@@ -12,7 +12,7 @@ function asEach<Result>(action: () => Result): Result[] {
   return USERS.map((name) => user.run(name, action))
 }
 
-test('runs commands and wallClock in the async context of startReplica', async () => {
+test('commands run in the async context in which the replica was started', async () => {
   const seen = new Set<unknown>()
   const note = (): number => seen.add(user.getStore()).size
   const machine = defineMachine({ initial: () => ({}), commands: { note } })
