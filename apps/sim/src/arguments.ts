@@ -6,14 +6,14 @@ export type Machine = (typeof MACHINES)[number]
 /** Parsed command-line arguments. */
 export interface Arguments {
   readonly from: number
-  /** The number of seeds; infinite if only `seconds` limits the run. */
+  /** Number of seeds to run. `Infinity` if the run has only a time limit. */
   readonly count: number
   /** Time limit after which no new seeds are started. */
   readonly seconds: number
   readonly workers: number
   /** Number of trace lines to print for a failing seed. */
   readonly lines: number
-  /** Continues after a failing seed. */
+  /** Whether to continue after a seed fails. */
   readonly keepGoing: boolean
   /** The simulation to run. See `USAGE` for the choices. */
   readonly machine: Machine
@@ -21,7 +21,7 @@ export interface Arguments {
   readonly memoryStorage: boolean
   /** Whether to use `@coracle/transport-memory` instead of the simulator's network. */
   readonly memoryTransport: boolean
-  /** Prints a table of all faults, events and outcomes. */
+  /** Whether to print how often each fault, event and outcome occurred. */
   readonly coverage: boolean
 }
 
@@ -64,32 +64,32 @@ export function parseArguments(args: readonly string[], cores: number): Argument
     },
   })
   const shared = {
-    workers: Math.max(1, wholeNumber('workers', values.workers ?? `${cores}`)),
-    lines: wholeNumber('lines', values.lines ?? '60'),
+    workers: Math.max(1, parseInteger('workers', values.workers ?? `${cores}`)),
+    lines: parseInteger('lines', values.lines ?? '60'),
     keepGoing: values['keep-going'] ?? false,
     machine: machineOf(values.machine ?? 'kv'),
     memoryStorage: isMemory('storage', values.storage ?? 'virtual'),
     memoryTransport: isMemory('transport', values.transport ?? 'virtual'),
     coverage: values.coverage ?? false,
   }
-  const hasOwnWorld = shared.machine !== 'kv' && shared.machine !== 'simple'
-  if (hasOwnWorld && (shared.memoryStorage || shared.memoryTransport))
+  const isVirtualOnly = shared.machine !== 'kv' && shared.machine !== 'simple'
+  if (isVirtualOnly && (shared.memoryStorage || shared.memoryTransport))
     throw new TypeError(
       `--machine ${shared.machine} runs on virtual disks and a virtual network only`,
     )
   if (values.seed !== undefined) {
     const isMore = [values.seeds, values.from, values.seconds].some((value) => value !== undefined)
     if (isMore) throw new TypeError('--seed excludes --seeds, --seconds and --from')
-    const from = wholeNumber('seed', values.seed)
+    const from = parseInteger('seed', values.seed)
     return { ...shared, from, count: 1, seconds: Number.POSITIVE_INFINITY }
   }
   if (values.seeds === undefined && values.seconds === undefined)
     throw new TypeError('one of --seed, --seeds and --seconds is required')
   return {
     ...shared,
-    from: wholeNumber('from', values.from ?? '1'),
-    count: wholeNumberOrNone('seeds', values.seeds),
-    seconds: wholeNumberOrNone('seconds', values.seconds),
+    from: parseInteger('from', values.from ?? '1'),
+    count: parseLimit('seeds', values.seeds),
+    seconds: parseLimit('seconds', values.seconds),
   }
 }
 
@@ -106,13 +106,13 @@ function isMemory(name: string, kind: string): boolean {
   return kind === 'memory'
 }
 
-function wholeNumberOrNone(name: string, text: string | undefined): number {
-  return text === undefined ? Number.POSITIVE_INFINITY : wholeNumber(name, text)
+function parseLimit(name: string, text: string | undefined): number {
+  return text === undefined ? Number.POSITIVE_INFINITY : parseInteger(name, text)
 }
 
-function wholeNumber(name: string, text: string): number {
+function parseInteger(name: string, text: string): number {
   const number = Number(text)
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(number))
-    throw new TypeError(`--${name} must be a whole number, not ${text}`)
+    throw new TypeError(`--${name} must be a non-negative integer, not ${text}`)
   return number
 }

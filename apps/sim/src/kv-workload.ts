@@ -17,7 +17,7 @@ import { drawKeyValue, type TestedMachine, type Workload } from '@coracle/simula
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Tiny limits, so that a few commands are enough to fill segments and files. */
+/** Very small storage limits, so that even a short run fills several segments and files. */
 const SMALL = {
   sweepAtOnce: 2,
   sweepPerCommand: 1,
@@ -27,12 +27,15 @@ const SMALL = {
 }
 /** Compaction interval, in log entries. */
 const COMPACT_EVERY = 16
-/** Interval between revision bumps (as with `--bump-revision`), in log entries. */
+/**
+ * The workload makes the store's revision number jump ahead once every this many log entries, as a
+ * restore with `--bump-revision` does.
+ */
 const JUMP_EVERY = 37
 
 /**
- * Runs puts, deletes, transactions and reads on a few keys of the server's state machine. Each
- * operation returns the previous value.
+ * Creates a workload that runs puts, deletes, transactions and reads against the key-value store.
+ * Each operation returns the value that its key had before the operation.
  */
 export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   return {
@@ -83,14 +86,14 @@ function subjectOf(
 }
 
 /**
- * Returns the compaction or revision bump to run at this log index, if any. Using the index keeps
- * the schedule independent of how entries are batched.
+ * Returns the maintenance command to run before this log entry, or null if there is none. The
+ * schedule depends only on the log index, so it is the same on every replica.
  */
 function maintenanceAt(index: LogIndex, revision: number): KvCommand | null {
   if (index % COMPACT_EVERY === 0) return { type: 'compact', request: { revision: revision - 1 } }
   if (index % JUMP_EVERY !== 0) return null
-  // Raise the revision to just below a multiple of 2^31 (occasionally 2^48), so that later writes
-  // test for integer overflow. Stay well below the maximum revision of 2^53.
+  // Test for integer overflow by moving the revision to just below a multiple of 2^31 or 2^48. The
+  // next few writes then cross that boundary. The revision must stay below its maximum of 2^53.
   const step = index % (5 * JUMP_EVERY) === 0 && revision < 2 ** 52 ? 2 ** 48 : 2 ** 31
   return { type: 'new-cluster', request: { bumpRevision: step - ((revision + 5) % step) } }
 }

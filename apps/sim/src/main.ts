@@ -11,8 +11,8 @@ import { Progress } from './progress.ts'
 import { runSeeds } from './threads.ts'
 
 const OK = 0
-const BROKEN = 1
-const MISUSED = 2
+const FAILED = 1
+const USAGE_ERROR = 2
 
 process.exitCode = await main()
 
@@ -27,42 +27,45 @@ async function main(): Promise<number> {
     args = parseArguments(given, availableParallelism())
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n\n${USAGE}`)
-    return MISUSED
+    return USAGE_ERROR
   }
-  const { broken, missing } = await run(args)
-  const [first] = broken.toSorted((a, b) => a.seed - b.seed)
+  const { failures, missing } = await run(args)
+  const [first] = failures.toSorted((a, b) => a.seed - b.seed)
   if (first === undefined && missing.length > 0) {
     console.error(`faults that were never injected: ${missing.join(', ')}`)
-    return BROKEN
+    return FAILED
   }
   if (first === undefined) return OK
-  console.error(tellFailure(first, args))
+  console.error(formatFailure(first, args))
   if (args.keepGoing)
-    console.error(`${broken.length} failing seeds: ${broken.map(({ seed }) => seed).join(' ')}`)
-  return BROKEN
+    console.error(`${failures.length} failing seeds: ${failures.map(({ seed }) => seed).join(' ')}`)
+  return FAILED
 }
 
-/** A run with at least this many seeds must inject every type of fault at least once. */
-const MANY_SEEDS = 200
+/**
+ * Minimum number of seeds for the fault coverage check, which fails the run if some fault type was
+ * never injected.
+ */
+const MIN_COVERAGE_SEEDS = 200
 
 interface Outcome {
-  readonly broken: readonly Report[]
+  readonly failures: readonly Report[]
   /**
-   * Fault types that were never injected. Only reported for runs with at least `MANY_SEEDS` seeds.
+   * Fault types that were never injected. Empty if the run was too short to check fault coverage.
    */
   readonly missing: readonly string[]
 }
 
 /**
- * Runs the seeds in ascending order, so the lowest failing seed does not depend on the thread
- * count.
+ * Runs the seeds in parallel. Seeds start in ascending order, so the lowest failing seed is found
+ * with any number of threads.
  */
 async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome> {
   const progress = new Progress(count)
   const deadline = performance.now() + seconds * 1000
   const coverage = new CoverageTable(['kv', 'simple'].includes(how.machine) ? FAULTS : [])
-  const broken: Report[] = []
-  const prints: string[] = []
+  const failures: Report[] = []
+  const fingerprints: string[] = []
   let seed = from
   await runSeeds({
     workers: how.workers,
@@ -74,29 +77,30 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
     },
     next() {
       const isOver = seed >= from + count || performance.now() >= deadline
-      return isOver || (broken.length > 0 && !how.keepGoing) ? null : seed++
+      return isOver || (failures.length > 0 && !how.keepGoing) ? null : seed++
     },
     done(report) {
       progress.add(report)
       coverage.add(report)
-      prints[report.seed - from] = report.fingerprint
-      if (report.violation !== null) broken.push(report)
+      fingerprints[report.seed - from] = report.fingerprint
+      if (report.violation !== null) failures.push(report)
     },
   })
   progress.end()
   if (how.coverage) console.log(coverage.toString())
-  if (broken.length === 0) console.log(`all invariants held; fingerprint ${hash(prints.join(' '))}`)
-  // Some faults can only be injected with the simulator's own disks and network, and with a state
-  // machine that stores files.
-  const isWhole =
-    prints.length >= MANY_SEEDS &&
+  if (failures.length === 0)
+    console.log(`all invariants held; fingerprint ${hash(fingerprints.join(' '))}`)
+  // Check fault coverage only in the default configuration. The other configurations do not support
+  // every fault type.
+  const checksCoverage =
+    fingerprints.length >= MIN_COVERAGE_SEEDS &&
     how.machine === 'kv' &&
     !how.memoryStorage &&
     !how.memoryTransport
-  return { broken, missing: isWhole ? coverage.missing : [] }
+  return { failures, missing: checksCoverage ? coverage.missing : [] }
 }
 
-function tellFailure({ seed, violation, trace, plan }: Report, { machine }: Arguments): string {
+function formatFailure({ seed, violation, trace, plan }: Report, { machine }: Arguments): string {
   return [
     '',
     ...trace,
@@ -110,8 +114,8 @@ function tellFailure({ seed, violation, trace, plan }: Report, { machine }: Argu
 }
 
 /**
- * Combines the event hashes of all seeds. The result depends only on the seeds and the code, not on
- * the machine or the number of threads.
+ * Returns a short hash for comparing runs. The same seeds and code must produce the same hash on
+ * any computer and with any number of threads.
  */
 function hash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16)

@@ -5,14 +5,19 @@ import type { Mutant, Mutation } from './mutant.ts'
 
 export interface MutationResult {
   readonly mutation: Mutation
-  /** The seed that killed the mutant, and the violation; null if the mutant survived. */
+  /**
+   * The first failing seed and the invariant that it violated, or null if no seed detected the bug.
+   */
   readonly found: { readonly seed: number; readonly rule: string } | null
   /** How many seeds were run. */
   readonly seeds: number
   readonly seconds: number
 }
 
-/** A timeout is treated as an infinite loop and counts as killing the mutant. */
+/**
+ * Time limit per seed. A mutant that exceeds it is assumed to be in an infinite loop, and counts as
+ * killed.
+ */
 const SEED_TIMEOUT_MS = 120_000
 
 export async function simulateMutant(
@@ -23,15 +28,15 @@ export async function simulateMutant(
   const startedAt = performance.now()
   let next = 1
   const limits = { timeoutMs: SEED_TIMEOUT_MS, threads: workers }
-  const broken: { readonly seed: number; readonly rule: string }[] = []
+  const failures: { readonly seed: number; readonly rule: string }[] = []
   const work = async (): Promise<void> => {
     const thread = new Worker(worker, { workerData: { machine: mutation.machine, traceLines: 0 } })
     try {
-      while (broken.length === 0 && next <= seeds) {
+      while (failures.length === 0 && next <= seeds) {
         const seed = next
         next += 1
         const rule = await violationOf(thread, seed, limits)
-        if (rule !== null) broken.push({ seed, rule })
+        if (rule !== null) failures.push({ seed, rule })
       }
     } finally {
       await thread.terminate()
@@ -40,11 +45,14 @@ export async function simulateMutant(
   await Promise.all(Array.from({ length: workers }, work))
   const seconds = (performance.now() - startedAt) / 1000
   // Report the lowest failing seed, regardless of completion order.
-  const [found = null] = broken.sort((a, b) => a.seed - b.seed)
+  const [found = null] = failures.sort((a, b) => a.seed - b.seed)
   return { mutation, found, seeds: next - 1, seconds }
 }
 
-/** Returns the invariant that a seed violates, or null. A worker crash counts as a violation. */
+/**
+ * Runs one seed and returns the name of the violated invariant, or null if the run passed. A worker
+ * crash counts as a violation.
+ */
 async function violationOf(thread: Worker, seed: number, limits: Limits): Promise<string | null> {
   try {
     const { violation } = await runSeed(thread, seed, limits)

@@ -3,11 +3,14 @@ import type { Report } from './report.ts'
 import type { Machine } from './arguments.ts'
 import { runSeed } from './run-seed.ts'
 
-/** Detects infinite loops. Most seeds take under a second, and the slowest observed took 82 s. */
+/**
+ * Time limit per seed, to catch infinite loops. Most seeds take under a second, and the slowest so
+ * far took 82 s.
+ */
 const SEED_TIMEOUT_MS = 300_000
 
-/** Options that all seeds share. */
-export interface Setting {
+/** Options that apply to every simulation run. */
+export interface SeedOptions {
   readonly machine: Machine
   /** Number of trace lines to keep. */
   readonly traceLines: number
@@ -19,7 +22,7 @@ export interface Work {
   /** Returns the next seed, or null if there are no more seeds. */
   readonly next: () => number | null
   readonly workers: number
-  readonly setting: Setting
+  readonly setting: SeedOptions
   readonly done: (report: Report) => void
 }
 

@@ -1,4 +1,7 @@
-/** Worker thread that simulates each seed it receives and posts a report. */
+/**
+ * Worker thread entry point. It receives seeds from the parent thread, runs a simulation for each
+ * seed, and sends back a report.
+ */
 import { parentPort, workerData } from 'node:worker_threads'
 import { simulate, type StorageWorld, type TransportWorld } from '@coracle/simulator'
 import { memoryDisk } from '@coracle/storage-memory'
@@ -10,12 +13,12 @@ import { simulateMistakes } from './replicas/mistakes.ts'
 import { simulateReplicas } from './replicas/simulate.ts'
 import type { Report } from './report.ts'
 import { simulateTables } from './tables/simulate.ts'
-import type { Setting } from './threads.ts'
+import type { SeedOptions } from './threads.ts'
 
 // Skip stack trace capture, because injected faults cause thousands of expected errors.
 Error.stackTraceLimit = 0
 
-const { machine, traceLines, memoryStorage, memoryTransport } = workerData as Setting
+const { machine, traceLines, memoryStorage, memoryTransport } = workerData as SeedOptions
 
 const how = {
   traceLines,
@@ -35,7 +38,7 @@ function run(seed: number): Promise<Report> {
 parentPort?.on('message', (seed: number) => {
   run(seed).then(
     (report) => parentPort?.postMessage(report),
-    // The unhandled rejection terminates the worker and propagates the error to the parent thread.
+    // Rethrow to crash the worker. The parent thread then receives the error as an `error` event.
     (error: unknown) => {
       throw error
     },

@@ -2,7 +2,7 @@ import type { Violation } from '@coracle/simulator'
 import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/world'
 import type { Report } from './report.ts'
 
-/** How long a fault-free cluster may take to make progress, in election timeouts. */
+/** Time limit for `eventually()`, in election timeouts. */
 const LIVENESS_TIMEOUTS = 100
 
 /** The clock, trace and statistics for one run. */
@@ -47,7 +47,7 @@ export class RecordedWorld {
   async eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
     const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.#timing.electionMs
     while (!(await isTrue())) {
-      if (this.clock.now >= deadline) this.violated('liveness', `it never happened that ${what}`)
+      if (this.clock.now >= deadline) this.violated('liveness', `timed out waiting until ${what}`)
       await this.clock.sleep(this.#timing.tickMs)
     }
   }

@@ -1,7 +1,7 @@
 import type { MemberOptions } from '@coracle/cluster'
 import { expect, test } from 'vitest'
 import { AddressNetwork } from '../src/operator/address-network.ts'
-import { found } from '../src/operator/bootstraps.ts'
+import { bootstrap } from '../src/operator/bootstraps.ts'
 import { Deployment } from '../src/operator/deployment.ts'
 import type { Host } from '../src/operator/host.ts'
 import { restartEach } from '../src/operator/rollouts.ts'
@@ -17,8 +17,8 @@ async function runScript(voters: number, script: Script): Promise<void> {
   const deployment = new Deployment('a', world, new AddressNetwork(world))
   deployment.voters = voters
   const run = async (): Promise<void> => {
-    await found(deployment)
-    await deployment.whole()
+    await bootstrap(deployment)
+    await deployment.waitUntilHealthy()
     const leader = deployment.hosts.find(leads)!
     await script(
       deployment,
@@ -33,7 +33,7 @@ function leads({ member }: Host): boolean {
   return member?.node.status().role === 'leader'
 }
 
-test('preserves the quorum when a leader shuts down immediately after its election', () =>
+test('the cluster keeps its quorum when a newly elected leader shuts down', () =>
   runScript(5, async (deployment, leader, [successor, ...others]) => {
     const { world } = deployment
     await deployment.retire(others.slice(0, 2))
@@ -45,10 +45,12 @@ test('preserves the quorum when a leader shuts down immediately after its electi
 
 test('a restarted voter is not demoted when another voter is replaced', () =>
   runScript(3, async (deployment, leader, [restarted, replaced]) => {
-    // A voter that is not an initial member (`founders`) is demoted as soon as it shuts down.
+    // Clear the `founders` option. A voter that is not listed there is demoted as soon as it shuts
+    // down.
     deployment.founders = []
     await restartEach(deployment, [restarted!])
-    // Add a learner, because otherwise a voter does not notify the leader when it shuts down.
+    // Add a learner. A voter announces its shutdown to the leader only if the cluster has a
+    // learner.
     const learners = deployment.addHosts(1)
     await deployment.startAll(learners)
     await deployment.retire(learners)
@@ -65,14 +67,14 @@ test('a restarted voter is not demoted when another voter is replaced', () =>
       }),
     }
     deployment.start(restarted!, options)
-    await deployment.world.eventually('it has restarted', () => restarted!.member !== null)
+    await deployment.world.eventually('the member restarted', () => restarted!.member !== null)
     deployment.drop(replaced!)
     await deployment.startAll(deployment.addHosts(1))
-    deployment.checkVotersRun('after the start of the successor')
+    deployment.checkVotersRunning('after the replacement started')
     expect(deployment.membership?.voters).toContain(restarted!.member!.node.id)
   }))
 
-test('is deterministic for a given seed', async () => {
+test('the operator simulation is deterministic for a given seed', async () => {
   const run = () => simulateOperator({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())
 })

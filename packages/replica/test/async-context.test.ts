@@ -1,4 +1,4 @@
-/** Each callback must run in the `AsyncLocalStorage` context in which it was passed to the API. */
+/** Tests which `AsyncLocalStorage` context is active in commands, migrations and selectors. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { memoryStorage } from '@coracle/storage-memory'
 import { expect, test } from 'vitest'
@@ -12,7 +12,7 @@ function asEach<Result>(action: () => Result): Result[] {
   return USERS.map((name) => user.run(name, action))
 }
 
-test('runs commands and wallClock in the async context of startReplica', async () => {
+test('commands run in the async context in which the replica was started', async () => {
   const seen = new Set<unknown>()
   const note = (): number => seen.add(user.getStore()).size
   const machine = defineMachine({ initial: () => ({}), commands: { note } })
@@ -23,7 +23,7 @@ test('runs commands and wallClock in the async context of startReplica', async (
   expect([...seen]).toEqual(['service'])
 })
 
-test("runs migrations in the async context of startReplica, and selectors in the caller's context", async () => {
+test('a read passes its async context to the selector but not to the migration', async () => {
   const seen = new Set<unknown>()
   const next = defineMachine({
     version: 2,
@@ -40,7 +40,7 @@ test("runs migrations in the async context of startReplica, and selectors in the
   expect([...seen]).toEqual(['service'])
 })
 
-test("runs a shared selector in each watcher's own async context", async () => {
+test('runs a selector in the async context of the watch() call', async () => {
   const replica = await start(counter, { storage: memoryStorage() })
   const selector = ({ count }: Count): string => `${user.getStore()} ${count}`
   const watches = asEach(() => replica.watch(selector)[Symbol.asyncIterator]())

@@ -16,9 +16,8 @@ const DISKS: Record<string, (location: string) => { open(): Storage }> = {
   level: (location) => ({ open: () => levelStorage({ location, fsync: false }) }),
 }
 
-// TLS is disabled here and covered by the @coracle/cluster tests. All members share one event loop,
-// so on a slow machine the per-request handshakes would exceed the election timeout and prevent a
-// stable leader.
+// The transports run without TLS, which the @coracle/cluster tests cover. All members share one
+// event loop here, so on a slow machine TLS handshakes would cause election timeouts.
 const NETWORKS = {
   memory: () => ({ network: inProcessNetwork(memoryNetwork()) }),
   TCP: () => ({ insecure: true, transport: tcpTransport }),
@@ -27,7 +26,7 @@ const NETWORKS = {
 
 describe.each(Object.entries(DISKS))('on %s storage', (_, diskAt) => {
   test.each(Object.entries(NETWORKS))(
-    'over the %s transport, applies calls exactly once despite restarts and disk loss',
+    'applies calls exactly once across restarts and disk loss (%s transport)',
     async (_, network) => {
       const founders = await freeAddresses(3)
       const options = { ...network(), founders, snapshotEntries: 20, keepEntries: 2 }

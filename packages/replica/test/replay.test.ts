@@ -6,7 +6,7 @@ import { type ReplayFacts, type Finding, classifyReplay } from '../src/local/rep
 import { defineMachine, type Machine, Versions } from '../src/machine.ts'
 import { DEFAULT_LIMITS, resolveSettings } from '../src/options.ts'
 import type { Batch, Entry, Register } from '../src/state/entries.ts'
-import { sumOutcomes } from '../src/state/outcome.ts'
+import { checksumOutcomes } from '../src/state/outcome.ts'
 import { describeRelease } from '../src/state/release.ts'
 import { counter } from './support.ts'
 
@@ -39,7 +39,11 @@ const CALL: Batch = {
   seed: 0,
   calls: [['add', null]],
 }
-const RECEIPT: Entry = { type: 'receipt', session: 2, receipts: [0, sumOutcomes([undefined])] }
+const CHECKSUM: Entry = {
+  type: 'receipt',
+  session: 2,
+  receipts: [0, checksumOutcomes([undefined])],
+}
 
 function create(machine: Machine): LocalState {
   const versions = new Versions(machine)
@@ -53,8 +57,9 @@ async function apply(local: LocalState, first: number, entries: readonly Entry[]
 }
 
 /**
- * Restarts member `a` from a snapshot, replays the entries and returns the verification result.
- * `snapshot` selects whether the snapshot was taken while idle or at shutdown.
+ * Restarts member `a` with changed code and replays the entries on top of a snapshot. Returns the
+ * reason to distrust the resulting state, if any. Pass `'final'` to use a snapshot taken at
+ * shutdown.
  */
 async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   const [before, after] = [create(previous), create(edited)]
@@ -67,18 +72,18 @@ async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   return after.divergence.finding?.doubt
 }
 
-test('allows changed code to replay an unacknowledged call after a clean shutdown', async () => {
+test('new code may replay a call that was still in flight during a clean shutdown', async () => {
   expect(await doubtAfter('final', CALL)).toBe('unverified')
   expect(await doubtAfter('at rest', CLOSE, CALL)).toBe('unverified')
 })
 
-test('does not allow changed code to replay a call after a crash', async () => {
+test('new code may not replay a call after a crash', async () => {
   expect(await doubtAfter('at rest', CALL)).toBe('contradicted')
 })
 
-test('does not allow changed code to replay a call whose result another member already returned', async () => {
-  expect(await doubtAfter('final', CALL, RECEIPT)).toBe('contradicted')
-  expect(await doubtAfter('at rest', CLOSE, CALL, RECEIPT)).toBe('contradicted')
+test('new code may not replay a call that has already returned a result', async () => {
+  expect(await doubtAfter('final', CALL, CHECKSUM)).toBe('contradicted')
+  expect(await doubtAfter('at rest', CLOSE, CALL, CHECKSUM)).toBe('contradicted')
 })
 
 const CONSISTENT: ReplayFacts = {
@@ -113,6 +118,6 @@ test.each<[Partial<ReplayFacts>, Finding['doubt'] | undefined]>([
   [{ ...EDITED, membersDisagreed: true }, 'unverified'],
   [{ wasTransferred: true, matchesChecksum: true }, 'unverified'],
   [{ matchesChecksum: false }, 'unverified'],
-])('given the observations %o, classifies the replayed state as %s', (facts, doubt) => {
+])('classifyReplay(%o) reports %s', (facts, doubt) => {
   expect(classifyReplay({ ...CONSISTENT, ...facts })?.doubt).toBe(doubt)
 })

@@ -1,12 +1,15 @@
 import { type Deployment, failureOf } from './deployment.ts'
 
 /**
- * Enough writers to exceed the leader's limit on unacknowledged appends, and to send several
- * commands per tick.
+ * Number of concurrent writers. It is high enough to fill the leader's window of in-flight
+ * AppendEntries messages and to propose several commands per tick.
  */
 const WRITERS = 56
 const COMMAND = new Uint8Array(1_000)
-/** Two heartbeat intervals, expressed in election timeouts. */
+/**
+ * Maximum time for a new commit index to reach the followers, in election timeouts. This equals two
+ * heartbeat intervals.
+ */
 const MAX_COMMIT_DELAY = 0.4
 
 /**
@@ -19,7 +22,7 @@ export async function createBacklog({ world, victim }: Deployment): Promise<void
   }
   for (let writer = 0; writer < WRITERS; writer++) {
     world.spawn(write())
-    await world.pass(0.03)
+    await world.sleepTimeouts(0.03)
   }
 }
 
@@ -30,11 +33,11 @@ export async function createBacklog({ world, victim }: Deployment): Promise<void
 export async function checkCommitDelay({ world, victim, healthy }: Deployment): Promise<void> {
   for (let sample = 0; sample < 10; sample++) {
     const { commitIndex = Infinity, peers = [] } = victim.node?.status() ?? {}
-    await world.pass(MAX_COMMIT_DELAY)
+    await world.sleepTimeouts(MAX_COMMIT_DELAY)
     for (const { id, address, node } of healthy) {
       const matchIndex = peers.find((peer) => peer.id === id)?.matchIndex ?? Infinity
       if ((node?.status().commitIndex ?? 0) < Math.min(commitIndex, matchIndex))
-        world.violated('commit index is not delayed', `${address} receives it behind the backlog`)
+        world.violated('commit index is not delayed', `the commit index reached ${address} late`)
     }
   }
 }

@@ -18,8 +18,8 @@ import type { World } from './world.ts'
 
 const CHUNK = new Uint8Array(2_000)
 /**
- * Maximum number of pending incoming snapshot transfers per node, including one that the node is
- * about to reject.
+ * Maximum number of snapshot transfers that may be pending at a receiver. Exceeding it fails the
+ * simulation. A transfer counts even if the receiver is about to reject it.
  */
 const MAX_PENDING_OFFERS = 5
 
@@ -38,10 +38,10 @@ export class Host {
   transfers = 0
   /** If set, outgoing snapshot connections are reset after this delay. */
   resetsTransfersAfterMs: number | null = null
-  /** Awaited before each received chunk of a snapshot. A rejection fails the transfer. */
+  /** Hook that runs before each incoming snapshot chunk. If it throws, the transfer fails. */
   beforeChunk: () => Promise<void> = async () => {}
-  /** Selects outgoing messages to drop silently. */
-  loses: (message: Message) => boolean = () => false
+  /** Returns true if an outgoing message should be silently dropped. */
+  shouldDrop: (message: Message) => boolean = () => false
   readonly #world: World
   readonly #founders: readonly string[]
   readonly #priority: number
@@ -152,7 +152,7 @@ export class Host {
             return receiving.finally(() => (offers -= 1))
           },
         }),
-      send: (message) => (this.loses(message) ? undefined : inner.send(message)),
+      send: (message) => (this.shouldDrop(message) ? undefined : inner.send(message)),
       setPeers: inner.setPeers.bind(inner),
       sendSnapshot: (message, open, { signal }) =>
         inner.sendSnapshot(message, open, { signal: this.#withReset(signal) }),

@@ -24,17 +24,20 @@ export class SustainedLoad {
     world.spawn(this.#run('reads', healthy, ELECTION_MS, (node) => node.read()))
   }
 
-  /** Checks the liveness properties for this many election timeouts. */
+  /**
+   * Checks the liveness invariants periodically. `timeouts` is the duration of the check, in
+   * election timeouts.
+   */
   async check(timeouts: number, maxElections: number): Promise<void> {
     const { world, healthy, term } = this.#deployment
     this.#strictFromMs = world.clock.now
     for (let passed = 0; passed < timeouts; passed++) {
-      await world.pass(1)
+      await world.sleepTimeouts(1)
       const elections = this.#deployment.term - term
       if (elections > maxElections)
         world.violated('elections stop', `${elections} elections under a constant fault`)
       if ([...this.#pending].some(({ atMs }) => world.clock.now - atMs > MAX_REQUEST_MS))
-        world.violated('every request completes', 'a request outlived its timeout')
+        world.violated('every request completes', 'a request did not complete within its timeout')
       for (const host of healthy) this.#checkLog(host)
     }
   }

@@ -1,7 +1,10 @@
 import type { Random } from '@coracle/simulator/world'
 
 export const ELECTION_MS = 1_000
-/** Bandwidth and data sizes are scaled down together to keep simulations fast. */
+/**
+ * Link bandwidth. It is unrealistically low so that small payloads can saturate a link, which keeps
+ * the simulation fast.
+ */
 export const BYTES_PER_MS = 20
 export const SNAPSHOT_BYTES = 10_000
 export const KEEP_ENTRIES = 16
@@ -9,7 +12,7 @@ export const KEEP_ENTRIES = 16
 export interface Load {
   readonly writers: number
   readonly commandBytes: number
-  /** Minimum interval between a writer's requests, measured start to start. */
+  /** Each writer starts at most one request per interval. */
   readonly intervalMs: number
 }
 
@@ -18,20 +21,23 @@ export const LOADS: Readonly<
 > = {
   light: { writers: 2, commandBytes: 2_000, intervalMs: 1_000 },
   'small commands': { writers: 6, commandBytes: 20, intervalMs: 0 },
-  // The next two workloads saturate the network. Each queues enough data to keep a link busy for
-  // two election timeouts.
+  // The `saturating` and `large commands` workloads overload the network. Their queued data takes
+  // two election timeouts to transmit.
   saturating: { writers: 5, commandBytes: 8_000, intervalMs: 0 },
   'large commands': { writers: 1, commandBytes: 40_000, intervalMs: 0 },
 }
 
 export interface Plan {
   readonly scenario: string
-  /** Selects `startNode` from raft-core or `startMember` from cluster. */
+  /**
+   * The API under test: `startNode` from `@coracle/raft-core` or `startMember` from
+   * `@coracle/cluster`.
+   */
   readonly product: 'node' | 'cluster'
   readonly voters: number
   /** The initial role of the faulty member. */
   readonly victim: 'leader' | 'follower' | 'learner'
-  /** The leader priority of the faulty member, followed by the priority of every other member. */
+  /** Leader election priorities, as `[faulty member, healthy members]`. */
   readonly priorities: readonly [number, number]
   readonly tickMs: number
   readonly roundTripMs: number

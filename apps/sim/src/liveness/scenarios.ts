@@ -3,15 +3,21 @@ import { checkCommitDelay, createBacklog } from './backlog.ts'
 import { type Deployment, failureOf } from './deployment.ts'
 import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
 
-/** A persistent fault that leaves a healthy majority. Durations are in election timeouts. */
+/**
+ * A test scenario in which one member has a persistent fault while the majority stays healthy.
+ * Durations are measured in election timeouts.
+ */
 export interface Scenario {
   /** Simulation parameters that must have fixed values in this scenario. */
   readonly plan?: Partial<Plan>
-  /** Grace period before the checks start. Default: 15. */
-  readonly settling?: number
-  /** Duration of the checks. Default: 20. */
+  /**
+   * Time that the cluster gets to stabilise before the liveness checks start. Default: 15 election
+   * timeouts.
+   */
+  readonly gracePeriod?: number
+  /** How long the liveness checks run. Default: 20 election timeouts. */
   readonly duration?: number
-  /** Maximum number of elections during the checks. Default: 0. */
+  /** Maximum number of elections allowed while the liveness checks run. Default: 0. */
   readonly maxElections?: number
   inject(deployment: Deployment): Promise<void> | void
   /** Checks the final state of the faulty member. */
@@ -25,18 +31,18 @@ const EQUAL = { priorities: [1, 1] } as const
 const LIGHT_LOAD = { ...EQUAL, load: 'light' } as const
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  'no fault': { plan: EQUAL, settling: 0, inject() {} },
+  'no fault': { plan: EQUAL, gracePeriod: 0, inject() {} },
   'member is down': { inject: ({ victim }) => victim.crash() },
   'member receives nothing': { inject: (deployment) => deployment.cut('incoming') },
   'member sends nothing': { inject: (deployment) => deployment.cut('outgoing') },
 
   'leader of distant followers is down': {
     plan: { ...EQUAL, victim: 'leader', voters: 3, roundTripMs: 500 },
-    settling: 0,
+    gracePeriod: 0,
     async inject(deployment) {
       const { world, victim, term } = deployment
       victim.crash()
-      await world.pass(10)
+      await world.sleepTimeouts(10)
       if (deployment.term > term + 2) world.violated('elections stop', 'the vote split repeatedly')
     },
   },
@@ -51,18 +57,18 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 
   'learner is removed while it is down': {
     plan: { victim: 'learner' },
-    settling: 0,
+    gracePeriod: 0,
     async inject(deployment) {
       const { victim, world } = deployment
       victim.crash()
       await deployment.atLeader((node) =>
         node.changeMembership([{ type: 'remove', id: victim.id }]),
       )
-      await world.pass(3)
+      await world.sleepTimeouts(3)
       victim.start()
     },
     verify({ world, victim }) {
-      if (!victim.isRemoved) world.violated('removed member stops', 'the learner still runs')
+      if (!victim.isRemoved) world.violated('removed member stops', 'the learner is still running')
     },
   },
 
@@ -75,13 +81,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     inject: slowDownDisk,
     verify({ world, victim, leader }) {
       if (leader === victim)
-        world.violated('leadership transfers complete', 'the slow member still leads')
+        world.violated('leadership transfers complete', 'the slow member is still the leader')
     },
   },
 
   'leadership is transferred behind a backlog': {
     plan: { ...EQUAL, victim: 'follower', load: 'saturating', roundTripMs: 80 },
-    settling: 0,
+    gracePeriod: 0,
     duration: 5,
     inject() {},
     async verify({ world, victim, leader }) {
@@ -91,8 +97,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 
   /**
-   * Some elections are unavoidable, because the cluster cannot predict the crashes. Backing off
-   * between leadership transfers only makes elections less frequent.
+   * This scenario allows a few elections. The cluster keeps transferring leadership to the
+   * highest-priority member, which then crashes. Backoff slows this cycle down but cannot stop it.
    */
   'preferred member crashes whenever it leads': {
     plan: {
@@ -103,7 +109,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       tickMs: 200,
       roundTripMs: 2,
     },
-    settling: 60,
+    gracePeriod: 60,
     duration: 30,
     maxElections: 4,
     inject({ world, victim, healthy }) {
@@ -121,7 +127,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 
   'leader probes its followers while large entries are in transit': {
     plan: { ...EQUAL, victim: 'leader', load: 'large commands' },
-    settling: 12,
+    gracePeriod: 12,
     inject({ world, victim, healthy }) {
       world.clock.after(2.5 * ELECTION_MS, () => {
         for (const { id } of healthy) world.network.handlersOf(victim.id)?.onUnreachable(id)
@@ -139,7 +145,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       hasBulkLane: true,
       snapshotEntries: 1_000,
     },
-    settling: 0,
+    gracePeriod: 0,
     duration: 5,
     inject: createBacklog,
     verify: checkCommitDelay,
@@ -153,9 +159,9 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     plan: { ...LIGHT_LOAD, victim: 'leader' },
     // Allow extra time. If the healthy members split the vote, the faulty leader can be re-elected
     // because its log is longer.
-    settling: 35,
+    gracePeriod: 35,
     inject({ world, victim, healthy }) {
-      victim.loses = ({ type }) => type === 'append-entries'
+      victim.shouldDrop = ({ type }) => type === 'append-entries'
       const reconnect = (): void => {
         for (const { id } of healthy) world.network.handlersOf(victim.id)?.onUnreachable(id)
         world.clock.after(4 * ELECTION_MS, reconnect)
@@ -168,15 +174,15 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'read index requests are lost': loseOccasionally('read-index'),
 
   'snapshot receiver stalls permanently': {
-    settling: 5,
+    gracePeriod: 5,
     duration: 35,
     inject: (deployment) => receiveSnapshot(deployment, never),
   },
 
   'snapshot receiver is slower than the writes': {
-    settling: 5,
+    gracePeriod: 5,
     duration: 35,
-    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.pass(12)),
+    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.sleepTimeouts(12)),
   },
 
   'snapshot receiver fails every transfer': {
@@ -214,7 +220,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       return receiveSnapshot(deployment, async () => {
         if (paused === victim.transfers) return
         paused = victim.transfers
-        await world.pass(32)
+        await world.sleepTimeouts(32)
       })
     },
     verify: (deployment) => checkCaughtUp(deployment, 2),
@@ -230,7 +236,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'snapshot transfer is slow': {
     plan: { ...LIGHT_LOAD, voters: 3, stateBytes: 120_000 },
     duration: 50,
-    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.pass(0.5)),
+    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.sleepTimeouts(0.5)),
     verify: (deployment) => checkCaughtUp(deployment, 1),
   },
 }
@@ -238,11 +244,11 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 function loseOccasionally(lostType: Message['type']): Scenario {
   return {
     plan: LIGHT_LOAD,
-    settling: 0,
+    gracePeriod: 0,
     inject({ world, healthy }) {
       for (const host of healthy) {
         let lostAtMs = -Infinity
-        host.loses = ({ type }) => {
+        host.shouldDrop = ({ type }) => {
           if (type !== lostType || world.clock.now < lostAtMs + 8 * ELECTION_MS) return false
           lostAtMs = world.clock.now
           return true

@@ -4,7 +4,7 @@ import { type Random, VirtualNetwork } from '@coracle/simulator/world'
 import { RecordedWorld } from '../world.ts'
 import { BYTES_PER_MS, ELECTION_MS, type Plan } from './plan.ts'
 
-/** A request between members needs a TCP and a TLS handshake first. */
+/** Round trips needed to open a connection: one for TCP and one for TLS. */
 const HANDSHAKE_ROUND_TRIPS = 2
 
 /**
@@ -46,11 +46,11 @@ export class World extends RecordedWorld {
   }
 
   /** Sleeps for the given number of election timeouts. */
-  pass(timeouts: number): Promise<void> {
+  sleepTimeouts(timeouts: number): Promise<void> {
     return this.clock.sleep(timeouts * ELECTION_MS)
   }
 
-  /** Creates the network adapter for a `cluster` member. */
+  /** Creates the simulated `Network` that is passed to `startMember`. */
   connect(attach: (id: NodeId) => Transport, isAlive: () => boolean): Network {
     return {
       attach: (endpoint) => {

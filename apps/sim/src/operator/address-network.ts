@@ -16,9 +16,12 @@ interface Listener {
 export class AddressNetwork {
   /** DNS names that resolve to multiple addresses. */
   readonly services: Map<string, () => readonly string[]> = new Map()
-  /** Stale DNS records, mapping a name to the wrong address. */
+  /** Stale DNS records. Each record maps a host name to an outdated address. */
   readonly staleNames: Map<string, string> = new Map()
-  /** Number of delivered requests. Each would cost a TLS handshake in production. */
+  /**
+   * Number of requests delivered. Scenarios check this count because each request costs a TLS
+   * handshake in production.
+   */
   requests = 0
   readonly #world: World
   readonly #listeners = new Map<string, Listener>()
@@ -71,7 +74,10 @@ export class AddressNetwork {
     const { clock, random, plan, tally } = this.#world
     let peers = new Map<NodeId, string>()
     const arrivalsMs = new Map<NodeId, number>()
-    /** Like a real transport handshake, reject a peer with an unexpected node ID. */
+    /**
+     * Treat the peer as unreachable if a different node is listening at its address. A real
+     * transport checks the node ID during the handshake.
+     */
     const reach = (id: NodeId): Listener | undefined => {
       const listener = this.#reach(own, peers.get(id) ?? '')
       return listener?.endpoint.id === id ? listener : undefined
@@ -97,14 +103,14 @@ export class AddressNetwork {
       },
       sendSnapshot: (message, open, { signal }) =>
         new Promise((resolve, reject) => {
-          const fail = (): void => reject(new Error('the connection has ended'))
+          const fail = (): void => reject(new Error('the connection was closed'))
           const receiver = reach(message.to)
           if (!receiver?.handlers) return fail()
           receiver.transfers.add(fail)
           signal.addEventListener('abort', fail)
           receiver.handlers
             .onSnapshot(message, (held) =>
-              this.#isListening(own) ? open(held) : Promise.reject(new Error('the sender is gone')),
+              this.#isListening(own) ? open(held) : Promise.reject(new Error('the sender is down')),
             )
             .finally(() => signal.removeEventListener('abort', fail))
             .then(resolve, reject)
@@ -116,17 +122,17 @@ export class AddressNetwork {
   #request(own: Listener, address: string, request: string): Promise<string> {
     const { clock, plan } = this.#world
     return new Promise((resolve, reject) => {
-      const answer = (ms: number, settle: () => void): void =>
+      const respond = (ms: number, settle: () => void): void =>
         clock.after(ms, () => this.#deliver(own, settle))
-      const refuse = (why: string): void => answer(this.#delay(), () => reject(new Error(why)))
-      answer(own.endpoint.timeoutMs, () => reject(new Error('timed out')))
+      const refuse = (why: string): void => respond(this.#delay(), () => reject(new Error(why)))
+      respond(own.endpoint.timeoutMs, () => reject(new Error('timed out')))
       clock.after(this.#delay(), () => {
         const receiver = this.#reach(own, address)
         if (receiver === undefined) return plan.hasBlackHoles ? undefined : refuse('refused')
         this.requests += 1
         this.#deliver(receiver, () => {
           receiver.endpoint.reply(request).then(
-            (reply) => this.#isListening(receiver) && answer(this.#delay(), () => resolve(reply)),
+            (reply) => this.#isListening(receiver) && respond(this.#delay(), () => resolve(reply)),
             (error: Error) => refuse(error.message),
           )
         })

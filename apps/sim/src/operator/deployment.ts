@@ -5,10 +5,16 @@ import { Host } from './host.ts'
 import { encodeCall } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
-/** Request deadline, in election timeouts. Exceeding it indicates that the cluster lost quorum. */
+/**
+ * Request deadline during a rollout, in election timeouts. If a request takes longer, the cluster
+ * is assumed to have lost quorum.
+ */
 const CALL_TIMEOUTS = 4
 
-/** A group of hosts with shared options, and the invariant checks for that group. */
+/**
+ * The hosts of one simulated cluster. Provides methods to start and stop hosts and to check cluster
+ * invariants.
+ */
 export class Deployment {
   readonly name: string
   readonly world: World
@@ -18,11 +24,14 @@ export class Deployment {
   founders: readonly string[] = []
   /** The expected steady-state number of voters. */
   voters = 3
-  /** Options for members started from now on. */
+  /**
+   * Timeouts for replacing and removing unresponsive members. A change takes effect when a member
+   * next starts.
+   */
   policy: Pick<ClusterOptions, 'replaceAfterMs' | 'removeAfterMs'> = {}
   clusterId: number | null = null
   /** The highest sequence number issued so far. */
-  tickets = 0
+  lastSequence = 0
   #calls = 0
   #hostCount = 0
 
@@ -44,13 +53,13 @@ export class Deployment {
     return statuses.sort((a, b) => b.membershipIndex - a.membershipIndex)[0]?.membership
   }
 
-  drawAddress(): string {
+  nextAddress(): string {
     this.#hostCount += 1
     return `${this.name}${String(this.#hostCount).padStart(2, '0')}`
   }
 
   /** Creates a host without adding it to the deployment. */
-  createHost(address: string = this.drawAddress()): Host {
+  createHost(address: string = this.nextAddress()): Host {
     return new Host(address, this.world, this.addresses)
   }
 
@@ -90,13 +99,13 @@ export class Deployment {
     const spread = random.pick([0, 0.3])
     for (const host of random.shuffle(hosts)) {
       this.start(host)
-      await this.world.pass(spread * random.next())
+      await this.world.sleepTimeouts(spread * random.next())
     }
   }
 
   /** Resolves once all hosts are ready and the cluster has the expected voters. */
-  async whole(): Promise<void> {
-    await this.world.eventually(`${this.name} is whole with ${this.voters} voters`, () => {
+  async waitUntilHealthy(): Promise<void> {
+    await this.world.eventually(`${this.name} is healthy with ${this.voters} voters`, () => {
       if (!this.hosts.every(({ member }) => member?.health().isReady)) return false
       const { voters = [], outgoing = [] } = this.membership ?? {}
       const voting = this.hosts.filter(({ member }) => voters.includes(member?.node.id ?? ''))
@@ -115,20 +124,20 @@ export class Deployment {
     const { world } = this
     const command = encodeCall(256 * this.name.charCodeAt(0) + (this.#calls += 1))
     const sinceMs = world.clock.now
-    const ticket: { value?: number } = {}
+    const sequence: { value?: number } = {}
     let attempt: RunningMember<number> | null = null
-    await world.eventually('a call is answered', () => {
-      if (ticket.value !== undefined) return true
+    await world.eventually('a request succeeded', () => {
+      if (sequence.value !== undefined) return true
       if (mustSucceed && world.clock.now - sinceMs > CALL_TIMEOUTS * ELECTION_MS + TICK_MS)
-        world.violated('a rollout fails no call', `a call from ${sinceMs} ms has no answer`)
+        world.violated('a rollout fails no call', `a request sent at ${sinceMs} ms got no response`)
       const serving = this.hosts.flatMap(({ member }) => member ?? [])
-      const isPatient = world.random.chance(0.7)
-      if (serving.length === 0 || (isPatient && attempt !== null && serving.includes(attempt)))
+      const keepsWaiting = world.random.chance(0.7)
+      if (serving.length === 0 || (keepsWaiting && attempt !== null && serving.includes(attempt)))
         return false
       attempt = world.random.pick(serving)
       world.spawn(
         attempt.node.propose(command).then(
-          ({ result }) => (ticket.value = result),
+          ({ result }) => (sequence.value = result),
           (error: unknown) => {
             if (!(error instanceof RaftError)) throw error
             attempt = null
@@ -138,38 +147,44 @@ export class Deployment {
       return false
     })
     world.tally.acknowledged += 1
-    if (ticket.value !== (this.tickets += 1))
-      world.violated('exact count', `${this.name} gave ${ticket.value} for ${this.tickets}`)
+    if (sequence.value !== (this.lastSequence += 1))
+      world.violated(
+        'exact count',
+        `${this.name} returned ${sequence.value}, expected ${this.lastSequence}`,
+      )
   }
 
-  /** Runs a rollout under load. */
+  /** Runs `steps` while a client keeps sending requests. */
   async rollOut(steps: () => Promise<void>): Promise<void> {
     const { world } = this
     const progress = { isOver: false }
     const load = async (): Promise<void> => {
       while (!progress.isOver) {
         await this.call({ mustSucceed: world.plan.loss === 0 })
-        await world.pass(0.5)
+        await world.sleepTimeouts(0.5)
       }
     }
     await Promise.all([load(), steps().then(() => (progress.isOver = true))])
   }
 
-  /** Checks that every voter is running at this stage of a rollout. */
-  checkVotersRun(moment: string): void {
+  /** Reports an invariant violation if any voter is not running. */
+  checkVotersRunning(moment: string): void {
     if (this.world.plan.loss > 0) return
     const { voters = [], peers = [] } = this.membership ?? {}
     const absent = peers.find(
       ({ id }) => voters.includes(id) && !this.hosts.some(({ member }) => member?.node.id === id),
     )
     if (absent !== undefined)
-      this.world.violated('a rollout keeps the tolerance', `${absent.address} votes ${moment}`)
+      this.world.violated(
+        'a rollout keeps the tolerance',
+        `${absent.address} is down but still a voter ${moment}`,
+      )
   }
 
   #checkCluster({ address }: Host, member: RunningMember<number>): void {
     const { clusterId } = member.health()
     this.clusterId ??= clusterId
     if (clusterId !== null && clusterId !== this.clusterId)
-      this.world.violated('one cluster', `${address} serves another cluster than ${this.name}`)
+      this.world.violated('one cluster', `${address} is not in cluster ${this.name}`)
   }
 }

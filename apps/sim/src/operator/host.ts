@@ -12,15 +12,15 @@ export class Host {
   zone: string | undefined
   /** The running member, or null while it is starting, closing or stopped. */
   member: RunningMember<number> | null = null
-  /** The error code from the last process exit. */
-  refusal: string | null = null
-  /** Warnings and errors reported by the latest process. */
+  /** The error code that the member's process exited with, or null if it did not fail. */
+  errorCode: string | null = null
+  /** Warnings and errors that the member has logged since it last started. */
   warnings: string[] = []
   /**
-   * Set if the host is deliberately misconfigured, in which case the cluster is allowed to reject
-   * it.
+   * Whether the cluster is allowed to reject this host. Scenarios set this flag when they
+   * misconfigure the host on purpose.
    */
-  mayBeRefused = false
+  mayBeRejected = false
   readonly #world: World
   readonly #addresses: AddressNetwork
   #process: object | null = null
@@ -45,7 +45,7 @@ export class Host {
     const isAlive = (): boolean => this.#process === process
     const { address } = this
     this.#process = process
-    this.refusal = null
+    this.errorCode = null
     this.warnings = []
     world.tally.lives += 1
     world.record('operator: start', address)
@@ -62,8 +62,8 @@ export class Host {
         requestTimeoutTicks: 12,
         snapshotEntries: world.plan.snapshotEntries,
         keepEntries: 2,
-        // Effectively disable the automatic replacement of unresponsive voters, because rollouts
-        // must work without it.
+        // Use a very long timeout, so that unresponsive voters are never replaced automatically.
+        // Rollouts must work without that feature.
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
         log: ({ level, type, message }) => {
@@ -91,15 +91,15 @@ export class Host {
   }
 
   /**
-   * Simulates a blocked event loop. The caller resumes before any pending timer or message is
-   * processed.
+   * Simulates a blocked event loop by suspending the host's timers and incoming messages. Resolves
+   * just before the host resumes.
    */
   async stall(timeouts: number): Promise<void> {
     const world = this.#world
     world.record('operator: stall', this.address)
     this.#stalledUntilMs = world.clock.now + timeouts * ELECTION_MS + 1e-3
     this.#addresses.stall(this.address, this.#stalledUntilMs)
-    await world.pass(timeouts)
+    await world.sleepTimeouts(timeouts)
   }
 
   /** Blocks all disk writes until the returned function is called. */
@@ -153,16 +153,16 @@ export class Host {
     this.kill()
     if (cause === null) return
     this.warnings.push(cause.message)
-    this.refusal = 'code' in cause ? String(cause.code) : cause.name
-    this.#world.record(`ending: ${this.refusal}`, `${this.address}: ${cause.message}`)
-    if (!this.mayBeRefused || !['WRONG_STORAGE', 'REMOVED'].includes(this.refusal))
+    this.errorCode = 'code' in cause ? String(cause.code) : cause.name
+    this.#world.record(`ending: ${this.errorCode}`, `${this.address}: ${cause.message}`)
+    if (!this.mayBeRejected || !['WRONG_STORAGE', 'REMOVED'].includes(this.errorCode))
       this.#world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
   }
 }
 
 /**
- * Creates an environment whose timers first fire after a full interval, like real timers. Some
- * cluster logic depends on this timing.
+ * Creates a simulated environment for a member. As with `setInterval`, a periodic timer waits one
+ * full interval before it first fires. The cluster code relies on that delay.
  */
 export function createEnvironment(
   { clock, random }: Pick<World, 'clock' | 'random'>,

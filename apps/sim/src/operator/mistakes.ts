@@ -1,17 +1,17 @@
 /**
- * Operator errors. The affected member must fail or wait safely, and the recovery procedure must
- * work.
+ * Scenarios in which the operator makes a mistake. The misconfigured member must exit or wait
+ * without harming the cluster, and the recovery procedure must work.
  */
 import { recoverMember } from '@coracle/cluster'
-import { found, restore, runAlone } from './bootstraps.ts'
+import { bootstrap, restore, runStandalone } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'
 
 export const MISTAKES: Readonly<Record<string, Operation>> = {
   /**
-   * Starts clones of some or all members while the originals are running, with the same or
-   * different options.
+   * Copies the data directories of one or more members to new hosts, and starts the copies while
+   * the originals are running. The copies must be rejected.
    */
   async 'copy directories'(deployment) {
     const { world, addresses } = deployment
@@ -25,23 +25,27 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
       copies.push(copy)
     }
     const founders = copies.map(({ address }) => address)
-    const isCutOff = copies.length === 1 && world.plan.loss === 0 && world.random.chance(0.5)
-    if (isCutOff) {
-      // Partition the clone from the original only. Both can still reach the other members.
+    const isPartitioned = copies.length === 1 && world.plan.loss === 0 && world.random.chance(0.5)
+    if (isPartitioned) {
+      // Block traffic between the clone and the original member. Both can still reach the rest of
+      // the cluster.
       addresses.cut(founders[0] ?? '', originals[0]?.address ?? '')
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
     }
     for (const copy of copies) {
-      copy.mayBeRefused = true
+      copy.mayBeRejected = true
       deployment.start(copy, copies.length > 1 ? { founders } : deployment.options)
     }
-    if (isCutOff) await world.pass(8)
+    if (isPartitioned) await world.sleepTimeouts(8)
     addresses.heal()
-    await awaitRefusals(copies, deployment)
+    await awaitRejections(copies, deployment)
   },
 
-  /** A clone replaces a stopped member, and then the original restarts. */
-  async 'return after a copy'(deployment) {
+  /**
+   * A member is stopped and replaced by a host with a copy of its disk. When the original host
+   * restarts, it must be rejected.
+   */
+  async 'restart a member after its clone replaced it'(deployment) {
     const original = deployment.world.random.pick(deployment.hosts)
     await original.close()
     deployment.drop(original)
@@ -50,21 +54,24 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     deployment.founders = []
     await deployment.startAll([copy])
     await deployment.call({ mustSucceed: false })
-    original.mayBeRefused = true
+    original.mayBeRejected = true
     deployment.start(original)
-    await awaitRefusals([original], deployment)
+    await awaitRejections([original], deployment)
   },
 
-  async 'add a member that ran alone'(deployment) {
+  async 'add a member with standalone data'(deployment) {
     const host = deployment.createHost()
-    await runAlone(host, deployment)
-    host.mayBeRefused = true
+    await runStandalone(host, deployment)
+    host.mayBeRejected = true
     deployment.start(host)
-    await awaitRefusals([host], deployment)
+    await awaitRejections([host], deployment)
   },
 
-  /** The initial members restart with empty disks after other members replaced them as voters. */
-  async 'founders return empty'(deployment) {
+  /**
+   * Three new members take over as voters. The original members then restart with empty disks, and
+   * must rejoin the cluster instead of bootstrapping a new one.
+   */
+  async 'initial members restart with empty disks'(deployment) {
     const { world, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false
     const founders = hosts.slice()
@@ -72,19 +79,19 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await deployment.startAll(added)
     for (const host of founders) await host.close()
     await deployment.call({ mustSucceed: false })
-    await world.pass(3 * world.random.next())
+    await world.sleepTimeouts(3 * world.random.next())
     for (const host of founders) host.wipe()
     await deployment.startAll(founders)
-    await deployment.whole()
+    await deployment.waitUntilHealthy()
     await deployment.retire(added)
     return undefined
   },
 
   /**
-   * Two of the initial members lose their data. At the same time, a stale DNS record for the
-   * remaining member points to a wiped member or to an extra pod.
+   * Two of the three members lose their data. Because of a stale DNS record, they reach an empty
+   * host when they try to contact the third member. They must not bootstrap a new cluster.
    */
-  async 'lose a majority, with a stale name'(deployment) {
+  async 'lose a majority with a stale DNS record'(deployment) {
     const { world, addresses, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false
     const sorted = hosts.toSorted((a, b) => a.address.localeCompare(b.address))
@@ -95,7 +102,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     const further = deployment.createHost()
     addresses.staleNames.set(survivor.address, world.random.pick([further, second]).address)
     await deployment.launch([first, second, further])
-    await world.pass(6)
+    await world.sleepTimeouts(6)
     further.kill()
     addresses.heal()
     await recoverMember({ storage: survivor.openDisk() })
@@ -104,7 +111,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * The operator runs quorum-loss recovery on one member, although the cluster still has a quorum.
+   * The operator runs disaster recovery on one member by mistake, while the rest of the cluster is
+   * healthy.
    */
   async 'recover by mistake'(deployment) {
     const { world } = deployment
@@ -114,21 +122,22 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await deployment.call({ mustSucceed: false })
     await recoverMember({ storage: host.openDisk() })
     deployment.start(host)
-    await world.pass(6)
-    if (host.member !== null) world.violated('one cluster', 'a recovered member serves beside it')
+    await world.sleepTimeouts(6)
+    if (host.member !== null)
+      world.violated('one cluster', 'a recovered member is serving alongside the original cluster')
     host.wipe()
     await deployment.startAll([host])
     return undefined
   },
 
   /**
-   * Two clusters use the same secret. Each starts a member at an address that the other cluster
-   * still lists as one of its own members.
+   * Two clusters share a secret, and one host from each swaps its address with the other. Each host
+   * then receives traffic meant for the other cluster, but must still join its own.
    */
   async 'swap addresses with another cluster'(deployment) {
     const { world, addresses } = deployment
-    const other = new Deployment(drawName(deployment), world, addresses)
-    await found(other)
+    const other = new Deployment(nextName(deployment), world, addresses)
+    await bootstrap(other)
     const pair = world.random.shuffle([deployment, other])
     const vacated: string[] = []
     for (const each of pair) {
@@ -144,37 +153,43 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
       // Temporarily make the host reachable only from the other cluster.
       for (const { address } of each.hosts) addresses.cut(address, host.address)
       each.start(host)
-      await world.pass(3)
+      await world.sleepTimeouts(3)
       addresses.heal()
-      await each.whole()
+      await each.waitUntilHealthy()
     }
     await other.call({ mustSucceed: false })
     for (const host of other.hosts) other.drop(host)
   },
 
-  /** A restored cluster runs alongside the original, which must reject the restored members. */
+  /**
+   * Restores a backup as a second cluster. A member of that cluster then tries to join the original
+   * cluster and must be rejected.
+   */
   async 'restore a backup'(deployment) {
     if (deployment.world.plan.loss > 0) return false
-    const restored = await restore(deployment, drawName(deployment))
-    await restored.whole()
+    const restored = await restore(deployment, nextName(deployment))
+    await restored.waitUntilHealthy()
     await restored.call({ mustSucceed: false })
     const stray = deployment.world.random.pick(restored.hosts)
     for (const host of restored.hosts) restored.drop(host)
-    stray.mayBeRefused = true
+    stray.mayBeRejected = true
     deployment.start(stray)
-    await awaitRefusals([stray], deployment)
+    await awaitRejections([stray], deployment)
     return undefined
   },
 }
 
-async function awaitRefusals(hosts: readonly Host[], { world }: Deployment): Promise<void> {
-  await world.eventually(`${hosts.map(({ address }) => address).join()} got a refusal`, () => {
-    const serving = hosts.find(({ member }) => member !== null)
-    if (serving !== undefined) world.violated('mistakes are refused', `${serving.address} serves`)
-    return hosts.every(({ refusal }) => refusal !== null)
-  })
+async function awaitRejections(hosts: readonly Host[], { world }: Deployment): Promise<void> {
+  await world.eventually(
+    `${hosts.map(({ address }) => address).join()} exited with an error`,
+    () => {
+      const serving = hosts.find(({ member }) => member !== null)
+      if (serving !== undefined) world.violated('mistakes are refused', `${serving.address} serves`)
+      return hosts.every(({ errorCode }) => errorCode !== null)
+    },
+  )
 }
 
-function drawName({ addresses }: Deployment): string {
+function nextName({ addresses }: Deployment): string {
   return String.fromCharCode('a'.charCodeAt(0) + addresses.services.size)
 }

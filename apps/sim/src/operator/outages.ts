@@ -6,8 +6,8 @@ import { ELECTION_MS } from './world.ts'
 
 export const OUTAGES: Readonly<Record<string, Operation>> = {
   /**
-   * After new hosts join, the old hosts shut down concurrently or sequentially, possibly after an
-   * event loop stall.
+   * Replaces all hosts. The new hosts join first, and then the old hosts shut down, either together
+   * or one by one. An old host may freeze briefly before it shuts down.
    */
   async 'switch to new machines'(deployment) {
     const { world } = deployment
@@ -15,30 +15,31 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     const old = deployment.hosts.slice()
     deployment.founders = []
     await deployment.startAll(deployment.addHosts(deployment.voters))
-    const isAtOnce = world.random.chance(0.5)
+    const isConcurrent = world.random.chance(0.5)
     const end = async (host: Host): Promise<void> => {
-      // Use only short stalls if the hosts stop concurrently. If a majority stalled for long,
-      // graceful shutdown would legitimately time out.
-      await host.stall(world.random.pick([0, 1.2, isAtOnce ? 1.2 : 4]))
+      // Keep the pauses short when all hosts stop together. A long pause would leave the cluster
+      // without a quorum, and graceful shutdown would time out.
+      await host.stall(world.random.pick([0, 1.2, isConcurrent ? 1.2 : 4]))
       await deployment.retire([host])
     }
-    if (isAtOnce) await Promise.all(old.map(end))
+    if (isConcurrent) await Promise.all(old.map(end))
     else for (const host of old) await end(host)
     await deployment.call({ mustSucceed: false })
     return undefined
   },
 
   /**
-   * All members shut down within half an election timeout, and only the initial members restart.
+   * All voters and learners shut down at almost the same time. The cluster must recover when only
+   * the original voters restart.
    */
-  async 'stop all at once'(deployment) {
+  async 'stop all members concurrently'(deployment) {
     const { world, founders, hosts } = deployment
     if (world.plan.loss > 0 || founders.length !== hosts.length) return false
     const learners = deployment.addHosts(world.random.pick([1, 2, 4]))
     await deployment.startAll(learners)
-    await deployment.whole()
+    await deployment.waitUntilHealthy()
     const stop = async (host: Host): Promise<void> => {
-      await world.pass(world.random.pick([0, 0.5]) * world.random.next())
+      await world.sleepTimeouts(world.random.pick([0, 0.5]) * world.random.next())
       await host.close()
     }
     await Promise.all(hosts.map(stop))
@@ -53,7 +54,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     await withPolicy(deployment, { replaceAfterMs: 6 * ELECTION_MS }, async () => {
       const spares = deployment.addHosts(1)
       await deployment.startAll(spares)
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       const resume = stuck.hangDisk()
       await deployment.call({ mustSucceed: false })
       await world.eventually(`${stuck.address} is neither ready nor a voter`, () => {
@@ -61,14 +62,14 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
         return !isReady && deployment.membership?.voters.includes(id) === false
       })
       resume()
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       await deployment.retire(spares)
     })
   },
 
   /**
-   * Runs two hosts in each of three zones. One zone restarts for maintenance, and then a zone
-   * fails.
+   * Spreads six hosts over three availability zones and restarts the hosts in one zone. Afterwards,
+   * the cluster must still survive the loss of any zone.
    */
   async 'a zone fails'(deployment) {
     const { world, hosts } = deployment
@@ -101,8 +102,11 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     return undefined
   },
 
-  /** A dead host must be removed even if leaders change more often than `removeAfterMs`. */
-  async 'a machine is gone'(deployment) {
+  /**
+   * A dead member must be removed after `removeAfterMs`, even if the leader changes several times
+   * during that period.
+   */
+  async 'a host fails permanently'(deployment) {
     const { world } = deployment
     if (world.plan.loss > 0) return false
     await withPolicy(deployment, { removeAfterMs: 30 * ELECTION_MS }, async () => {
@@ -111,7 +115,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
       const id = gone[0]?.member?.node.id ?? ''
       await deployment.retire(gone)
       await world.eventually('the machine is removed', async () => {
-        await world.pass(6)
+        await world.sleepTimeouts(6)
         const leaders = deployment.hosts.filter(
           (each) => each.member?.node.status().role === 'leader',
         )
@@ -124,8 +128,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
 }
 
 /**
- * Enables the member replacement and removal timeouts only while `work` runs, so that other
- * scenarios cannot rely on them.
+ * Runs `work` with automatic replacement or removal of unresponsive members enabled. The policy is
+ * reset afterwards, because the other scenarios must pass without it.
  */
 async function withPolicy(
   deployment: Deployment,

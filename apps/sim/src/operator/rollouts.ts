@@ -1,8 +1,14 @@
-/** Documented rollout procedures. No request may fail, and no member may be rejected. */
+/**
+ * Scenarios for the documented rollout procedures, such as rolling restarts. All requests must
+ * succeed, and the cluster must accept every member.
+ */
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 
-/** An operator scenario. Resolves with false if its preconditions are not met. */
+/**
+ * Runs one scenario against a deployment. Resolves with false if the scenario was skipped because
+ * its preconditions were not met.
+ */
 export type Operation = (deployment: Deployment) => Promise<false | void>
 
 export const ROLLOUTS: Readonly<Record<string, Operation>> = {
@@ -16,7 +22,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         await host.close()
         host.wipe()
         await deployment.startAll([host])
-        deployment.checkVotersRun(`after the start of ${host.address}`)
+        deployment.checkVotersRunning(`after ${host.address} started`)
       }
     })
   },
@@ -25,14 +31,15 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     const { world } = deployment
     deployment.founders = []
     for (const host of pickTwo(deployment)) {
-      // Never kill the leader, because that always causes an election.
+      // Only followers are killed abruptly. Killing the leader would force an election and delay
+      // requests.
       const isKilled = host.member?.node.status().role !== 'leader' && world.random.chance(0.3)
       await deployment.rollOut(async () => {
         if (!isKilled) await host.close()
         deployment.drop(host)
         await deployment.startAll(deployment.addHosts(1))
         if (!isKilled || deployment.hosts.length === deployment.voters)
-          deployment.checkVotersRun(`after the start of the successor of ${host.address}`)
+          deployment.checkVotersRunning(`after the replacement for ${host.address} started`)
       })
     }
   },
@@ -44,14 +51,15 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
         await deployment.startAll(deployment.addHosts(1))
         await host.close()
         deployment.drop(host)
-        deployment.checkVotersRun(`after the close of ${host.address}`)
+        deployment.checkVotersRunning(`after ${host.address} shut down`)
       }
     })
   },
 
   /**
-   * Emulates scaling up with a Helm chart that derives the initial member list (`founders`) from
-   * the replica count. The new pods start before the existing pods are updated.
+   * Scales from three members to five and back, as a Helm chart would. The chart generates the
+   * `founders` option from the replica count, so old and new pods temporarily have different
+   * values.
    */
   async 'scale with founders'(deployment) {
     const { founders, hosts, world } = deployment
@@ -62,7 +70,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
       await deployment.startAll(added)
       await restartEach(deployment, hosts.slice(0, 3))
       deployment.voters = 5
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       deployment.founders = founders
       deployment.voters = 3
       const isRolledFirst = world.random.chance(0.3)
@@ -79,11 +87,11 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
       const added = deployment.addHosts(2)
       await deployment.startAll(added)
       await restartEach(deployment, pickTwo(deployment))
-      await deployment.whole()
+      await deployment.waitUntilHealthy()
       if (deployment.membership?.peers.length === deployment.hosts.length) {
-        await world.pass(3)
+        await world.sleepTimeouts(3)
         const before = addresses.requests
-        await world.pass(3)
+        await world.sleepTimeouts(3)
         const sent = addresses.requests - before
         if (
           world.plan.loss === 0 &&
@@ -100,18 +108,21 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     const host = deployment.world.random.pick(deployment.hosts)
     await deployment.rollOut(async () => {
       await host.close()
-      host.address = deployment.drawAddress()
+      host.address = deployment.nextAddress()
       deployment.founders = []
       await deployment.startAll([host])
     })
   },
 
-  /** Members may receive addresses that previously belonged to other members. */
+  /**
+   * Restarts all members with new addresses. A member may get an address that another member used
+   * before.
+   */
   async 'move all'(deployment) {
     const { hosts, world, founders } = deployment
     for (const host of hosts) host.kill()
     const old = hosts.map(({ address }) => address)
-    const fresh = hosts.map(() => deployment.drawAddress())
+    const fresh = hosts.map(() => deployment.nextAddress())
     const pool = world.random.shuffle(world.random.chance(0.5) ? fresh : [...fresh, ...old])
     for (const [at, host] of hosts.entries()) host.address = pool[at] ?? ''
     deployment.founders = founders.length > 0 ? hosts.map(({ address }) => address) : []
@@ -125,7 +136,7 @@ export async function restartEach(
 ): Promise<void> {
   for (const host of hosts) {
     await host.close()
-    await deployment.world.pass(deployment.world.random.pick([0, 0, 0, 1, 5]))
+    await deployment.world.sleepTimeouts(deployment.world.random.pick([0, 0, 0, 1, 5]))
     await deployment.startAll([host])
   }
 }

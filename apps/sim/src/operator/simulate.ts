@@ -11,8 +11,8 @@ import { World } from './world.ts'
 const OPERATIONS = Object.entries({ ...ROLLOUTS, ...OUTAGES, ...MISTAKES, ...DISASTERS })
 
 /**
- * Runs real members through operational scenarios: rollouts, infrastructure failures, cloned disks
- * and disaster recovery.
+ * Simulates operating a cluster: rollouts, infrastructure failures, cloned disks and disaster
+ * recovery. The members run the production code.
  */
 export function simulateOperator(options: {
   readonly seed: number
@@ -26,7 +26,7 @@ export function simulateOperator(options: {
 async function operate(world: World): Promise<void> {
   const deployment = new Deployment('a', world, new AddressNetwork(world))
   const check = async (name: string): Promise<void> => {
-    await deployment.whole()
+    await deployment.waitUntilHealthy()
     await deployment.call({ mustSucceed: false })
     world.record(`scenario: ${name}`, 'is complete')
   }

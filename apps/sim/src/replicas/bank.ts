@@ -8,14 +8,17 @@ interface State {
   /** The balance after each payment. */
   readonly balances: number[]
   readonly ids: Set<number>
-  /** Never returned to clients, so only a consistency check can detect divergence in this field. */
+  /**
+   * Internal data that is never returned to clients. If replicas disagree on it, only comparing
+   * their state hashes reveals the difference.
+   */
   notes: unknown
 }
 
 /** A payment's position in the payment history, and the resulting balance. */
-export type Paid = readonly [position: number, balance: number]
+export type PaymentResult = readonly [position: number, balance: number]
 
-type Pay = (context: Context<State>, id: number) => Paid
+type Pay = (context: Context<State>, id: number) => PaymentResult
 
 export type BankReplica = Replica<State, Partial<Record<'pay' | 'deposit', Pay>>>
 
@@ -44,11 +47,12 @@ const FROZEN = Object.freeze({ count: 0 })
 const initial = (): State => ({ balances: [], ids: new Set(), notes: null })
 
 /**
- * Creates the state machine with the given bug, or without a bug if `mistake` is null. Each version
- * of a command has different source code.
+ * Creates the bank state machine with the given bug, or the correct state machine if `mistake` is
+ * null. Each buggy command is a separate function, because replicas detect code changes by hashing
+ * function source.
  */
 export function createBank(mistake: Mistake | null, world: World): Machine {
-  const book = (state: State, id: number, sum: number): Paid => {
+  const book = (state: State, id: number, sum: number): PaymentResult => {
     if (state.ids.has(id)) world.violated('at most once', `payment ${id} is applied again`)
     state.ids.add(id)
     const balance = (state.balances.at(-1) ?? 0) + sum

@@ -5,15 +5,18 @@ import { type AnyReplica, Host, type Program } from './host.ts'
 import { RequestRouter } from './request-router.ts'
 import type { World } from './world.ts'
 
-/** Manages all hosts and checks invariants on their persisted memberships. */
+/** Manages the simulated hosts, and validates every membership entry that they write to disk. */
 export class Fleet<Running extends AnyReplica> {
   readonly requests: RequestRouter
   hosts: readonly Host<Running>[]
-  /** Minimum allowed voter count. Lowered only when a member leaves or shuts down gracefully. */
+  /**
+   * The simulation fails if the number of voters drops below this value. It is lowered when a
+   * member leaves or shuts down gracefully.
+   */
   minVoters: number
   readonly #world: World
   /** The initial voters, as recorded in the first log entry on each disk. */
-  readonly #foundings = new Map<VirtualDisk, string>()
+  readonly #initialVoters = new Map<VirtualDisk, string>()
 
   constructor(world: World, program: Program<Running>) {
     const { founders, joiners } = world.plan
@@ -36,8 +39,8 @@ export class Fleet<Running extends AnyReplica> {
    * Resolves once the cluster has fully recovered: every host is a serving member, there are no
    * other members, and the number of voters is back to normal.
    */
-  whole(): Promise<void> {
-    return this.#world.eventually('the cluster is whole', () =>
+  waitUntilHealthy(): Promise<void> {
+    return this.#world.eventually('the cluster is healthy', () =>
       this.hosts.every(({ replica }) => {
         const members = replica?.status().members ?? []
         return (
@@ -54,10 +57,10 @@ export class Fleet<Running extends AnyReplica> {
     if (voters.length < this.minVoters)
       this.#world.violated('voters never shrink', `entry ${index} has ${voters.length} voters`)
     if (index !== 1) return
-    const founding = voters.join()
-    this.#foundings.set(host.disk, founding)
+    const initialVoters = voters.join()
+    this.#initialVoters.set(host.disk, initialVoters)
     const other = this.hosts.find(
-      ({ disk }) => (this.#foundings.get(disk) ?? founding) !== founding,
+      ({ disk }) => (this.#initialVoters.get(disk) ?? initialVoters) !== initialVoters,
     )
     if (other !== undefined)
       this.#world.violated(

@@ -1,7 +1,7 @@
 /**
- * Deploys a buggy release during fault injection, and then deploys a fix. The simulated operator
- * never edits data, and just restarts a replica that fails to start. If no replica starts, the
- * operator follows the recovery steps in the error message.
+ * Simulates deploying a buggy release and then a fix, while faults are injected. The cluster must
+ * recover without manual changes to its data. A replica that fails to start is simply restarted. If
+ * all replicas fail, the simulation follows the recovery steps in the error message.
  */
 import type { Report } from '../report.ts'
 import { type BankReplica, createBank, type Mistake, MISTAKES } from './bank.ts'
@@ -9,7 +9,7 @@ import { injectFaults } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import type { Host, Program } from './host.ts'
 import { PaymentClients } from './payment-clients.ts'
-import { drawPlanOfMistakes, ELECTION_MS } from './plan.ts'
+import { drawBuggyRolloutPlan, ELECTION_MS } from './plan.ts'
 import { World } from './world.ts'
 
 export async function simulateMistakes(options: {
@@ -17,7 +17,7 @@ export async function simulateMistakes(options: {
   readonly traceLines: number
 }): Promise<Report> {
   const { seed, traceLines } = options
-  const world = new World(seed, traceLines, drawPlanOfMistakes)
+  const world = new World(seed, traceLines, drawBuggyRolloutPlan)
   const mistake = world.random.pick(MISTAKES)
   return await world.run(new BuggyRollout(world, mistake).run(), {
     seed,
@@ -30,11 +30,11 @@ class BuggyRollout implements Program<BankReplica> {
   readonly #mistake: Mistake
   readonly #fleet: Fleet<BankReplica>
   readonly #payers: PaymentClients
-  /** Addresses that run the buggy release on their next start. */
+  /** Addresses of the hosts that have the buggy release installed. */
   readonly #deployed = new Set<string>()
-  /** Addresses that failed to start after the fix was deployed everywhere. */
+  /** Addresses of the hosts that failed to start after the fix was deployed to all hosts. */
   readonly #rejectingFix = new Set<string>()
-  #wasRefused = false
+  #hasFailedStart = false
 
   constructor(world: World, mistake: Mistake) {
     this.#world = world
@@ -48,29 +48,29 @@ class BuggyRollout implements Program<BankReplica> {
     const fleet = this.#fleet
     this.#world.record(`scenario: ${this.#mistake}`, 'begins')
     for (const host of fleet.hosts) host.start()
-    await fleet.whole()
+    await fleet.waitUntilHealthy()
     this.#world.spawn(this.#payers.run())
     await clock.sleep(random.next() * 2 * ELECTION_MS)
     if (this.#mistake === 'edited everywhere' || fleet.hosts.length === 1) await this.#replaceAll()
     else await this.#rollOut()
-    await fleet.whole()
+    await fleet.waitUntilHealthy()
     await this.#payers.finish()
   }
 
   launch({ address }: Host<BankReplica>): ReturnType<Program<BankReplica>['launch']> {
     const mistake = this.#deployed.has(address) ? this.#mistake : null
     const options = { maxResultBytes: 256, ...(mistake === 'full state' && { maxStateBytes: 1 }) }
-    return { name: mistake ?? 'sound code', machine: createBank(mistake, this.#world), options }
+    return { name: mistake ?? 'correct code', machine: createBank(mistake, this.#world), options }
   }
 
   stopped({ address }: Host<BankReplica>, code: string, wasReady: boolean): boolean {
-    const isRefusal = !wasReady && (code === 'DIVERGED' || code === 'VERSION_MISSING')
-    this.#wasRefused ||= isRefusal
-    if (isRefusal && this.#deployed.size === 0) this.#rejectingFix.add(address)
-    return isRefusal
+    const isStartupFailure = !wasReady && (code === 'DIVERGED' || code === 'VERSION_MISSING')
+    this.#hasFailedStart ||= isStartupFailure
+    if (isStartupFailure && this.#deployed.size === 0) this.#rejectingFix.add(address)
+    return isStartupFailure
   }
 
-  /** Deploys the bug to some members, then rolls out the fix one member at a time. */
+  /** Deploys the buggy release to some members, then rolls out the fix one member at a time. */
   async #rollOut(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -80,50 +80,58 @@ class BuggyRollout implements Program<BankReplica> {
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
-    // If every member ran the buggy release, it is possible that none of them can start with the
-    // fixed code.
+    // A replica fails to start if the fixed code cannot reproduce its state. If all members ran the
+    // buggy release, they may all fail this way.
     const wasEverywhere = this.#deployed.size === hosts.length
-    const allRefuse = (): boolean => wasEverywhere && this.#allRefuse
+    const allFailedToStart = (): boolean => wasEverywhere && this.#allFailedToStart
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
-      // Wait for this replica to serve requests. Skip the wait if the bug has prevented a member
-      // from starting, because there may be no quorum until the rollout finishes.
+      // Wait for this replica to become ready before restarting the next one. Do not wait if some
+      // replica failed to start, because the cluster may then lack a quorum until all hosts have
+      // the fix.
       await world.eventually(
-        `${host.address} serves the mended code`,
-        () => host.replica !== null || (this.#wasRefused && this.#deployed.size > 0) || allRefuse(),
+        `${host.address} is running the fixed code`,
+        () =>
+          host.replica !== null ||
+          (this.#hasFailedStart && this.#deployed.size > 0) ||
+          allFailedToStart(),
       )
     }
-    if (allRefuse()) await this.#followRecoverySteps()
+    if (allFailedToStart()) await this.#followRecoverySteps()
   }
 
   /**
-   * Follows the recovery steps in the error message: start the previous release again and shut it
-   * down cleanly. These steps are needed after a crash if replaying the log with the fixed code
-   * would produce a different state.
+   * Recovers a cluster whose replicas fail to start because the fixed code replays the log with
+   * different results. As the error message advises, this starts the buggy release again, shuts it
+   * down cleanly, and then deploys the fix.
    */
   async #followRecoverySteps(): Promise<void> {
-    this.#world.record('scenario: the way out of a refusal', 'begins')
+    this.#world.record('scenario: recovery from a startup failure', 'begins')
     await this.#stopAll({ isCrash: true })
     this.#deployEverywhere()
-    await this.#fleet.whole()
-    await this.#withdrawEverywhere()
+    await this.#fleet.waitUntilHealthy()
+    await this.#deployFixEverywhere()
   }
 
-  /** Deploys the bug and then the fix, each with a full cluster restart. */
+  /** Stops the entire cluster to deploy the buggy release, and stops it again to deploy the fix. */
   async #replaceAll(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
     await this.#stopAll({ isCrash: world.random.chance(0.6) })
     this.#deployEverywhere()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
-    await world.eventually('all serve, or one refuses', () => this.#wasRefused || serves())
+    await world.eventually(
+      'all replicas started, or one failed to start',
+      () => this.#hasFailedStart || serves(),
+    )
     await world.clock.sleep(2 * ELECTION_MS)
-    // Test the startup error after a crash only with a single member. A larger cluster briefly runs
-    // both code versions as its members restart, and then only reports a warning.
+    // After a crash, starting with changed code should fail with an error. Test this only in a
+    // single-member cluster. In a larger cluster, both versions briefly run side by side, and the
+    // replicas only log a warning.
     const mayCrash =
-      hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#wasRefused
-    await (mayCrash ? this.#crashAndDeployFix() : this.#withdrawEverywhere())
+      hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#hasFailedStart
+    await (mayCrash ? this.#crashAndDeployFix() : this.#deployFixEverywhere())
   }
 
   async #crashAndDeployFix(): Promise<void> {
@@ -132,11 +140,14 @@ class BuggyRollout implements Program<BankReplica> {
     this.#deployed.clear()
     for (const host of hosts) host.start()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
-    await this.#world.eventually('all serve, or all refuse', () => serves() || this.#allRefuse)
-    if (this.#allRefuse) await this.#followRecoverySteps()
+    await this.#world.eventually(
+      'all replicas started, or all failed to start',
+      () => serves() || this.#allFailedToStart,
+    )
+    if (this.#allFailedToStart) await this.#followRecoverySteps()
   }
 
-  get #allRefuse(): boolean {
+  get #allFailedToStart(): boolean {
     return this.#fleet.hosts.every((host) => this.#rejectingFix.has(host.address) && !host.replica)
   }
 
@@ -146,9 +157,9 @@ class BuggyRollout implements Program<BankReplica> {
     for (const host of hosts) host.start()
   }
 
-  async #withdrawEverywhere(): Promise<void> {
-    // Shut down cleanly, because the fixed code cannot replay commands acknowledged by the buggy
-    // release.
+  async #deployFixEverywhere(): Promise<void> {
+    // Shut down cleanly so that each replica takes a snapshot. Otherwise the fixed code would have
+    // to replay commands that the buggy release applied.
     await this.#stopAll({ isCrash: false })
     this.#deployed.clear()
     for (const host of this.#fleet.hosts) host.start()
@@ -157,11 +168,11 @@ class BuggyRollout implements Program<BankReplica> {
   async #stopAll({ isCrash }: { readonly isCrash: boolean }): Promise<void> {
     const { hosts } = this.#fleet
     for (const host of hosts) {
-      host.isHeld = true
+      host.isDisabled = true
       this.#restart(host, isCrash)
     }
-    await this.#world.eventually('all have stopped', () => hosts.every(({ isDown }) => isDown))
-    for (const host of hosts) host.isHeld = false
+    await this.#world.eventually('all replicas stopped', () => hosts.every(({ isDown }) => isDown))
+    for (const host of hosts) host.isDisabled = false
   }
 
   #restart(host: Host<BankReplica>, isCrash = this.#world.random.chance(0.5)): void {

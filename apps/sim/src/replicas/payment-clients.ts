@@ -1,5 +1,5 @@
 import { ReplicaError } from '@coracle/replica'
-import type { BankReplica, Mistake, Paid } from './bank.ts'
+import type { BankReplica, Mistake, PaymentResult } from './bank.ts'
 import type { Fleet } from './fleet.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
@@ -17,11 +17,12 @@ export class PaymentClients {
   readonly #fleet: Fleet<BankReplica>
   readonly #mistake: Mistake
   /**
-   * The balance first reported after each payment, keyed by the payment's position in the history.
+   * Maps a payment's position in the history to the balance after that payment. The first response
+   * sets the value, and later responses are compared with it.
    */
   readonly #balances = new Map<number, number>()
   readonly #acknowledged: number[] = []
-  readonly #refused: number[] = []
+  readonly #rejected: number[] = []
   #change: string | null = null
   #nextId = 1
   #isStopped = false
@@ -55,7 +56,8 @@ export class PaymentClients {
       for (const host of this.#fleet.hosts)
         while (host.replica === null || !(await this.#pay(host.replica)))
           await world.clock.sleep(ELECTION_MS)
-      // Copy the list now, because in-flight commands may be acknowledged after the reads.
+      // Copy the acknowledged payments before reading the state. A payment that is acknowledged
+      // later may be missing from the reads.
       acknowledged = [...this.#acknowledged]
       while ((agreed = await this.#fetchAgreedIds()) === null) await world.clock.sleep(ELECTION_MS)
     }
@@ -66,13 +68,13 @@ export class PaymentClients {
 
   #checkOutcomes(ids: readonly number[], acknowledged: readonly number[]): void {
     const world = this.#world
-    const wasTold = WARNINGS.some((type) => `event: ${type}` in world.coverage.counts)
-    if (this.#change !== null && !wasTold) world.violated('no silent change', this.#change)
+    const wasReported = WARNINGS.some((type) => `event: ${type}` in world.coverage.counts)
+    if (this.#change !== null && !wasReported) world.violated('no silent change', this.#change)
     const lost = acknowledged.find((id) => !ids.includes(id))
     if (lost !== undefined) world.violated('call outcome', `payment ${lost} is lost`)
-    const applied = this.#refused.find((id) => ids.includes(id))
+    const applied = this.#rejected.find((id) => ids.includes(id))
     if (applied !== undefined)
-      world.violated('call outcome', `payment ${applied} was refused, but applied`)
+      world.violated('call outcome', `payment ${applied} was rejected but still applied`)
   }
 
   /** Returns the payment IDs if all replicas have the same state, or null otherwise. */
@@ -81,7 +83,7 @@ export class PaymentClients {
       this.#fleet.hosts.map(async ({ replica }) =>
         replica
           ?.read(({ balances, ids }) => ({ balances, ids: [...ids] }))
-          .catch(unlessOperational),
+          .catch(ignoreExpectedError),
       ),
     )
     for (const state of states)
@@ -90,11 +92,11 @@ export class PaymentClients {
     return isAgreed ? (states[0]?.ids ?? null) : null
   }
 
-  /** Resolves with whether the payment was acknowledged. */
+  /** Submits a payment. Resolves with true if the payment was acknowledged. */
   async #pay({ commands }: BankReplica): Promise<boolean> {
     const { random, tally, coverage } = this.#world
     const id = this.#nextId++
-    const command = random.pick(Object.values(commands)) as (id: number) => Promise<Paid>
+    const command = random.pick(Object.values(commands)) as (id: number) => Promise<PaymentResult>
     try {
       const paid = await command(id)
       if (Array.isArray(paid)) this.#checkBalance(paid)
@@ -102,7 +104,7 @@ export class PaymentClients {
       const isTooLarge = error instanceof TypeError && error.message.includes('deposit was applied')
       const code = isTooLarge ? 'result too large' : (error as ReplicaError).code
       coverage.add(`ending: call ${code}`)
-      if (code === 'UNAVAILABLE' || code === 'UPGRADE_PENDING') this.#refused.push(id)
+      if (code === 'UNAVAILABLE' || code === 'UPGRADE_PENDING') this.#rejected.push(id)
       else if (code !== 'OUTCOME_UNKNOWN' && !isTooLarge) throw error
       if (!isTooLarge) return false
     }
@@ -115,23 +117,23 @@ export class PaymentClients {
     const writes = this.#mistake === 'selector that writes'
     const balances = await replica
       .read((state) => (writes ? state.balances.reverse().toReversed() : state.balances))
-      .catch(unlessOperational)
+      .catch(ignoreExpectedError)
     this.#world.tally.reads += 1
     balances?.forEach((balance, position) => this.#checkBalance([position, balance]))
   }
 
-  #checkBalance([position, balance]: Paid): void {
+  #checkBalance([position, balance]: PaymentResult): void {
     const world = this.#world
     const first = this.#balances.get(position) ?? balance
     world.fingerprint.addData(balance)
     this.#balances.set(position, first)
     if (first === balance) return
-    const why = `the balance after payment ${position} was ${first}, and is ${balance}`
+    const why = `the balance after payment ${position} changed from ${first} to ${balance}`
     this.#change ??= why
     if (!DIVERGING.includes(this.#mistake)) world.violated('replicas that serve agree', why)
   }
 }
 
-function unlessOperational(error: unknown): undefined {
+function ignoreExpectedError(error: unknown): undefined {
   if (!(error instanceof ReplicaError && error.code === 'UNAVAILABLE')) throw error
 }

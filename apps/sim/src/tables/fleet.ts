@@ -1,10 +1,11 @@
 /**
- * Simulated application processes for testing features that the serializability checker does not
- * model. They use a separate database.
+ * Helpers that start and stop application processes for the row expiry and migration scenarios.
+ * These scenarios use a separate database, because the serializability checker does not support
+ * them.
  */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
 import { VirtualLink } from '@coracle/test-fixtures/tables'
-import type { Parts } from './service.ts'
+import type { Dependencies } from './service.ts'
 
 export const FLEET_PREFIX = 'fleet/'
 
@@ -13,9 +14,9 @@ export interface Process<Tables extends Definitions> {
   readonly link: VirtualLink
 }
 
-/** Starts one process per configured network latency, with fault injection enabled. */
+/** Starts one application process for each entry in `plan.delaysMs`, and enables network faults. */
 export async function startFleet<Tables extends Definitions>(
-  { world, cluster }: Parts,
+  { world, cluster }: Dependencies,
   tables: Tables,
 ): Promise<Process<Tables>[]> {
   const { delaysMs, faults, maxTxnOps } = world.plan
@@ -32,18 +33,18 @@ export async function startFleet<Tables extends Definitions>(
   return fleet
 }
 
-/** Verifies the indexes against the rows, then closes the surviving processes. */
+/** Checks that the indexes match the rows, then shuts down the processes that are still running. */
 export async function stopFleet<Tables extends Definitions>(
-  { world }: Parts,
+  { world }: Dependencies,
   fleet: readonly Process<Tables>[],
   indexes: readonly string[],
 ): Promise<void> {
-  const living = fleet.filter(({ link }) => link.isAlive)
-  for (const { link } of living) link.faults = 0
+  const alive = fleet.filter(({ link }) => link.isAlive)
+  for (const { link } of alive) link.faults = 0
   for (const index of indexes) {
-    const report = await world.random.pick(living).db.checkIndex(index)
+    const report = await world.random.pick(alive).db.checkIndex(index)
     if (report.missing + report.stale > 0)
       world.violated('indexes agree with rows', `${index} has ${JSON.stringify(report)}`)
   }
-  await Promise.all(living.map(({ db }) => db.close()))
+  await Promise.all(alive.map(({ db }) => db.close()))
 }

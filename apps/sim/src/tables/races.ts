@@ -1,6 +1,9 @@
 /**
- * Tests conflict detection by making exactly one change between a transaction's reads and its
- * commit. Under heavy load, unrelated conflicts would trigger a retry and hide a missing check.
+ * Scenarios that test conflict detection. Each makes a single change after a transaction has read
+ * its data but before it commits.
+ *
+ * There is no background load. Other writes would make the transaction retry anyway, which would
+ * hide an undetected conflict.
  */
 import { newRow, pretendFull, randomSteps, type Step } from '@coracle/test-fixtures/tables'
 import type { Event } from './events.ts'
@@ -8,7 +11,7 @@ import { Service } from './service.ts'
 import type { World } from './world.ts'
 
 export const RACES: Readonly<Record<string, Event>> = {
-  async 'a transaction overtakes another'({ services: [a, b], world }) {
+  async 'two transactions race'({ services: [a, b], world }) {
     await race(a, [readThenWrite(world)], async () => await b?.call(randomSteps(world.below)))
   },
 
@@ -16,23 +19,23 @@ export const RACES: Readonly<Record<string, Event>> = {
    * Commits three transactions in one batch. The first writes a key, the second scans a range
    * containing that key, and the third reads the key directly.
    */
-  async 'a batch of neighbours is overtaken'({ services: [a, b], world }) {
+  async 'a write races with a batch of transactions'({ services: [a, b], world }) {
     const key = world.below(24)
     const list: Step = { type: 'list', from: world.below(key + 1), limit: 24, reverse: false }
     const first: Step[] = [
       world.random.pick([{ type: 'delete', key }, put(world, key)]),
       { type: 'put', key: (key + 1) % 23, row: newRow(1, 'red', 2) },
     ]
-    const neighbours = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
-    await race(a, neighbours, async () => {
-      // Write a row with the same value in the unique field, so that the first transaction violates
-      // the constraint.
+    const batch = [first, [list, put(world)], [{ type: 'append', key, item: 1 }] as const]
+    await race(a, batch, async () => {
+      // Insert a conflicting row from another process, so that the first transaction in the batch
+      // violates the unique index.
       if (world.random.chance(0.7))
         await b?.call([{ type: 'put', key: 0, row: newRow(1, 'red', 2) }])
     })
   },
 
-  async 'a deletion overtakes a transaction'({ services: [a, b], world, cluster }) {
+  async 'a deletion races with a transaction'({ services: [a, b], world, cluster }) {
     const key = world.below(24)
     await race(a, [readThenWrite(world)], async () => {
       if (world.random.chance(0.5)) await b?.call([{ type: 'delete', key }])
@@ -40,7 +43,7 @@ export const RACES: Readonly<Record<string, Event>> = {
     })
   },
 
-  async 'a new index overtakes old code'(deployment) {
+  async 'an index build races with a write from old code'(deployment) {
     const { services, world } = deployment
     const old = new Service(deployment, 1, { hasIndexes: false })
     await old.db.dropIndex('rows.byColor')
@@ -67,16 +70,17 @@ export const RACES: Readonly<Record<string, Event>> = {
   },
 
   /**
-   * A restore undoes a write while a live query is disconnected. Unrelated writes then advance the
-   * revision past its old value. The query must still detect the rollback when it reconnects.
+   * Checks that a live query notices a restore that happened while it was disconnected. The
+   * scenario writes unrelated keys after the restore, so the query cannot rely on seeing a lower
+   * revision.
    */
-  async 'a restore takes a write back'(deployment) {
+  async 'a restore rolls back a write'(deployment) {
     const { services, world, cluster } = deployment
     const saved = await deployment.backUp()
     await services[0]?.call([{ type: 'put', key: world.below(24), row: newRow(1, 'red') }])
     await world.clock.sleep(300)
     const { length } = await cluster.readHistory()
-    const back = services[1]?.cutOff('refused', 500)
+    const back = services[1]?.disconnect('refused', 500)
     await deployment.restore(saved)
     while ((await cluster.readHistory()).length <= length)
       await cluster.admin.client.put('elsewhere', '')
@@ -87,14 +91,14 @@ export const RACES: Readonly<Record<string, Event>> = {
 async function race(
   service: Service | undefined,
   calls: readonly (readonly Step[])[],
-  meanwhile: () => Promise<unknown>,
+  beforeCommit: () => Promise<unknown>,
 ): Promise<void> {
   if (service === undefined) return
-  let overtaking: Promise<unknown> | undefined
-  service.link.beforeCommit = () => (overtaking = meanwhile())
+  let racing: Promise<unknown> | undefined
+  service.link.beforeCommit = () => (racing = beforeCommit())
   await Promise.all(calls.map((steps) => service.call(steps)))
   service.link.beforeCommit = null
-  await overtaking
+  await racing
 }
 
 function readThenWrite(world: World): Step[] {

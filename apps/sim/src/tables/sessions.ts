@@ -1,13 +1,13 @@
 /**
- * Tests row expiry under clock skew, using a table of login sessions. Processes let sessions
- * expire, reuse their tokens, or remove their expiry time.
+ * Tests row expiry under clock skew, using a table of login sessions. The processes create
+ * sessions, reuse the tokens of expired sessions, and make some sessions permanent.
  */
 import { Clock } from '@coracle/etcd-client/carrier'
 import { table, typed } from '@coracle/tables'
 import { toOutput } from '@coracle/test-fixtures/tables'
 import { FLEET_PREFIX, type Process, startFleet, stopFleet } from './fleet.ts'
 import { isSame } from './serializability-checker.ts'
-import type { Parts } from './service.ts'
+import type { Dependencies } from './service.ts'
 import type { World } from './world.ts'
 
 const TABLES = {
@@ -19,24 +19,24 @@ const TABLES = {
   }),
 }
 /**
- * Duration of a slow transaction callback. Long enough that the other transactions in its batch
- * commit without it.
+ * How long a slow transaction callback sleeps. This is longer than a commit batch waits for a
+ * callback, so the slow transaction commits separately.
  */
 const SLOW_MS = 300
 
 type Member = Process<typeof TABLES>
 
-export async function expireSessions(parts: Parts): Promise<void> {
-  const { world, cluster } = parts
+export async function expireSessions(deps: Dependencies): Promise<void> {
+  const { world, cluster } = deps
   world.record('event: sessions expire', '')
-  const fleet = await startFleet(parts, TABLES)
+  const fleet = await startFleet(deps, TABLES)
   const sessions = new Sessions(world)
   const [slowest, ...others] = fleet as [Member, ...Member[]]
   for (const { link } of others) link.skewMs = world.random.pick([0, 100, 2_000])
   await Promise.all(fleet.map((member) => sessions.use(member)))
 
-  // Make the deletion of expired rows race with a session renewal by a process whose clock is
-  // behind.
+  // Set up a race: just before one process deletes an expired session, another process renews it.
+  // The second process still considers the session valid because its clock is behind.
   await Promise.all([sessions.open(slowest, 1_500), sessions.open(slowest, 1_500)])
   for (const { link } of others) link.beforeCommit = () => sessions.keep(slowest, sessions.latest)
   const countRows = async (): Promise<number> =>
@@ -48,12 +48,12 @@ export async function expireSessions(parts: Parts): Promise<void> {
   const left = (await slowest.db.read((tables) => tables.sessions.list())).map(({ key }) => key)
   const kept = [...sessions.kept].sort((a, b) => a - b)
   if (!isSame(left, kept))
-    world.violated('expiry', `[${kept.join()}] were kept, and [${left.join()}] are left`)
-  await stopFleet(parts, fleet, ['sessions.byToken', 'sessions._expiry'])
+    world.violated('expiry', `expected sessions [${kept.join()}], found [${left.join()}]`)
+  await stopFleet(deps, fleet, ['sessions.byToken', 'sessions._expiry'])
 }
 
 class Sessions {
-  /** Keys of the sessions whose expiry time was removed. */
+  /** Keys of the sessions that were made permanent. */
   readonly kept = new Set<number>()
   latest = 0
   readonly #world: World
@@ -67,18 +67,18 @@ class Sessions {
     for (let count = 0; count < 5; count++) {
       await this.open(member, below(400))
       await clock.sleep(below(100))
-      await this.#look(member)
+      await this.#checkReads(member)
       if (random.chance(0.3)) await this.keep(member, this.latest, random.pick([0, SLOW_MS]))
     }
   }
 
   /** Creates a session, unless its token is already in use. */
-  async open(member: Member, lifeMs: number): Promise<void> {
+  async open(member: Member, ttlMs: number): Promise<void> {
     const key = ++this.latest
     const token = this.#world.random.pick([key % 3, key])
     await member.db
       .transaction(({ sessions }) =>
-        sessions.put(key, { token, until: this.#date(member) + lifeMs }),
+        sessions.put(key, { token, until: this.#date(member) + ttlMs }),
       )
       .catch(toOutput)
   }
@@ -94,10 +94,10 @@ class Sessions {
     if (leftMs === null) return
     this.kept.add(key)
     if (pauseMs > 0 && leftMs < 0)
-      this.#world.violated('expiry', `session ${key} was kept ${-leftMs} ms after its end`)
+      this.#world.violated('expiry', `session ${key} was renewed ${-leftMs} ms after it expired`)
   }
 
-  async #look(member: Member): Promise<void> {
+  async #checkReads(member: Member): Promise<void> {
     const date = this.#date(member)
     const found = await member.db.read(({ sessions }) =>
       Promise.all([sessions.list(), sessions.byToken.list()]),

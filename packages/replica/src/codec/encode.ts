@@ -3,7 +3,7 @@
  * behaves exactly like the original.
  */
 import { stepTo } from './children.ts'
-import { classify, describeForeign, type Kind } from './kinds.ts'
+import { classify, describeUnsupported, type Kind } from './kinds.ts'
 import { Seen } from './seen.ts'
 import { TAGS } from './tags.ts'
 import { finish, type Work } from './work.ts'
@@ -13,7 +13,8 @@ export interface EncodeOptions {
   /** Output size limit. Encoding throws {@link TooLarge} as soon as the limit is exceeded. */
   readonly maxBytes?: number
   /**
-   * How to handle null-prototype objects. The default, `plain`, encodes them as ordinary objects.
+   * How to encode objects with a null prototype: as ordinary objects (`plain`, the default), with
+   * the null prototype preserved (`kept`), or by throwing a TypeError (`refused`).
    */
   readonly bare?: 'plain' | 'kept' | 'refused'
   /** Replacer function, applied to each object before encoding. */
@@ -23,7 +24,10 @@ export interface EncodeOptions {
 export interface Encoded {
   readonly chunks: readonly Uint8Array[]
   readonly bytes: number
-  /** Whether any encoded object was frozen or sealed. Decoded objects are always mutable. */
+  /**
+   * Whether the input contained a frozen or sealed object. The encoding does not preserve that
+   * property.
+   */
   readonly hasFrozen: boolean
 }
 
@@ -67,13 +71,17 @@ export function* encodeInSlices(
     const encoder = new Encoder(root, shared, options)
     encoder.value(value)
     while (encoder.continue()) yield
-    // An object that is referenced more than once must be tagged at its first occurrence. If the
-    // first pass found such objects, a second pass is needed.
+    // Encode the value a second time if it contains shared references. CBOR requires a tag on the
+    // first occurrence of a shared object, but the first pass only notices the sharing at the
+    // second occurrence.
     if (isLast || shared.size === 0) return encoder.encoded
   }
 }
 
-/** Uses an explicit stack, because recursion could overflow on some replicas but not on others. */
+/**
+ * A non-recursive encoder. With recursion, a deeply nested value could overflow the call stack on
+ * some replicas but not on others.
+ */
 class Encoder {
   readonly #root: string
   /** Objects found so far that are referenced more than once. */
@@ -96,7 +104,7 @@ class Encoder {
     return { chunks: this.#writer.chunks, bytes: this.#writer.length, hasFrozen: this.#hasFrozen }
   }
 
-  /** Encodes for one time slice. Returns true if work remains. */
+  /** Encodes a limited amount of input. Returns true if there is more to encode. */
   continue(): boolean {
     const frames = this.#frames
     const end = this.#writer.length + SLICE_BYTES
@@ -133,7 +141,7 @@ class Encoder {
         return this.#object(this.#options.resolve?.(value) ?? value)
       case 'function':
       case 'symbol':
-        return this.#refuse(`a ${typeof value}`)
+        return this.#reject(`a ${typeof value}`)
     }
   }
 
@@ -145,7 +153,7 @@ class Encoder {
       return at % 2 === 0 ? key : (container as Record<string, unknown>)[key]
     }
     if (entries === null)
-      return at in container ? (container as unknown[])[at] : this.#refuse('a hole in an array')
+      return at in container ? (container as unknown[])[at] : this.#reject('a hole in an array')
     if (isMap && at % 2 === 1) return frame.entry?.[1]
     frame.entry = entries.next().value
     return frame.entry?.[0]
@@ -176,7 +184,7 @@ class Encoder {
 
   #object(value: object): void {
     const writer = this.#writer
-    const kind = classify(value) ?? this.#refuse(describeForeign(value))
+    const kind = classify(value) ?? this.#reject(describeUnsupported(value))
     const keys = kind === 'Object' || kind === 'bare' ? Object.keys(value) : null
     if (!this.#seen.add(value, keys)) {
       this.#shared.add(value)
@@ -193,10 +201,10 @@ class Encoder {
   }
 
   #record(value: object, keys: readonly string[], bare: EncodeOptions['bare']): void {
-    if (bare === 'refused') this.#refuse('an object without a prototype')
+    if (bare === 'refused') this.#reject('an object without a prototype')
     if (bare === 'kept') this.#writer.head(MAJOR.tag, TAGS.bare)
     if (Object.getOwnPropertySymbols(value).length > 0)
-      this.#refuse('an object with a symbol as key')
+      this.#reject('an object with a symbol as key')
     this.#enter(value, MAJOR.map, keys.length, keys, null)
   }
 
@@ -235,7 +243,7 @@ class Encoder {
       throw new TooLarge(`${this.#root} has more than ${maxBytes} bytes`)
   }
 
-  #refuse(what: string): never {
+  #reject(what: string): never {
     const steps = this.#frames.map(({ container, keys, entry, next }) =>
       stepTo(container, next - 1, keys?.[(next - 1) >> 1] ?? entry?.[0]),
     )

@@ -8,7 +8,7 @@ import { HEAD_BYTES } from './writer.ts'
  */
 export type Packed = undefined | null | boolean | number | string | Uint8Array
 
-/** Throws a TypeError if the value cannot be encoded. */
+/** Makes an immutable copy of a value. Throws a TypeError if the value cannot be encoded. */
 export function pack(value: unknown, root: string, options?: EncodeOptions): Packed {
   if (value === undefined || value === null) return value
   if (typeof value === 'number' || typeof value === 'boolean') return value
@@ -17,7 +17,8 @@ export function pack(value: unknown, root: string, options?: EncodeOptions): Pac
     if (bytesAtMost(value) > (options?.maxBytes ?? Infinity)) encode(value, root, options)
     return value
   }
-  // Copy the bytes, because a small Buffer would keep Node's entire pooled allocation in memory.
+  // Copy the bytes into their own array. A small Buffer is a slice of Node's shared pool, and would
+  // prevent the pool from being garbage-collected.
   return new Uint8Array(encode(value, root, options))
 }
 

@@ -15,13 +15,16 @@ const CAUSES =
   'a command is not deterministic, stores a module-level object, or differs between members'
 
 /**
- * Tracks whether this replica has diverged. The replica serves no requests while divergence is
- * suspected.
+ * Tracks whether this replica's state has diverged from the rest of the cluster. A replica that may
+ * have diverged stops serving requests until its state is verified or repaired.
  */
 export class DivergenceState {
   /** Why the state may have diverged, or null if no divergence is suspected. */
   finding: Finding | null = null
-  /** The state digest that this replica computed for the latest consistency check. */
+  /**
+   * The hash of this replica's state in the latest consistency check, and the log index of that
+   * check.
+   */
   own: { readonly check: LogIndex; readonly digest: string } | null = null
   /** Whether any consistency check has completed since startup. */
   wasCompared = false
@@ -31,12 +34,15 @@ export class DivergenceState {
    */
   sources: readonly NodeId[] = []
   /**
-   * The last time that this replica finished replaying the log or computed a state digest. Used to
-   * detect a stalled consistency check.
+   * Time of the last progress in verifying the state. It is updated when log replay ends and
+   * whenever the state is hashed, and is used to detect a stalled consistency check.
    */
   progressAtMs: number
-  /** Whether a snapshot is required because replay would not reproduce the current state. */
-  isUnsaved = false
+  /**
+   * Whether the replica must take a snapshot soon. This is the case when replaying the log would
+   * not rebuild the current state, for example after a repair.
+   */
+  needsSnapshot = false
   repairs = 0
   readonly #settings: Settings
   readonly #alarms: Alarms
@@ -58,7 +64,7 @@ export class DivergenceState {
 
   replayed(finding: Finding): void {
     this.#progressed()
-    this.isUnsaved = true
+    this.needsSnapshot = true
     if (this.#settings.onDivergence === 'alarm') this.#warn(finding)
     else this.finding = finding
   }
@@ -69,30 +75,30 @@ export class DivergenceState {
   }
 
   /**
-   * Compares this replica's state digest with the digests that voters reported. Throws `DIVERGED`
-   * if the replica must stop.
+   * Compares this replica's state hash with the hashes that the voters reported. If this replica
+   * has diverged and `onDivergence` is `'stop'`, throws `DIVERGED`.
    */
   compare(comparison: Comparison): void {
     if (this.own === null) return
     const { check, digest } = this.own
-    const verdict = checkResultFor(digest, comparison)
+    const result = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
-    // The state that the cluster chose cannot be encoded, so it cannot be sent to other replicas.
-    // No repair is possible, so do not mark this replica as diverged.
+    // The cluster agreed on a state that cannot be serialised, so no member can send that state to
+    // this replica. Do not start a repair that could never finish.
     if (agreed === INVALID)
       return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
-    if (verdict === 'confirmed') return this.#confirm(comparison)
-    if (verdict === 'open' || (verdict === 'disputed' && this.finding !== null)) return
+    if (result === 'confirmed') return this.#confirm(comparison)
+    if (result === 'open' || (result === 'disputed' && this.finding !== null)) return
     const others = {
       outvoted: 'the majority state',
       overruled: 'the state chosen by the leader',
       disputed: 'the state of another voter',
-    }[verdict]
+    }[result]
     const why = `the state at entry ${check} differs from ${others}: ${this.finding?.why ?? CAUSES}`
-    if (verdict === 'disputed') return this.#alarms.raise('diverged', why)
+    if (result === 'disputed') return this.#alarms.raise('diverged', why)
     this.wasCompared = true
     const { onDivergence } = this.#settings
-    if (onDivergence === 'stop' && (verdict === 'outvoted' || this.finding !== null))
+    if (onDivergence === 'stop' && (result === 'outvoted' || this.finding !== null))
       throw new ReplicaError(
         'DIVERGED',
         `${why}. Fix the code, then start once without onDivergence to repair this replica`,
@@ -112,15 +118,15 @@ export class DivergenceState {
   repaired(): void {
     this.replaced()
     this.finding = null
-    this.isUnsaved = true
+    this.needsSnapshot = true
     this.repairs += 1
   }
 
   /**
-   * Creates the startup error for a replica that diverged during log replay and cannot fetch the
-   * correct state from another member.
+   * Creates the error that aborts startup when log replay produced the wrong state and no other
+   * member can supply the correct state.
    */
-  refusal({ why, isMissing }: Finding): ReplicaError {
+  createError({ why, isMissing }: Finding): ReplicaError {
     return new ReplicaError(
       isMissing ? 'VERSION_MISSING' : 'DIVERGED',
       `${why}: start the previous code once more and close() it, or accept the changed state by ` +
@@ -135,8 +141,8 @@ export class DivergenceState {
     this.finding = null
     this.sources = []
     this.wasCompared = true
-    // Keep the alarm if apparently healthy replicas disagreed and the leader had to choose between
-    // their states.
+    // Clear the alarm, unless the leader had to break a tie between replicas that all appeared
+    // healthy.
     if (ruling === undefined || trusted.every(([, digest]) => digest === ruling))
       this.#alarms.clear('diverged')
   }

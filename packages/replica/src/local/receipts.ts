@@ -1,6 +1,6 @@
 import type { LogIndex } from '@coracle/raft-core'
-import type { Batch, Call, Receipt } from '../state/entries.ts'
-import { type Outcome, sumOutcomes } from '../state/outcome.ts'
+import type { Batch, Call, ChecksumEntry } from '../state/entries.ts'
+import { type Outcome, checksumOutcomes } from '../state/outcome.ts'
 import type { Sessions } from '../state/sessions.ts'
 
 interface Computed {
@@ -9,26 +9,27 @@ interface Computed {
 }
 
 /**
- * Detects divergence by comparing this replica's command results with the results that callers
- * received.
+ * Detects divergence by comparing command results between replicas. The replica that submitted a
+ * batch writes a checksum of its results to the log, and every replica compares that checksum with
+ * its own.
  */
-export class Receipts {
+export class ResultChecksums {
   /**
-   * Local command results that still need to be compared with the results that the caller received.
-   * Keyed by session id, then by batch sequence number.
+   * Checksums of local results, kept until the submitting replica's checksum arrives. Keyed by
+   * session id, then by batch sequence number.
    */
   readonly #awaited = new Map<LogIndex, Map<number, Computed>>()
 
   ran({ session, sequence, calls }: Batch, outcomes: readonly Outcome[]): void {
     const batches = this.#awaited.get(session) ?? new Map<number, Computed>()
-    this.#awaited.set(session, batches.set(sequence, { calls, sum: sumOutcomes(outcomes) }))
+    this.#awaited.set(session, batches.set(sequence, { calls, sum: checksumOutcomes(outcomes) }))
   }
 
   /**
    * Compares the entry's checksums with the local results. Returns the calls in the first
    * mismatching batch, or null if all batches match.
    */
-  compare(entry: Batch | Receipt): readonly Call[] | null {
+  compare(entry: Batch | ChecksumEntry): readonly Call[] | null {
     const batches = this.#awaited.get(entry.session)
     if (batches === undefined) return null
     const { receipts = [] } = entry
@@ -38,7 +39,8 @@ export class Receipts {
       batches.delete(receipts[at] as number)
       if (computed !== undefined && computed.sum !== receipts[at + 1]) differing ??= computed.calls
     }
-    // Drop batches that the caller has abandoned, because their result checksums will never arrive.
+    // Discard older batches that the submitting replica no longer waits for, for example after a
+    // timeout. It will never send checksums for them.
     for (const sequence of batches.keys()) {
       if (entry.type === 'receipt' || sequence >= entry.floor) break
       batches.delete(sequence)

@@ -3,19 +3,20 @@ import { decodeInSlices } from '../codec/decode.ts'
 import type { Work } from '../codec/work.ts'
 import type { Versions } from '../machine.ts'
 import { INVALID } from '../state/comparison.ts'
-import type { Batch, Call, Entry, Receipt, Release, StateChecksum } from '../state/entries.ts'
+import type { Batch, Call, Entry, ChecksumEntry, Release, StateChecksum } from '../state/entries.ts'
 import { Interpreter, type Replicated } from '../state/interpreter.ts'
-import { type Outcome, sumOutcomes } from '../state/outcome.ts'
+import { type Outcome, checksumOutcomes } from '../state/outcome.ts'
 import { listLacking, listPresent, type Session, sessionOf } from '../state/sessions.ts'
 import { type ReplayFacts, type Finding, classifyReplay } from './replay-rules.ts'
 
 /**
- * Detects clock reads in source code, including the minified form `new Date` without parentheses.
+ * Matches source code that reads the system clock. Also matches `new Date` without parentheses,
+ * which minifiers produce.
  */
 const READS_CLOCK = /\bDate\.now\b|\bDate\(\)|\bnew Date\b(?!\()/
 
 /** Information collected during log replay to detect divergence. */
-type Gathered = {
+type CollectedFacts = {
   -readonly [
     Name in Exclude<keyof ReplayFacts, 'wasThawed' | 'isNondeterministic'>
   ]: ReplayFacts[Name]
@@ -28,15 +29,15 @@ interface Origin {
 }
 
 /**
- * Verifies that replaying the log at startup reproduces the results that callers originally
- * received. The results can differ if the application code changed. Replay ends at the log entry
- * that registers this process.
+ * Checks that replaying the log at startup gives the same command results as the original run. The
+ * results can differ if the application code has changed. Replay is complete when this process's
+ * own `register` entry is applied.
  */
 export class ReplayVerifier {
   readonly #versions: Versions
   readonly #release: Release
   readonly #snapshot: Origin | null
-  readonly #facts: Gathered = {
+  readonly #facts: CollectedFacts = {
     missing: null,
     differing: null,
     edited: new Set(),
@@ -55,7 +56,7 @@ export class ReplayVerifier {
   #sum = 0
   /** Batches that call a command whose source code changed, keyed by `formatBatchId`. */
   readonly #editedBatches = new Set<string>()
-  #seal: StateChecksum | null = null
+  #stateChecksum: StateChecksum | null = null
   readonly #registered = new Set<NodeId>()
 
   constructor(versions: Versions, release: Release, snapshot: Origin | null) {
@@ -73,9 +74,10 @@ export class ReplayVerifier {
   applied(command: Command, entry: Entry): void {
     this.#commands.push(command)
     if (entry.type === 'register') this.#registered.add(entry.member)
-    if (entry.type === 'batch' || entry.type === 'receipt') this.#noteReceipts(entry)
-    if (entry.type === 'receipt') this.#seal = entry.seal ?? this.#seal
-    this.#facts.wasInvalid ||= (entry.type === 'report' ? entry : this.#seal)?.digest === INVALID
+    if (entry.type === 'batch' || entry.type === 'receipt') this.#recordChecksums(entry)
+    if (entry.type === 'receipt') this.#stateChecksum = entry.seal ?? this.#stateChecksum
+    this.#facts.wasInvalid ||=
+      (entry.type === 'report' ? entry : this.#stateChecksum)?.digest === INVALID
     this.#facts.wasTransferred ||= entry.type === 'transfer'
     this.#facts.membersDisagreed ||=
       entry.type === 'transfer' || (entry.type === 'check' && !!entry.mismatch)
@@ -120,19 +122,19 @@ export class ReplayVerifier {
   }
 
   /**
-   * Verifies the state at the end of log replay. Only the last logged checksum is compared, to
-   * avoid encoding the state repeatedly. Call this method before applying the entry that registers
-   * this process.
+   * Compares the replayed state with the last checksum in the log. Earlier checksums are ignored,
+   * because hashing the state is expensive. Must be called before this process's `register` entry
+   * is applied.
    */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
-    // Either a shutdown snapshot or a shutdown log entry proves that the shutdown was clean. Only
-    // one may exist: an idle replica skips the snapshot, and a replica without a quorum cannot
-    // commit the entry.
+    // A clean shutdown normally leaves both a final snapshot and an `absence` log entry. Accept
+    // either as proof: the snapshot is skipped if the state is unchanged, and the entry cannot be
+    // committed without a quorum.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
-    const seal = this.#seal
+    const seal = this.#stateChecksum
     const isCurrent = seal?.changeIndex === changeIndex && seal.digest !== INVALID
     this.#facts.matchesChecksum = isCurrent ? computeDigest() === seal.digest : null
   }
@@ -142,7 +144,7 @@ export class ReplayVerifier {
     return classifyReplay({ ...this.#facts, wasThawed: wasThawed === true, isNondeterministic })
   }
 
-  #noteReceipts({ session, receipts = [] }: Batch | Receipt): void {
+  #recordChecksums({ session, receipts = [] }: Batch | ChecksumEntry): void {
     for (let at = 0; at < receipts.length; at += 2)
       this.#facts.wasAcknowledged ||= this.#editedBatches.has(
         formatBatchId(session, receipts[at] as number),
@@ -150,9 +152,9 @@ export class ReplayVerifier {
   }
 
   /**
-   * Detects nondeterminism by replaying the log a second time. Also searches the source code for
-   * uses of the system clock, because a result based on today's date would be the same in both
-   * replays.
+   * Returns whether the replayed commands are nondeterministic, by replaying the log again and
+   * comparing the results. That comparison would miss a command that uses today's date, so the
+   * source code is also searched for uses of `Date`.
    */
   *#isNondeterministic(): Work<boolean> {
     if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true
@@ -177,5 +179,5 @@ function formatBatchId(session: LogIndex, sequence: number): string {
 }
 
 function addOutcomes(sum: number, outcomes: readonly Outcome[]): number {
-  return (sum * 31 + sumOutcomes(outcomes)) % 2 ** 32
+  return (sum * 31 + checksumOutcomes(outcomes)) % 2 ** 32
 }

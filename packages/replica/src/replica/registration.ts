@@ -1,4 +1,7 @@
-/** Builds the registration entry that describes this process to the cluster. */
+/**
+ * Builds the `register` log entry, which a replica writes at startup to open a session and to
+ * announce the commands and versions that it supports.
+ */
 import { pack } from '../codec/packed.ts'
 import type { Versions } from '../machine.ts'
 import type { Addition, Register } from '../state/entries.ts'
@@ -7,9 +10,8 @@ import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { ReplicaDeps } from './tasks.ts'
 
 /**
- * Maximum number of field paths in the record of which fields `initial()` has added to the state.
- * The limit is twice the number allowed in one application release. The oldest paths are evicted
- * first.
+ * Maximum length of `Release.givenFields`. The oldest paths are dropped first. The limit is twice
+ * the number of fields that are tracked for a single `initial()` function.
  */
 const MAX_GIVEN_FIELDS = 2_000
 
@@ -23,7 +25,7 @@ export function createRegistration(deps: ReplicaDeps, versions: Versions): Regis
     idempotencyMs: settings.idempotencyMs,
     maxIdempotencyBytes: settings.maxIdempotencyBytes,
     process: local.process,
-    ...offerFields(deps, versions),
+    ...findNewFields(deps, versions),
   }
 }
 
@@ -45,17 +47,18 @@ export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
 }
 
 /**
- * Lists the new fields in `initial()` that must be added to the existing state. A field is added
- * only once, so a field that a command deleted stays deleted. The list is written to the log, so
- * that all replicas add the same fields regardless of the code they run.
+ * Finds fields that the developer has added to `initial()`, so that they can be added to the
+ * existing state. Each field is added only once: if a command later deletes it, it stays deleted.
+ * The fields are sent through the log, so replicas that still run the old code add them too.
  */
-function offerFields(
+function findNewFields(
   { local }: ReplicaDeps,
   versions: Versions,
 ): Pick<Register, 'release' | 'additions'> {
   const { release, interpreter } = local
   const { sessions, version: running } = interpreter.replicated
-  // Add no fields if a migration is pending, because the migration must initialise the new fields.
+  // If a migration is pending, it is responsible for creating the new fields, so do not add them
+  // here.
   if ([...versions.all].some(([version, { migrate }]) => version > running && migrate))
     return { release, additions: [] }
   const lists = [...sessions.values()].flatMap((session) => {

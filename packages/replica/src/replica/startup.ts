@@ -31,8 +31,8 @@ export class Startup {
   /** Registers this process's session and returns the session id. */
   async register(waiting: Waiting): Promise<number> {
     const { node, local, versions } = this.#deps
-    // Dry-run migrations before announcing the new version, so that a failure does not block other
-    // members.
+    // Test the migrations on a copy of the state before announcing the new version. A broken
+    // migration then fails this replica's startup without affecting the other members.
     if (local.isTrusted) await this.#tryMigrations()
     for (;;) {
       const { index, result } = await this.#retry(() =>
@@ -51,15 +51,16 @@ export class Startup {
     const { local, upgrades } = this.#deps
     const { version } = local.interpreter.replicated
     const { finding } = local.divergence
-    // Log format 1 does not support repairing a diverged replica.
+    // Fail if the state may have diverged and the cluster still uses log format 1, which has no
+    // automatic repair.
     if (finding !== null && local.interpreter.replicated.format === 1)
-      throw local.divergence.refusal(finding)
+      throw local.divergence.createError(finding)
     await this.#retry(() => upgrades.reformat())
     await this.#awaitCheck()
     if (finding !== null) await this.#tryMigrations()
     await this.#retry(() => upgrades.upgrade())
-    if (local.divergence.isUnsaved || local.interpreter.replicated.version > version)
-      await saveState(this.#deps).catch(unlessOperational)
+    if (local.divergence.needsSnapshot || local.interpreter.replicated.version > version)
+      await saveState(this.#deps).catch(ignoreRaftError)
   }
 
   async #tryMigrations(): Promise<void> {
@@ -78,12 +79,15 @@ export class Startup {
     }
   }
 
-  /** Waits for the startup consistency check. Waits only briefly if no divergence is suspected. */
+  /**
+   * Waits until this replica's state has been compared with the other replicas. If log replay found
+   * no problem, startup continues after a short timeout even without a result.
+   */
   async #awaitCheck(): Promise<void> {
     const { node, local, settings, checks, next } = this.#deps
     const { divergence, interpreter } = local
     let sinceMs = settings.environment.now()
-    for (let status = node.status(); checks.isUnchecked(status); status = node.status()) {
+    for (let status = node.status(); checks.needsCheck(status); status = node.status()) {
       const { finding } = divergence
       const { voters, doubts } = interpreter.replicated.comparison
       if (local.incoming?.chunks.length) sinceMs = local.incoming.progressAtMs
@@ -92,13 +96,14 @@ export class Startup {
       const isUnrecoverable =
         (divergence.own !== null && voters.every((id) => doubts?.get(id) === 'contradicted')) ||
         waitedMs >= Math.max(settings.timeoutMs, 4 * checks.stepTimeoutMs)
-      if (finding?.doubt === 'contradicted' && isUnrecoverable) throw divergence.refusal(finding)
+      if (finding?.doubt === 'contradicted' && isUnrecoverable)
+        throw divergence.createError(finding)
       checks.run(status)
       await next('change')
     }
   }
 
-  /** Retries a proposal on operational errors. */
+  /** Retries `propose` after each transient Raft error. */
   async #retry<Value>(propose: () => Promise<Value>): Promise<Value> {
     for (;;) {
       try {
@@ -111,7 +116,10 @@ export class Startup {
   }
 }
 
-/** Ignores Raft errors. Use for operations that are retried later or at the next startup. */
-export function unlessOperational(error: unknown): void {
+/**
+ * A `catch` handler that ignores a `RaftError` and rethrows any other error. Use it for operations
+ * that will be retried later.
+ */
+export function ignoreRaftError(error: unknown): void {
   if (!(error instanceof RaftError)) throw error
 }

@@ -2,11 +2,14 @@
 import { types } from 'node:util'
 import { childrenOf, isObject, stepTo, stepToProperty } from '../codec/children.ts'
 
-/** After this many accesses, small objects are returned without a proxy to reduce overhead. */
+/**
+ * Proxies are slow. After a selector has read this many values, small objects are no longer wrapped
+ * in a proxy.
+ */
 const MAX_STEPS = 10_000
 /**
- * An object is returned without a proxy only if it contains at most this many values, including
- * nested values.
+ * Maximum number of values in an object, including nested values, for it to count as small. See
+ * `MAX_STEPS`.
  */
 const RECORD_VALUES = 200
 
@@ -23,7 +26,7 @@ const SET_OPERATIONS = new Set<unknown>(
 
 type Collection = Map<unknown, unknown> | Set<unknown>
 
-interface Place {
+interface ProxyInfo {
   readonly view: object
   readonly path: () => string
 }
@@ -33,8 +36,8 @@ export class WriteGuard {
   /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
-   * False if the selector's result must be discarded because the proxies may have affected it.
-   * Proxies cannot emulate every mutation, and a proxied collection fails some type checks.
+   * Whether the selector's result is valid. It is invalid if a proxy blocked a mutation or may have
+   * confused a type check. The selector must then run again without proxies.
    */
   isUsable = true
   readonly #views = new Map<object, object>()
@@ -53,13 +56,13 @@ export class WriteGuard {
 
   view(value: unknown, path: () => string): unknown {
     this.#steps += 1
-    // Typed arrays cannot be proxied, and proxy invariants forbid wrapping a frozen object's
-    // properties.
+    // Return typed arrays and frozen objects without a proxy. Typed array methods fail on a proxy,
+    // and a proxy for a frozen object must return the original property values.
     if (!isObject(value) || ArrayBuffer.isView(value) || !Object.isExtensible(value)) return value
     let view = this.#views.get(value)
     if (view === undefined) {
       const maySkip = this.isSlow && this.change === null
-      if (maySkip && this.#deduct(value, RECORD_VALUES) >= 0) return value
+      if (maySkip && this.#subtractSize(value, RECORD_VALUES) >= 0) return value
       view = types.isDate(value)
         ? structuredClone(value)
         : new Proxy(value, this.#traps(value, path))
@@ -70,11 +73,13 @@ export class WriteGuard {
   }
 
   /**
-   * Counts the values nested in `value` and returns `budget` minus that count. A negative result
-   * means that the value needs a proxy. The result is also negative if a nested object already has
-   * a proxy, because exposing the raw object too would break identity comparisons.
+   * Subtracts the number of values in `value`, including nested values, from `budget`. A negative
+   * result means that `value` must be wrapped in a proxy.
+   *
+   * The result is always negative if a nested object already has a proxy. Otherwise the selector
+   * could see both the proxy and the original, and `===` would treat them as different.
    */
-  #deduct(value: unknown, budget: number): number {
+  #subtractSize(value: unknown, budget: number): number {
     if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
     if (this.#views.has(value)) return -1
     const isRecord = Object.getPrototypeOf(value) === Object.prototype
@@ -82,7 +87,7 @@ export class WriteGuard {
     const children = isRecord ? Object.values(value) : childrenOf(value)
     let left = budget - 1
     for (let at = 0; at < children.length && left >= 0; at++)
-      left = this.#deduct(children[at], left)
+      left = this.#subtractSize(children[at], left)
     return left
   }
 
@@ -92,22 +97,22 @@ export class WriteGuard {
     const changes = isArray ? ARRAY_CHANGES : hasEntries ? COLLECTION_CHANGES : null
     const pathTo = (key: string | symbol): string =>
       path() + (isArray && key !== 'length' ? `[${String(key)}]` : stepToProperty(String(key)))
-    const assign = (_: object, key: string | symbol): never => this.#refuse(`sets ${pathTo(key)}`)
+    const assign = (_: object, key: string | symbol): never => this.#reject(`sets ${pathTo(key)}`)
     const traps: ProxyHandler<object> = {
       get: (_, key, view: object) => {
-        if (changes?.has(key)) return this.#changer(target, key, { view, path })
+        if (changes?.has(key)) return this.#interceptMutation(target, key, { view, path })
         if (hasEntries) return this.#member(target, key, { view, path })
         const child: unknown = Reflect.get(this.#asSeen(target), key)
         return Object.hasOwn(target, key) ? this.view(child, () => pathTo(key)) : child
       },
       set: assign,
       defineProperty: assign,
-      deleteProperty: (_, key) => this.#refuse(`deletes ${pathTo(key)}`),
-      setPrototypeOf: () => this.#refuse(`sets the prototype of ${path()}`),
-      preventExtensions: () => this.#refuse(`freezes ${path()}`),
+      deleteProperty: (_, key) => this.#reject(`deletes ${pathTo(key)}`),
+      setPrototypeOf: () => this.#reject(`sets the prototype of ${path()}`),
+      preventExtensions: () => this.#reject(`freezes ${path()}`),
     }
-    // If the selector enumerates the properties of a Map or Set, assume that a type check
-    // misidentified the proxy as a plain object.
+    // A selector that calls `Object.keys()` on a Map or Set has probably mistaken the proxy for a
+    // plain object, so discard its result.
     if (hasEntries)
       traps.ownKeys = () => {
         this.isUsable = false
@@ -117,13 +122,14 @@ export class WriteGuard {
   }
 
   /**
-   * Intercepts a mutating method. `sort` and `reverse` are emulated on a copy of the array,
-   * provided that every object returned to the selector so far was protected by a proxy.
+   * Returns a replacement for a mutating method such as `push`. The replacement throws, except that
+   * `sort` and `reverse` run on a copy of the array. After `MAX_STEPS`, these two methods throw as
+   * well, because the selector may hold objects that have no proxy.
    */
-  #changer(target: object, name: string | symbol, { view, path }: Place): unknown {
+  #interceptMutation(target: object, name: string | symbol, { view, path }: ProxyInfo): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {
       const what = `calls ${path()}.${String(name)}()`
-      if ((name !== 'sort' && name !== 'reverse') || this.isSlow) return this.#refuse(what)
+      if ((name !== 'sort' && name !== 'reverse') || this.isSlow) return this.#reject(what)
       this.change ??= what
       const elements = [...(view as unknown[])]
       const order = name === 'sort' ? elements.toSorted(compare) : elements.toReversed()
@@ -145,7 +151,7 @@ export class WriteGuard {
   }
 
   /** Wraps Map and Set methods, because the native methods throw if `this` is a proxy. */
-  #member(target: Collection, name: string | symbol, { view, path }: Place): unknown {
+  #member(target: Collection, name: string | symbol, { view, path }: ProxyInfo): unknown {
     const child = (value: unknown, key: unknown): unknown =>
       this.view(value, () => path() + (isObject(key) ? '…' : stepTo(target, 1, key)))
     function* each<Item>(pick: (key: unknown, value: unknown) => Item): Generator<Item> {
@@ -180,7 +186,7 @@ export class WriteGuard {
     }
   }
 
-  #refuse(what: string): never {
+  #reject(what: string): never {
     this.change ??= what
     this.isUsable = false
     throw new TypeError(`the selector ${what}, so it is retried on a copy of the state`)

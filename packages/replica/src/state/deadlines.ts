@@ -1,7 +1,8 @@
 /**
- * Named deadlines on the replicated clock. The clock advances only when a clock update (`tick`) is
- * applied from the log, and a new countdown starts at the next update. Deadlines can therefore fire
- * late, but never early.
+ * A set of named deadlines, used for timers and for the expiry of idempotency keys.
+ *
+ * Time advances only when a `tick` log entry is applied. The countdown for a new deadline starts at
+ * the next `tick` entry, so a deadline can expire late but never early.
  */
 import type { LogIndex } from '@coracle/raft-core'
 
@@ -15,9 +16,10 @@ export interface Deadlines {
 }
 
 /**
- * A reading of the replicated clock, with the leader's applied index at the time of the reading.
+ * The current time on the replicated clock. `seen` is the last log index that the leader had
+ * applied when it measured this time.
  */
-interface Moment {
+interface ClockReading {
   readonly clockMs: number
   readonly seen: LogIndex
 }
@@ -43,7 +45,10 @@ export function hasDeadline({ pending, running }: Deadlines, name: string): bool
   return pending.has(name) || running.has(name)
 }
 
-/** Returns the time at which the replicated clock must next be updated. */
+/**
+ * Returns the time at which the next `tick` log entry is needed. Returns 0 if a new deadline is
+ * waiting for its countdown to start.
+ */
 export function nextTickMs({ pending, earliestMs }: Deadlines): number {
   return pending.size > 0 ? 0 : earliestMs
 }
@@ -54,12 +59,12 @@ export function nextTickMs({ pending, earliestMs }: Deadlines): number {
  */
 export function advance(
   deadlines: Deadlines,
-  moment: Moment,
+  reading: ClockReading,
   expire: (name: string) => void,
 ): void {
   const { running } = deadlines
-  const { clockMs } = moment
-  startDelays(deadlines, moment)
+  const { clockMs } = reading
+  startDelays(deadlines, reading)
   if (clockMs < deadlines.earliestMs) return
   const due: (readonly [string, number])[] = []
   deadlines.earliestMs = Infinity
@@ -78,20 +83,20 @@ export function advance(
  */
 export function advanceInOrder(
   deadlines: Deadlines,
-  moment: Moment,
+  reading: ClockReading,
   expire: (name: string) => void,
 ): void {
-  startDelays(deadlines, moment)
+  startDelays(deadlines, reading)
   for (const [name, atMs] of deadlines.running) {
     deadlines.earliestMs = atMs
-    if (atMs > moment.clockMs) return
+    if (atMs > reading.clockMs) return
     deadlines.running.delete(name)
     expire(name)
   }
   deadlines.earliestMs = Infinity
 }
 
-function startDelays(deadlines: Deadlines, { clockMs, seen }: Moment): void {
+function startDelays(deadlines: Deadlines, { clockMs, seen }: ClockReading): void {
   const { pending, running } = deadlines
   for (const [name, { index, delayMs }] of pending) {
     if (index > seen) break

@@ -1,6 +1,6 @@
 /**
- * Serialisable command results and errors. They are cached in the replicated state to answer
- * retried calls.
+ * The result or error of one call, in serialisable form. Outcomes are cached in the replicated
+ * state, so that a retried call gets the same outcome.
  */
 import { inspect, types } from 'node:util'
 import type { NodeId } from '@coracle/raft-core'
@@ -46,10 +46,10 @@ export function resultOf(outcome: Outcome): unknown {
 }
 
 /**
- * Creates the error for a command that the given members do not define. If `members` is empty, the
- * command is missing from the active state machine version.
+ * Creates the `UPGRADE_PENDING` error for a command that is not available yet. `members` lists the
+ * members that lack the command. Pass an empty list if the active state machine version lacks it.
  */
-export function refuseUnknown(name: string, members: readonly NodeId[]): Failure {
+export function unknownCommandFailure(name: string, members: readonly NodeId[]): Failure {
   const who = members.length === 0 ? 'the running version' : `the code of ${members.join(', ')}`
   return {
     code: 'UPGRADE_PENDING',
@@ -79,14 +79,15 @@ export function failureOf(thrown: unknown): Failure {
  * messages vary between Node.js versions. Checksums are stored in the log, so the algorithm must
  * never change.
  */
-export function sumOutcomes(outcomes: readonly Outcome[]): number {
+export function checksumOutcomes(outcomes: readonly Outcome[]): number {
   let sum = outcomes.length
   for (const outcome of outcomes) sum = addOutcome(sum, outcome)
   return sum >>> 0
 }
 
 /**
- * Mixes a type tag and the value into the checksum. Avoids encoding, because this is a hot path.
+ * Adds the type and value of one result to the checksum. This is a hot path, so the value is hashed
+ * directly instead of being encoded first.
  */
 function addOutcome(sum: number, outcome: Outcome): number {
   if (typeof outcome === 'number') {

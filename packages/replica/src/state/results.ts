@@ -4,21 +4,23 @@ import { TooLarge } from '../codec/encode.ts'
 import { bytesOf, pack, type Packed } from '../codec/packed.ts'
 
 /**
- * A result is small if its size is at most this fraction of `maxResultBytes`. Small results do not
- * count towards a batch's total.
+ * A result counts as large if it exceeds this fraction of `maxResultBytes`. Only large results are
+ * added up across the calls in a batch.
  */
-const SMALL_SHARE = 1 / 64
+const LARGE_RESULT_FRACTION = 1 / 64
 
 /**
- * Encodes a batch's results and enforces the size limit. If several calls return the same object,
- * the limit applies to their combined size. Otherwise, a command that returns
- * `state.map.set(key, value)` would copy the entire Map on every call.
+ * Encodes the command results of one batch and enforces `maxResultBytes`.
+ *
+ * If several calls return the same large object, the sizes of all copies are added up. This limits
+ * the cost of a common mistake: returning `state.map.set(key, value)`, which copies the entire Map
+ * on every call.
  */
 export class Results {
   readonly #maxBytes: number
   /**
-   * Total bytes copied for each large result object, or Infinity if the object exceeded the size
-   * limit.
+   * Maps each large result to the total size of its copies in this batch. The value is Infinity if
+   * a single copy exceeded the limit.
    */
   #copied: Map<unknown, number> | null = null
 
@@ -26,13 +28,19 @@ export class Results {
     this.#maxBytes = maxBytes
   }
 
-  /** Throws a RangeError if the result exceeds the limit, or a TypeError if it is unencodable. */
+  /**
+   * Encodes one result. Throws a RangeError if it is too large, or a TypeError if it contains an
+   * unsupported value.
+   */
   pack(result: unknown): Packed {
     if (!isObject(result) && typeof result !== 'string') return pack(result, 'result')
     const maxBytes = this.#maxBytes
     const copied = this.#copied?.get(result) ?? 0
     if (copied > maxBytes)
-      throw refuse(result, `exceeds ${maxBytes} bytes together with its copies for other calls`)
+      throw tooLargeError(
+        result,
+        `exceeds ${maxBytes} bytes together with its copies for other calls`,
+      )
     try {
       const packed = pack(result, 'result', { maxBytes })
       if (isLarge(packed, maxBytes)) this.#note(result, copied + bytesOf(packed))
@@ -40,7 +48,7 @@ export class Results {
     } catch (error) {
       if (!(error instanceof TooLarge)) throw error
       this.#note(result, Infinity)
-      throw refuse(result, `has more than ${maxBytes} bytes`)
+      throw tooLargeError(result, `has more than ${maxBytes} bytes`)
     }
   }
 
@@ -52,10 +60,10 @@ export class Results {
 
 /** Whether an encoded result is large enough to warrant a warning. */
 export function isLarge(packed: unknown, maxBytes: number): packed is Uint8Array {
-  return packed instanceof Uint8Array && packed.length > maxBytes * SMALL_SHARE
+  return packed instanceof Uint8Array && packed.length > maxBytes * LARGE_RESULT_FRACTION
 }
 
-function refuse(result: unknown, what: string): RangeError {
+function tooLargeError(result: unknown, what: string): RangeError {
   const remedy =
     types.isMap(result) || types.isSet(result)
       ? 'set() and add() return the whole collection, so wrap the call in braces'

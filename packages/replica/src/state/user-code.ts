@@ -1,4 +1,7 @@
-/** Invokes user code. Exceptions from commands and timers must not stop the replicas. */
+/**
+ * Wrappers for calling user code. They catch exceptions from commands and timers, which would
+ * otherwise stop every replica.
+ */
 import type { LogIndex } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
 import { clone } from '../codec/clone.ts'
@@ -9,7 +12,7 @@ import { finish, type Work } from '../codec/work.ts'
 import type { AnyMachine, Context, Timers } from '../machine.ts'
 import { type Deadlines, deleteDeadline, hasDeadline, setDeadline } from './deadlines.ts'
 import type { Call } from './entries.ts'
-import { type Failure, failureOf, type Outcome, refuseUnknown } from './outcome.ts'
+import { type Failure, failureOf, type Outcome, unknownCommandFailure } from './outcome.ts'
 import type { Results } from './results.ts'
 
 /**
@@ -23,7 +26,7 @@ export function runCommand(
   [name, argument]: Call,
   results: Results | null,
 ): Outcome {
-  if (!Object.hasOwn(commands, name)) return refuseUnknown(name, [])
+  if (!Object.hasOwn(commands, name)) return unknownCommandFailure(name, [])
   let result: unknown
   try {
     result = synchronous(commands[name]?.(context, unpack(argument) as never))
@@ -53,7 +56,10 @@ export function runTimer(
   }
 }
 
-/** Returns a copy of the initial state, so that it shares no objects with the user's module. */
+/**
+ * Calls `initial()` and returns a deep copy of the result. The copy prevents commands from mutating
+ * constants that `initial()` refers to.
+ */
 export function initialState({ initial }: AnyMachine): object {
   return finish(ownedState(initial(), 'initial()'))
 }
