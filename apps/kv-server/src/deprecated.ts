@@ -16,7 +16,10 @@ export interface CallOptions {
   readonly timeoutMs?: number
   /** Cancels the request and rejects with the signal's reason. The request may still take effect. */
   readonly signal?: AbortSignal
-  /** Rejects immediately if the member is unreachable. Default: true, except for reads. */
+  /**
+   * Whether to fail immediately if the member is unreachable. Defaults to false for reads and true
+   * for other requests.
+   */
   readonly failsFast?: boolean
 }
 

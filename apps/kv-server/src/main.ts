@@ -32,5 +32,6 @@ enableCompileCache?.(join(import.meta.dirname, '../compile-cache'))
 
 const { runCommand } = await import('./run-command.ts')
 const program = fileURLToPath(import.meta.url)
-// Flush the cache early, because Node otherwise writes it on exit, which SIGKILL skips.
+// Flush the compile cache as soon as the command is loaded. Node normally writes the cache on exit,
+// so it would be lost on SIGKILL.
 process.exit(await runCommand(process.argv.slice(2), { program, onLoaded: flushCompileCache }))

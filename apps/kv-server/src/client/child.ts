@@ -53,9 +53,9 @@ export function toExitCode(signal: NodeJS.Signals): number {
 }
 
 /**
- * Wraps the command in `nohup` if this process ignores SIGHUP, because Node.js child processes do
- * not inherit ignored signals. A non-executable program is not wrapped, so that it fails with a
- * spawn error instead of an exit code.
+ * Prepends `nohup` to the command if this process ignores SIGHUP, because Node.js does not pass
+ * ignored signals on to child processes. If the program is not executable, returns the command
+ * unchanged so that `spawn` reports the error.
  */
 function survivingHangUp(command: readonly string[]): readonly string[] {
   const isWrapped = !IS_ON_TERMINAL && ['nohup', command[0] ?? ''].every(canRun)

@@ -10,7 +10,10 @@ export interface ClientCommand<Flags = object, Answers = object> {
   readonly options?: readonly Option[]
   /** Supported output formats in addition to `simple`. */
   readonly formats: readonly Format[]
-  /** Prompts for input before the `--user` password prompt. The result is merged into the flags. */
+  /**
+   * Prompts for command-specific input, such as a new password. Runs before the login prompt. The
+   * returned values are merged into the flags.
+   */
   ask?(operands: readonly string[], flags: Flags): Promise<Answers>
   /** Runs the command and resolves with its exit code (0 if undefined). */
   run(context: Context<Flags & Answers>): Promise<number | void>
@@ -23,7 +26,10 @@ export interface CommandGroup {
 
 export interface Context<Flags> {
   readonly etcd: EtcdClient
-  /** The options used to create `etcd`. Reused to connect to individual members. */
+  /**
+   * The options that the `etcd` client was created with. Commands reuse them to connect to
+   * individual members.
+   */
   readonly clientOptions: EtcdClientOptions
   readonly flags: Flags & Style
   readonly operands: readonly string[]

@@ -33,7 +33,9 @@ export interface ConnectionFlags {
 }
 
 const LOCAL: readonly string[] = ['127.0.0.1:2379']
-/** Servers reject more frequent pings. etcd's client has the same minimum. */
+/**
+ * The minimum keepalive interval, the same as in etcd's client. Servers reject more frequent pings.
+ */
 const MIN_KEEPALIVE_MS = 10_000
 
 export function addConnectionFlags(command: Command): Command {

@@ -34,7 +34,8 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
     const { consoleRoutes } = await import('../console/routes.ts')
     const routes = consoleRoutes({
       etcd,
-      // A token from the browser overrides the command-line credentials.
+      // If the user signed in through the browser, use their token instead of the command-line
+      // credentials.
       connect: (metadata) =>
         etcdClient({ ...clientOptions, metadata, ...(metadata['token'] && { user: undefined }) }),
       clients,
@@ -55,8 +56,8 @@ export const consoleCommand: ClientCommand<{ readonly port: number }> = {
 }
 
 /**
- * Requires the secret `base` path to exclude other local users, and checks the Host header to
- * prevent DNS rebinding.
+ * Adds access checks to the console routes. The URL must start with the secret `base` path, which
+ * keeps other local users out. The Host header must be localhost, which prevents DNS rebinding.
  */
 function guarded(base: string, routes: Routes): RequestListener {
   return (request, response) => {

@@ -25,7 +25,7 @@ export async function listEndpoints(context: Context<ClusterFlag>): Promise<read
   return members.flatMap(({ clientUrls }) => clientUrls)
 }
 
-/** Runs `ask` with a client pinned to one endpoint. */
+/** Runs a request against a single endpoint and measures its duration. */
 export async function queryEndpoint<Result>(
   { clientOptions }: Context<object>,
   endpoint: string,

@@ -56,8 +56,8 @@ async function campaign(
     hasLed = true
     await printKey(context, grant.key)
     if (!grant.signal.aborted) await once(grant.signal, 'abort')
-    // Exit instead of campaigning again: the calling script assumes that it is the leader while
-    // this process runs.
+    // If leadership is lost, exit instead of campaigning again. Scripts assume that they hold
+    // leadership for as long as this process runs.
     if (!stop.aborted) lost.abort(grant.signal.reason)
   })
   lost.signal.throwIfAborted()

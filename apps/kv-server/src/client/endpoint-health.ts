@@ -38,8 +38,8 @@ export const health: ClientCommand<ClusterFlag> = {
 }
 
 async function fetchAlarms(member: EtcdClient): Promise<readonly string[]> {
-  // Ignore permission errors so that any user can run the check. Listing alarms still verifies the
-  // quorum.
+  // Ignore "permission denied", so that any user can run the health check. The alarm request below
+  // still fails if there is no quorum.
   await member.get('health').catch(ignoring(permissionDenied))
   return (await member.alarms.list()).map(({ type }) => type)
 }

@@ -54,7 +54,7 @@ export function formatJson(type: string, message: object, style: Pick<Style, 'he
     return ZEROS.includes(text) ? [] : [`"${field.name}":${text}`]
   })
   const object = `{${members.join(',')}}`
-  // Go wraps a oneof in an extra field.
+  // Go's JSON encoder nests a protobuf oneof in a wrapper object.
   return type === 'etcdserverpb.ResponseOp' ? `{"Response":${object}}` : object
 }
 

@@ -15,8 +15,8 @@ import { GRACE_SECONDS, type ProcessFamily, processGroup, processTree } from './
 
 const POLL_MS = 20
 /**
- * Signals forwarded to the child. A terminal already delivers SIGINT to it, and many programs treat
- * a second SIGINT as a forced quit.
+ * The signals to forward to the child process. On a terminal, SIGINT is not forwarded, because
+ * Ctrl-C already reaches the child and many programs force-quit on a second SIGINT.
  */
 const FORWARDED_SIGNALS: readonly NodeJS.Signals[] = IS_ON_TERMINAL
   ? ['SIGTERM', 'SIGHUP']
@@ -60,14 +60,16 @@ The program receives the fencing token in ETCD_LOCK_REV and is terminated if the
 }
 
 /**
- * Holds the lock until the child exits, even after a signal. If the child is terminated, its
- * descendants are killed too, so that they cannot overlap with the next lock holder.
+ * Runs a program under the lock and waits for it to exit. If the program is terminated, its
+ * descendants are killed too. Otherwise they could keep running after another client acquires the
+ * lock.
  */
 async function runUnder(
   { key, token, signal }: Grant,
   program: readonly string[],
 ): Promise<number> {
-  // Share the process group on a terminal, because a detached child cannot prompt for a password.
+  // On a terminal, keep the child in our process group, because a detached child cannot prompt for
+  // a password.
   const hasOwnGroup = !IS_ON_TERMINAL && process.platform !== 'win32'
   const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) }
   const { pid, exit } = await startChild(program, { variables, hasOwnGroup })

@@ -65,9 +65,9 @@ const add: ClientCommand<AddFlags> = {
 }
 
 /**
- * Adds a hint about the required server version to the error. With an older leader, the error only
- * reports an unknown outcome: the leader rejects the unsupported RPC as "not leader", so the
- * follower that forwarded it keeps waiting for a new leader.
+ * Adds a hint that `--auto-promote` requires Coracle 0.4. The hint is also added if the request's
+ * outcome is unknown, because an older leader causes that error: it responds to the unsupported RPC
+ * with "not leader", and the follower then waits for a new leader until the request times out.
  */
 function adviseOnPromotion(error: unknown): never {
   const mayBeUnknown =

@@ -9,8 +9,8 @@ export interface RangeFlags {
 }
 
 /**
- * A lock or election name split at the last `/`, because `coordination` names cannot contain
- * slashes.
+ * A lock or election path, split at the last `/` into a key prefix and a name. The coordination
+ * library does not allow slashes in names.
  */
 export interface QueueName {
   readonly prefix: string
@@ -25,7 +25,8 @@ export function parseKeys(
     throw new UsageError('--prefix, --from-key and a second key exclude each other')
   if (prefix) return { prefix: key }
   if (fromKey) return { from: key }
-  // Reject an empty key, so that an unset shell variable cannot select every key before range_end.
+  // Reject an empty start key. If `$KEY` is unset, `del "$KEY" z` would otherwise delete every key
+  // before `z`.
   if (key.length === 0) throw new UsageError('the key is empty; "" --prefix selects all keys')
   return end === undefined ? key : { from: key, to: end }
 }
@@ -41,7 +42,8 @@ export function parseWhole(what: string, text = ''): number {
 }
 
 /**
- * Validates a user or role name. etcd reports an empty name with a misleading authentication error.
+ * Rejects an empty user or role name. The server would respond with a misleading authentication
+ * error.
  */
 export function parseName(text = ''): string {
   if (text === '') throw new UsageError('the name of a user or role must not be empty')

@@ -8,8 +8,8 @@ const BATCH_BYTES = 64 * 1024
 const NEWLINE = Buffer.from('\n')
 
 /**
- * Resolves once all lines are flushed. This applies backpressure and prevents truncated output on
- * exit.
+ * Prints lines to stdout and waits until they are flushed. Waiting provides backpressure and
+ * prevents truncated output on exit.
  */
 export async function print(lines: Iterable<Bytes>): Promise<void> {
   let batch: Uint8Array[] = []

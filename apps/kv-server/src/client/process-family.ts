@@ -3,7 +3,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 
 export interface ProcessFamily extends Disposable {
-  /** Returns whether any process was still alive. Signal 0 only checks for existence. */
+  /**
+   * Sends a signal to all the processes. Returns false if they have all exited. Signal 0 only
+   * checks whether they exist.
+   */
   kill(signal: NodeJS.Signals | 0): boolean
 }
 
@@ -11,13 +14,14 @@ export interface ProcessFamily extends Disposable {
 export const GRACE_SECONDS = 5
 
 /**
- * Watchdog script. Kills the process group if stdin closes without a newline, which means that this
- * process died.
+ * A watchdog script that kills the child's process group if the CLI crashes. On a clean exit, the
+ * CLI writes a newline to the watchdog's stdin. EOF without a newline therefore indicates a crash.
  */
 const GUARD = `read -r _ || { kill -TERM -$0 && sleep ${GRACE_SECONDS} && kill -KILL -$0; }`
 
 /**
- * Wraps the process group led by `pid`. The group is killed if this process dies before disposal.
+ * Returns a handle for signalling the process group of `pid`. If the current process dies without
+ * disposing of the handle, a watchdog kills the group.
  */
 export function processGroup(pid: number): ProcessFamily {
   const guard = spawn('/bin/sh', ['-c', GUARD, String(pid)], {

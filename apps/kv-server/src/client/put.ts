@@ -52,7 +52,8 @@ export function toPutRequest([key = '', value]: readonly Bytes[], flags: Flags):
 async function readValue(): Promise<Uint8Array> {
   if (process.stdin.isTTY) warn('type the value, then Ctrl-D')
   const value = await buffer(process.stdin)
-  // Reject empty input, so that a failure earlier in the pipeline cannot erase the value.
+  // Reject empty input. In `cmd | coracle put key`, a failure of `cmd` would otherwise erase the
+  // value.
   if (value.length === 0)
     throw new UsageError('put needs a value, as an argument or on standard input')
   return value

@@ -27,8 +27,8 @@ export async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<num
         etcd.leases.renew(id, { signal, timeoutMs: ttlMs * ANSWER_WITHIN }),
       ),
     )
-    // Do not cancel the first request when retrying. On a slow cluster, it may still succeed even
-    // though every retry times out.
+    // Keep the first request open while retrying. Retries have a short timeout, so on a slow
+    // cluster only the first request may succeed.
     const first = renewBefore(deadline, () =>
       etcd.leases.renew(id, { signal, timeoutMs: Infinity }),
     )

@@ -9,15 +9,15 @@ import { print } from './output.ts'
 /** A response rendered in each output format. */
 export interface FormattedResponse {
   readonly simple: Iterable<Bytes>
-  /** Lines printed after the header fields. Default: none. */
+  /** The lines that `--write-out=fields` prints after the response header. Default: none. */
   readonly fields?: Iterable<Bytes>
-  /** Overrides the JSON output when etcdctl's differs from the protobuf message. */
+  /** Custom JSON output, for commands where etcdctl does not print the protobuf message as is. */
   readonly json?: string
 }
 
 /**
- * Sends the request and prints the response. The last argument is a formatter, or a fixed line for
- * `simple` output.
+ * Sends a request and prints the response. The last argument is either a function that formats the
+ * response, or a fixed success message.
  */
 export async function respond<Path extends keyof Methods>(
   { etcd, flags }: Context<object>,

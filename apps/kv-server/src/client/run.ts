@@ -74,8 +74,8 @@ function createParser(
   for (const option of options) parser.addOption(option)
   const writeOut = new Option('-w, --write-out <format>', 'output format').default('simple')
   const hex = toggle('hex', 'print keys, values and IDs in hexadecimal')
-  // Commands without output formats accept and ignore these flags, so that scripts can always pass
-  // them.
+  // Every command accepts `--write-out` and `--hex`, even if it ignores them, so that scripts can
+  // pass the same flags to all commands.
   if (formats.length > 0) writeOut.choices(['simple', ...formats])
   for (const option of [writeOut, hex])
     parser.addOption(withVariable(option).hideHelp(formats.length === 0))

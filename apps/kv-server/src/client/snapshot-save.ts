@@ -43,11 +43,11 @@ const save: ClientCommand = {
   },
 }
 
-/** The other `snapshot` subcommands run offline and need no client. */
+/** Only `snapshot save` needs a client. The offline subcommands are in `tools/snapshot`. */
 export const snapshot: CommandGroup = { commands: { save } }
 
 async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  // Include the PID, because backups may run concurrently.
+  // Include the PID in the temporary file name, so that concurrent backups do not collide.
   const partial = `${path}.${process.pid}.part`
   try {
     await writeFile(partial, chunks, { mode: 0o600, flush: true })

@@ -1,18 +1,15 @@
 /**
- * Resolves the output path of `snapshot save`. Only regular files are replaced; symlinks are
- * followed.
+ * Resolves the output path of `snapshot save`, following symlinks. A regular file is replaced
+ * atomically. Pipes and devices are written directly.
  */
 import { fstatSync, lstatSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { dirname, isAbsolute } from 'node:path'
 import { UsageError } from '../base/arguments/usage.ts'
 
 export type SnapshotTarget =
-  /** A new or existing regular file, with any final symlink resolved. */
+  /** A new or existing regular file. If the user specified a symlink, `path` is its target. */
   | { readonly type: 'file'; readonly path: string }
-  /**
-   * Written through the file descriptor, because stdout may be a socket, which cannot be opened by
-   * path.
-   */
+  /** Standard output. It is not reopened by path, because that fails if stdout is a socket. */
   | { readonly type: 'standard-output' }
   /** A named pipe or a device. */
   | { readonly type: 'stream' }
@@ -33,7 +30,10 @@ function isStandardOutput({ dev, ino }: Stats): boolean {
   return output.dev === dev && output.ino === ino
 }
 
-/** Unlike `realpath`, also resolves dangling symlinks. The earlier `stat` call rules out loops. */
+/**
+ * Follows symlinks. Unlike `realpath`, works even if the target does not exist. Symlink loops need
+ * no check, because the caller's `stat` would already have failed.
+ */
 function followLinks(path: string): string {
   if (!lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path
   const next = readlinkSync(path)

@@ -71,8 +71,8 @@ async function readPart<Item>(parse: (line: string) => Item | Promise<Item>): Pr
   const items: Item[] = []
   for (;;) {
     const bytes = await readLine()
-    // Reject truncated input, so that a failure earlier in the pipeline cannot commit a partial
-    // transaction.
+    // Reject truncated input. In `cmd | coracle txn`, a crash of `cmd` could otherwise commit a
+    // partial transaction.
     if (bytes === null)
       throw new UsageError('the transaction is incomplete: an empty line ends each of its 3 parts')
     const line = bytes.toString('latin1').replaceAll(/^[ \t]+|[ \t\r]+$/g, '')

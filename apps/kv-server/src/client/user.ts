@@ -16,7 +16,7 @@ interface Flags {
   readonly noPassword?: boolean
 }
 
-/** The result of `ask`. The password is empty for a passwordless user. */
+/** A user name and the password to set. The password is empty with `--no-password`. */
 interface Credentials {
   readonly name: string
   readonly newPassword: string

@@ -1,4 +1,7 @@
-/** Validates console requests before dispatch: first the origin, then the caller, then the body. */
+/**
+ * Validates console requests. Checks the origin, authenticates the caller, and then parses the
+ * body.
+ */
 import type { RequestName, RequestOf } from '@coracle/console/api'
 import { REQUESTS } from '@coracle/console/requests'
 import { checkJsonLimits } from '@coracle/etcd-api'
@@ -12,14 +15,20 @@ const PAGE_HEADER = 'x-coracle-console'
 
 /** Body size limit for sign-in requests, which are unauthenticated. */
 const SIGN_IN_BYTES = 64 * 1024
-/** Large enough for four maximum-length keys after JSON escaping. */
+/**
+ * The body size limit for requests that contain no value. It fits four maximum-length keys after
+ * JSON escaping.
+ */
 const KEYS_BYTES = 1024 * 1024
 const JSON_LIMITS = { maxDepth: 4, maxValues: 32 }
 
 /**
- * CSRF protection. A cross-origin request with a JSON body or the console header requires a
- * preflight, which fails. Browsers also send `Sec-Fetch-Site`, but only over HTTPS or to localhost.
- * A mismatch between `Host` and `Origin` is inconclusive, because most proxies rewrite `Host`.
+ * Rejects cross-origin requests, to prevent CSRF.
+ *
+ * Uses `Sec-Fetch-Site` if present, but browsers send that header only over HTTPS or to localhost.
+ * Otherwise, accepts requests with the console's custom header, which another site cannot send
+ * without a CORS preflight. Comparing `Origin` with `Host` is the last resort, because most proxies
+ * rewrite `Host`.
  */
 export function checkOrigin({ method, headers }: Request): void {
   const { origin, host, 'sec-fetch-site': site, 'content-type': type } = headers
@@ -43,9 +52,9 @@ export function checkName(name: string): asserts name is RequestName {
 }
 
 /**
- * Rejects unauthenticated callers if authentication is enabled. Status is the cheapest
- * authenticated RPC and needs no quorum. Some etcd versions restrict it to root, so "permission
- * denied" also counts as authenticated.
+ * Verifies the caller's credentials by sending a Status RPC, which is cheap and needs no quorum.
+ * Some etcd versions allow only root to call Status. A "permission denied" error is therefore
+ * accepted, because it shows that the credentials are valid.
  */
 export async function checkCaller(name: RequestName, { etcd, options }: Caller): Promise<void> {
   if (name === 'signIn') return
@@ -55,7 +64,8 @@ export async function checkCaller(name: RequestName, { etcd, options }: Caller):
 }
 
 /**
- * Reads and validates a request body. `maxValueBytes` is the size of the largest put to forward.
+ * Reads and validates a request body. `maxValueBytes` is the size limit for values in write
+ * requests.
  */
 export async function readRequest<Name extends RequestName>(
   name: Name,

@@ -17,8 +17,8 @@ const BATCH_CHANGES = 50
 const MAX_SILENCE_MS = 15_000
 
 /**
- * Streams until the watch closes. The watch is not resumed, so that it cannot delay member
- * shutdown.
+ * Streams change events to the browser until the watch closes. Does not reconnect the watch,
+ * because an open response would delay server shutdown.
  */
 export async function streamChanges(
   { prefix, range, listed }: RequestOf<'changes'>,

@@ -24,7 +24,7 @@ import { userOperations } from './operations/users.ts'
 interface Target {
   readonly etcd: EtcdClient
   readonly connect: Connect
-  /** The size of the largest put to forward to the cluster. */
+  /** The size limit for write requests that the console forwards to the cluster. */
   readonly maxRequestBytes: number
   /** Per-member clients. Required if the target may be an etcd cluster. */
   readonly clients?: ClusterClients
@@ -112,7 +112,7 @@ export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }:
 function toCallOptions(request: Request, response: Response): Caller['options'] {
   const token = request.headers['x-etcd-token']
   const gone = new AbortController()
-  // Many concurrent RPCs share this signal.
+  // Disable the listener limit, because many concurrent RPCs share this signal.
   setMaxListeners(0, gone.signal)
   if (response.destroyed) gone.abort()
   else response.once('close', () => gone.abort())

@@ -1,6 +1,9 @@
-/** Passed in by the dispatcher, so that commands do not have to import the dispatcher. */
+/**
+ * Information about the CLI that the dispatcher passes to every command. Passing it avoids a
+ * circular import of the dispatcher.
+ */
 export interface CommandContext {
-  /** The path of the main program, which starts a member. */
+  /** The path of the `coracle` entry script, used to spawn member processes. */
   readonly program: string
   /** Valid command names. */
   readonly commands: readonly string[]

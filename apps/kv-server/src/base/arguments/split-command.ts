@@ -8,8 +8,9 @@ const TOGGLES = [
 ]
 
 /**
- * Extracts the first positional argument, or an empty string if there is none. For example,
- * `--endpoints a get` runs the `get` command, whereas `--name get` starts a member named "get".
+ * Splits the arguments into the command name and the remaining arguments. The command name is the
+ * first positional argument, or an empty string if there is none. Flag values are skipped: the
+ * command in `--endpoints a get` is `get`, but `--name get` has no command.
  */
 export function splitCommand(args: readonly string[]): {
   readonly word: string

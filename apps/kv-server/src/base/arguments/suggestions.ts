@@ -21,7 +21,7 @@ export function didYouMean(
 
 /** Returns the closest names by edit distance. Falls back to matching hyphen-separated words. */
 function nearest(given: string, known: readonly string[]): readonly string[] {
-  // The difference in length is a lower bound of the edit distance.
+  // Skip names whose length differs too much. The edit distance is at least the length difference.
   const isNear = (name: string): boolean => Math.abs(name.length - given.length) <= MAX_EDITS
   const distances = known.map((name) => (isNear(name) ? editDistance(given, name).steps : Infinity))
   const least = Math.min(...distances)

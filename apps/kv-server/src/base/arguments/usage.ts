@@ -4,7 +4,7 @@ import { didYouMean } from './suggestions.ts'
 const FAILED = 1
 const BAD_USAGE = 2
 
-/** An invalid flag, variable or combination of them. */
+/** An invalid flag or environment variable, or an invalid combination of settings. */
 export class UsageError extends Error {
   override readonly name: string = 'UsageError'
 }
@@ -36,8 +36,8 @@ export function toUsageError(
     kind === 'command'
       ? didYouMean(unknown, commands)
       : didYouMean(unknown, flags, (flag) => `--${flag}`)
-  // Detect flags that may contain a password, such as `--pasword=…` or `-uname:…`, because error
-  // messages are often logged.
+  // Redact the flag's value if it may be a password, as in `--pasword=…` or `-uname:…`. Error
+  // messages often end up in logs.
   const mayBeSecret = /user|pas|token/.test(unknown + meant) || unknown.includes(':')
   const shown = mayBeSecret ? message.replace(/([=:]).*/s, "$1***'") : message
   return new UsageError(shown + (meant || ', see --help'))

@@ -26,7 +26,7 @@ export interface PairFiles {
 
 /** A certificate and its key, PEM-encoded regardless of the file format. */
 export interface Pair {
-  /** Includes intermediate certificates. */
+  /** The certificate chain, including intermediate certificates. */
   readonly cert: string
   readonly key: string
 }
@@ -110,7 +110,10 @@ async function readBlocks(file: string): Promise<readonly Block[]> {
   }
 }
 
-/** Returns an error suffix that lists the PEM labels found, to help diagnose swapped files. */
+/**
+ * Lists the PEM block types that a file contains, for use in an error message. The list helps users
+ * notice that they swapped the certificate and key files.
+ */
 function insteadIn(blocks: readonly Block[]): string {
   const labels = new Set(blocks.flatMap(({ label }) => label ?? []))
   return labels.size === 0 ? '' : ` but ${[...labels].join(', ')}`

@@ -13,7 +13,10 @@ const FORM = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g
 /** Matches the headers in legacy PEM keys. */
 const HEADERS = /^\s*(?:[\w-]+:.*\n)+/
 
-/** Empty if the file is neither PEM nor DER. Throws an Error for text in an unknown encoding. */
+/**
+ * Parses a PEM or DER file into blocks. Returns an empty array for any other format. Throws if the
+ * text encoding is unsupported.
+ */
 export function blocksIn(bytes: Uint8Array): readonly Block[] {
   if (isDer(bytes)) return [{ label: null, der: bytes, isEncrypted: false }]
   return [...decodeText(bytes).matchAll(FORM)].map(([, label = '', body = '']) => ({

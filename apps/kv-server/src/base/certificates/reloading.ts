@@ -5,8 +5,9 @@ import type { ClientTls } from '@coracle/etcd-client'
 export type ReloadLog = (level: 'info' | 'warn', message: string) => void
 
 /**
- * Returns a client `tls` callback that supplies the last successfully loaded certificates, or
- * undefined if `read` returns no TLS options. Polls for changes until the process exits.
+ * Loads the TLS files and reloads them whenever they change, until the process exits. Returns a
+ * callback for the client's `tls` option that supplies the latest valid certificates. Returns
+ * undefined if TLS is disabled.
  */
 export async function reloadingTls(
   files: readonly (string | undefined)[],

@@ -1,6 +1,7 @@
 /**
- * Certificate revocation lists (RFC 5280, section 5). As in etcd, only serial numbers are checked,
- * so that an expired list does not lock out every client.
+ * Certificate revocation lists (RFC 5280, section 5). As in etcd, only the serial numbers are used.
+ * The list's expiry date is not enforced, because an expired list would otherwise lock out every
+ * client.
  */
 import type { X509Certificate } from 'node:crypto'
 import type { CertificateList } from '@peculiar/asn1-x509'
@@ -10,11 +11,11 @@ export type Revoked = ReadonlySet<string>
 
 export interface RevocationList {
   readonly revoked: Revoked
-  /** When the next list is due, or null if unspecified. */
+  /** The date by which the CA will issue the next CRL, or null if unspecified. */
   readonly nextUpdate: Date | null
 }
 
-/** Null if the bytes are not a revocation list. */
+/** Parses a DER-encoded CRL. Returns null if the input is invalid. */
 export async function parseRevocationList(der: Uint8Array): Promise<RevocationList | null> {
   const list = await listIn(der)
   if (list === null) return null

@@ -4,8 +4,8 @@ import { StorageError } from '@coracle/raft-core'
 import { OperatorError } from '../operator-error.ts'
 
 /**
- * Returns the message of the outermost operator-facing error. Falls back to joining the messages in
- * the cause chain.
+ * Returns the message of the first `OperatorError` or `StorageError` in the cause chain. If there
+ * is no such error, joins the messages of all errors in the chain.
  */
 export function explain(error: unknown): string {
   const chain = causes(error)

@@ -11,7 +11,9 @@ export type Log = Logger
 
 export interface LogOptions {
   readonly level: LogLevel
-  /** An empty string selects text on a terminal and JSON otherwise. */
+  /**
+   * The log format. If empty, the logger writes text to terminals and JSON to all other outputs.
+   */
   readonly format: 'json' | 'console' | ''
   /** Each output is `default`, `stderr`, `stdout` or a file path. Default: stderr. */
   readonly outputs?: readonly string[]
@@ -82,7 +84,10 @@ function isJournal(target: number | string): boolean {
   return journal === `${dev}:${ino}`
 }
 
-/** The journal strips this prefix and uses it as the line's priority (sd-daemon(3)). */
+/**
+ * Returns the syslog priority prefix for a log line, such as `<4>` for a warning. journald uses the
+ * prefix as the line's priority (sd-daemon(3)).
+ */
 function syslogPrefix(line: string): string {
   return `<${PRIORITIES[parseLine(line).level] ?? PRIORITIES['info']}>`
 }
@@ -100,7 +105,7 @@ function openOutput(target: number | string): ReturnType<typeof pino.destination
     const fd = typeof target === 'number' ? target : openSync(target, 'a', 0o600)
     // Write asynchronously, so that a slow log consumer cannot block the member.
     const stream = pino.destination({ fd, sync: false })
-    // A closed pipe must not stop the member.
+    // Ignore write errors, so that a broken log pipe does not crash the server.
     stream.on('error', () => {})
     return stream
   } catch (error) {

@@ -1,10 +1,11 @@
 /**
- * SIGHUP handling. `nohup` sets the signal to be ignored, but Node resets that at startup. The only
- * remaining way to detect `nohup` is that no standard stream is a terminal.
+ * SIGHUP handling. Node resets signal dispositions at startup, so `nohup` alone does not protect a
+ * Node process. We therefore ignore SIGHUP ourselves if no standard stream is a terminal, which is
+ * the case under `nohup`.
  */
 import { isatty } from 'node:tty'
 
-/** The file descriptors that `nohup` redirects. Only GNU `nohup` includes stdin. */
+/** The file descriptors that `nohup` redirects. GNU `nohup` also redirects stdin. */
 const STREAMS = process.platform === 'linux' ? [0, 1, 2] : [1, 2]
 
 /** Evaluated at startup, because `isatty` returns false after a hangup. */

@@ -3,9 +3,9 @@ import { authFailed } from '@coracle/etcd-protocol/errors'
 import { askPassword } from './password.ts'
 
 /**
- * Prompts for a user's password. If the input has surrounding whitespace, it is tried verbatim
- * first, and then trimmed if the cluster rejects it. Either form may be correct because, as in
- * etcdctl, only passwords set with `--interactive=false` are stored trimmed.
+ * Prompts for a user's password. If the password has leading or trailing whitespace and the cluster
+ * rejects it, returns the trimmed password instead. The stored password may have been trimmed,
+ * because `user add --interactive=false` trims its input, as etcdctl does.
  */
 export async function askLogin(name: string, connect: () => EtcdClient): Promise<User> {
   const password = await askPassword('Password: ')

@@ -7,13 +7,18 @@ const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
   'utf-16be': Buffer.of(0, 0x0a),
 }
 
-/** Cached per stream, because the encoding can be detected only from the first bytes. */
+/**
+ * The detected encoding of each input stream. It is cached because detection works only at the
+ * start of a stream.
+ */
 const encodings = new WeakMap<object, Encoding>()
 
 /**
- * Reads the next line from stdin as UTF-8, without the byte order mark or line ending. Returns null
- * at EOF. Invalid UTF-8 is passed through. The remaining input is left unread, because a password
- * may be followed by a value or transaction on the same pipe.
+ * Reads one line from stdin and returns it as UTF-8, without the byte order mark or line ending.
+ * Returns null at EOF. Invalid UTF-8 is returned unchanged.
+ *
+ * Does not consume input beyond the line. For example, `put` may read a password and then a value
+ * from the same pipe.
  */
 export async function readLine(): Promise<Buffer | null> {
   const { stdin } = process

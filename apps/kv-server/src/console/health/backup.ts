@@ -9,7 +9,10 @@ import {
 } from '@coracle/etcd-protocol'
 
 export interface BackupFacts {
-  /** The archive location. Null in a restored cluster until an agent starts. */
+  /**
+   * The location of the backup archive. After a cluster is restored, it is null until a backup
+   * agent starts.
+   */
   readonly to: string | null
   readonly timeline?: string | null
   /** The last revision that can be restored; 0 if none. */
@@ -18,13 +21,14 @@ export interface BackupFacts {
   /** The number of backup agents, active and standby. */
   readonly runners: number
   readonly problem: string | null
-  /** Problems that do not affect a restore of the latest state. */
+  /** Non-fatal backup problems. The latest revision can still be restored despite them. */
   readonly warnings?: readonly string[]
-  /** Time since the last gap in the backup ended, or null if there was no gap. */
-  readonly gapAgeMs: number | null
   /**
-   * Prefixes of the `@coracle/tables` databases whose requests are blocked by an in-place restore.
+   * The age of the most recent gap (a range of revisions missing from the backup), or null if there
+   * is no gap.
    */
+  readonly gapAgeMs: number | null
+  /** The key prefixes of `@coracle/tables` databases that are offline for an in-place restore. */
   readonly closed: readonly string[]
 }
 
@@ -67,8 +71,8 @@ export async function fetchBackup(
 }
 
 /**
- * Finds the databases that an in-place restore is blocking. Reads each database's catalog, because
- * the key that marks a restore as in progress may be stale.
+ * Finds the databases that are offline for an in-place restore. Each restore writes a marker key,
+ * but a marker may be stale, so this function also checks the database's catalog.
  */
 async function findClosed(
   etcd: EtcdClient,

@@ -6,9 +6,12 @@ import type { BackupFacts } from './backup.ts'
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[]
   readonly alarms: readonly { readonly memberId: string; readonly type: 'NOSPACE' | 'CORRUPT' }[]
-  /** Elections observed by a member. Not reported by etcd. */
+  /** Recent leader elections. Undefined for etcd clusters, which do not report them. */
   readonly elections?: readonly { readonly ageMs: number }[]
-  /** The result of the quorum probe, if it ran. */
+  /**
+   * Whether a linearizable read succeeded. Checked only if a majority of the members is unreachable
+   * from this client.
+   */
   readonly hasQuorum?: boolean
   readonly backup?: BackupFacts | null
 }
@@ -28,7 +31,7 @@ export interface MemberFacts {
 export interface StatusFacts {
   readonly leaderId: string | null
   readonly term: number
-  /** 0 if not reported. */
+  /** The Raft applied index, or 0 if the member does not report it. */
   readonly appliedIndex: number
   readonly version: string
   readonly sizeInUseBytes: number
@@ -40,12 +43,12 @@ export interface StatusFacts {
   readonly errors: readonly string[]
   /** The p99 latency of recent log writes. */
   readonly fsyncMs?: number
-  /** Not reported by etcd, or by Coracle 0.4 and earlier. */
+  /** The member's `--leader-priority`. Undefined for etcd, and for Coracle 0.4 and earlier. */
   readonly leaderPriority?: number
 }
 
 export interface Finding {
-  /** `critical`: requests fail, or data is at risk. */
+  /** A finding is `critical` if requests are failing or data is at risk. */
   readonly severity: 'ok' | 'warning' | 'critical'
   readonly text: string
   /** The suggested remedy, with commands in backticks. May be empty. */
@@ -61,8 +64,9 @@ type Answering = MemberFacts & { readonly status: StatusFacts }
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
 /**
- * The threshold for the slow disk warning. It is two heartbeat intervals rather than one, because
- * the reported latency is rounded up to a histogram bucket and can be twice the actual value.
+ * The fsync latency that triggers the slow disk warning. A disk is too slow at one heartbeat
+ * interval (100 ms). The threshold is twice that, because histogram rounding can double the
+ * reported latency.
  */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
@@ -140,8 +144,8 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
 }
 
 /**
- * Reports members that this client cannot reach, for example through a tunnel or from outside a
- * container network.
+ * Builds the warning for a cluster that has a quorum although this client cannot reach most
+ * members. This is common when connecting through a tunnel or from outside a container network.
  */
 function unreachable(silent: readonly MemberFacts[]): Finding {
   return warning(
@@ -201,7 +205,10 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
     )
 }
 
-/** Reports only the member closest to its quota, because all members store the same data. */
+/**
+ * Warns if storage is nearly full. All members store the same data, so only the member closest to
+ * its quota is reported.
+ */
 function* space(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(({ type }) => type === 'NOSPACE')) return
   const share = ({ status }: Answering): number =>
@@ -279,8 +286,8 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
     )
   const none = gapAgeMs === null ? 'There is no backup yet.' : 'The backup cannot be restored.'
   const age = revision === 0 ? none : `The backup is ${formatDuration(ageMs)} old.`
-  // A stale backup is critical, except in a newly restored cluster. Such a cluster inherits the old
-  // cluster's backup age, and has no archive until a backup agent starts.
+  // A stale backup is normally critical. In a newly restored cluster it is only a warning, because
+  // the backup status still describes the old cluster until a backup agent starts.
   const stalled = ageMs > BACKUP_AGE_MS && (to ?? problem) !== null ? critical : warning
   if (problem !== null)
     yield stalled(`${age} The backup agent reports: ${problem}.`, 'See its log.')
@@ -300,8 +307,8 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
 }
 
 /**
- * Returns how many more voter failures the cluster tolerates. Negative if fewer than a quorum of
- * voters have a leader.
+ * Returns how many more voters can fail before the cluster loses quorum. The result is negative if
+ * quorum is already lost.
  */
 function spareVoters({ members }: ClusterFacts): number {
   const voters = members.filter(({ isLearner }) => !isLearner)

@@ -1,4 +1,7 @@
-/** Polls the status of every member. Only authentication requires a quorum. */
+/**
+ * Polls the status of every member. Polling works without a quorum, unless the client has to log in
+ * first.
+ */
 import {
   type CallOptions,
   ClientError,
@@ -30,7 +33,7 @@ export interface SurveyedMember extends MemberFacts {
   readonly status: (StatusFacts & { readonly revision: number; readonly sizeBytes: number }) | null
   /** The endpoint that responded. */
   readonly endpoint?: string
-  /** The errors from the member's client URLs, if the member was unreachable. */
+  /** The connection errors, if the member was unreachable. */
   readonly failure?: string
 }
 
@@ -126,8 +129,9 @@ export function combineReports(
 }
 
 /**
- * Probes for a quorum with MemberList, the only linearizable read that needs no permission. etcd
- * 3.4 serves it locally, so the caller must also check for a leader.
+ * Checks for a quorum by sending a linearizable MemberList request, which needs no permissions. On
+ * etcd 3.4 the request succeeds even without a quorum, so the caller must also check that there is
+ * a leader.
  */
 async function hasQuorum(etcd: EtcdClient, options: CallOptions): Promise<boolean> {
   try {

@@ -77,7 +77,10 @@ export async function writers(request: RequestOf<'writers'>, caller: Caller): Pr
   return summed(byBytes, (load) => load.prefix)
 }
 
-/** Aligns intervals by age, so that clock skew between members has no effect. */
+/**
+ * Merges the members' statistics into one time series. Samples are matched by age rather than by
+ * timestamp, so clock skew does not affect the result.
+ */
 function toSeries(reports: readonly ActivityResponse[], intervalMs: number): Activity['series'] {
   type Field = (interval: ActivityInterval) => Int64 | undefined
   const length = Math.max(0, ...reports.map(({ intervals }) => intervals.length))
@@ -113,8 +116,8 @@ function toLoads({ loads, window_ms }: ActivityResponse): Load[] {
 }
 
 /**
- * Returns the top groups by request rate, plus the top groups by bytes written, which drive
- * database growth.
+ * Returns the prefixes or clients with the highest request rates. Also includes those that write
+ * the most bytes, because they cause database growth.
  */
 function busiest(loads: readonly Load[], by: 'prefix' | 'client'): Load[] {
   const pairs = summed(loads, toLoadKey)
@@ -128,8 +131,8 @@ function toLoadKey({ client, prefix }: Load): string {
 }
 
 /**
- * Sums request statistics by group, busiest group first. A group's `client` and `prefix` fields
- * come from its first entry.
+ * Groups request statistics by `toGroup` and sums each group. The result is sorted by request rate,
+ * highest first. The `client` and `prefix` fields are copied from the group's first entry.
  */
 function summed(loads: readonly Load[], toGroup: (load: Load) => string): Load[] {
   const groups = new Map<string, Load>()

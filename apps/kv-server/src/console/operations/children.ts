@@ -1,7 +1,8 @@
 /**
- * Lists one level of the key tree with a skip scan: each range request finds the next child, and
- * the scan resumes after that child's last key. The cost is proportional to the output, and the
- * method also works with etcd.
+ * Lists the direct children of a key prefix, like a directory listing. After finding a child such
+ * as `a/`, the scan skips all other keys under `a/`. The number of requests therefore depends on
+ * the number of children, not the number of keys. Only standard range requests are used, so this
+ * also works with etcd.
  */
 import type { Children, RequestOf } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'

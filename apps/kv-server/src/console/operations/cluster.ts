@@ -7,12 +7,15 @@ import type { Caller, Handlers } from './operation.ts'
 import { MEMBER_TIMEOUT_MS, reportedSurvey } from './reports.ts'
 
 /**
- * Downtime tracking resets if polls are further apart than this, because a member may have
- * recovered in between.
+ * The maximum time between two polls. After a longer pause, the downtime counters are reset,
+ * because a member may have recovered unobserved.
  */
 const MAX_GAP_MS = 15_000
 
-/** `clients` is required for etcd, whose members must be queried directly. */
+/**
+ * Creates the cluster operation handlers. For an etcd cluster, `clients` is required, because etcd
+ * cannot forward status requests to other members.
+ */
 export function clusterOperations(
   clients: ClusterClients | undefined,
 ): Handlers<'cluster' | 'moveLeader' | 'disarm'> {
@@ -65,8 +68,8 @@ export function clusterOperations(
 }
 
 /**
- * Tracks how long each member has been unresponsive. etcd does not report this, and a new leader
- * has no history.
+ * Tracks how long each member has been unresponsive. The console measures this itself, because etcd
+ * does not report it and Coracle resets it on a leader change.
  */
 function downtimeTracker() {
   let silentSince = new Map<string, number>()

@@ -14,7 +14,8 @@ export class ConsoleError extends Error implements Failure {
 
 export const HTTP_STATUS: Readonly<Record<Failure['reason'], number>> = {
   invalid: 400,
-  // Avoid 401, which makes browsers discard their credentials for a reverse proxy.
+  // Use 403 instead of 401. On a 401, a browser discards the HTTP credentials that it uses for a
+  // reverse proxy.
   unauthenticated: 403,
   denied: 403,
   refused: 403,
@@ -38,7 +39,10 @@ export function nullIfUnsupported(error: unknown): null {
   return null
 }
 
-/** Matched by message, because etcd returns these errors with varying codes and prefixes. */
+/**
+ * Matches errors that require the user to sign in. The message is matched because etcd's status
+ * codes for these errors vary.
+ */
 const NEEDS_LOGIN = /user name is empty|invalid auth token|revision .* is old/
 
 function classifyError(error: unknown): Failure['reason'] {

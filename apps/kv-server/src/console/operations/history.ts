@@ -56,7 +56,10 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
       }
       return preview
     },
-    /** Uses one transaction per key, because transaction size limits vary between clusters. */
+    /**
+     * Restores deleted keys. Each key gets its own transaction, because the cluster's transaction
+     * size limit is unknown.
+     */
     async restore({ prefix, revision }, { etcd, options }) {
       let restored = 0
       const create = async ({ key, value }: Pair): Promise<void> => {

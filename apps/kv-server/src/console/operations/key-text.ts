@@ -5,7 +5,10 @@ export { formatKey } from '@coracle/etcd-protocol'
 
 const SLASH = 0x2f
 
-/** A backslash that does not start an escape sequence is treated literally. */
+/**
+ * Decodes a key from its escaped text form. A backslash that does not start an escape sequence is
+ * kept.
+ */
 export function parseKey(text: Key): Buffer {
   const parts = text.split(/\\(\\|x[\da-fA-F]{2})/)
   return Buffer.concat(
@@ -16,8 +19,9 @@ export function parseKey(text: Key): Buffer {
 }
 
 /**
- * Returns the direct child of `prefix` that contains `key`: either the key itself or its prefix up
- * to the next slash. A leading slash is not a separator.
+ * Truncates `key` after the first slash that follows `prefix`. For example, prefix `a/` and key
+ * `a/b/c` give `a/b/`. Returns the entire key if there is no such slash. A slash at the start of
+ * the key is ignored.
  */
 export function findChild(
   prefix: Uint8Array,

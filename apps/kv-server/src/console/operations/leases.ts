@@ -59,9 +59,9 @@ async function leaseIds({ etcd, options }: Caller): Promise<BigInt64Array> {
 }
 
 /**
- * Applies `read` to each lease that still exists. Responses include all attached keys (a thousand
- * per lease in Kubernetes), so leases are fetched in small batches, yielding to the event loop in
- * between.
+ * Fetches each lease and calls `read` on it, skipping expired leases. Leases are fetched in small
+ * batches to avoid blocking the event loop. Responses can be large, because Kubernetes attaches up
+ * to a thousand keys to a lease.
  */
 async function readLeases<Result>(
   ids: BigInt64Array,

@@ -8,7 +8,10 @@ import type { Caller } from './operation.ts'
 /** A member is considered unresponsive after this timeout. */
 export const MEMBER_TIMEOUT_MS = 2_000
 
-/** Rejects with UNIMPLEMENTED for etcd. */
+/**
+ * Collects the status of all members with the `coracle.Inspection/Report` RPC. Rejects with
+ * UNIMPLEMENTED if the server is etcd.
+ */
 export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey> {
   const own = await etcd.raw.call('coracle.Inspection/Report', {}, options)
   const ask = ({ ID }: Member): Promise<Report | null> =>
@@ -39,8 +42,8 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
 }
 
 /**
- * Builds a placeholder report for a reachable member that runs an older release during a rolling
- * upgrade.
+ * Builds a placeholder status for a member that is too old to support the Report RPC. This happens
+ * during a rolling upgrade.
  */
 function placeholderReport(id: Member['ID'], own: Report): Report {
   const { leaderId, term, revision } = own.status

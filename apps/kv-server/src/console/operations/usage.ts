@@ -95,8 +95,8 @@ async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): 
 }
 
 /**
- * Adapts the page size to the size of recent pairs, because etcd buffers each page in memory and
- * has no byte limit.
+ * Reads a prefix in pages of about `PAGE_BYTES`. etcd buffers each response in memory and can limit
+ * only its key count, so the limit is estimated from the size of the previous page.
  */
 async function* fetchPages(
   prefix: Uint8Array,

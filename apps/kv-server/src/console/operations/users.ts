@@ -3,7 +3,10 @@ import type { Permission } from '@coracle/etcd-client'
 import { formatKey } from './key-text.ts'
 import type { Handlers } from './operation.ts'
 
-/** `ownUser` is the user that the client authenticates as, if any. */
+/**
+ * Creates the sign-in and permission handlers. `ownUser` is the user given on the `coracle console`
+ * command line, if any.
+ */
 export function userOperations(ownUser: string | undefined): Handlers<'signIn' | 'grants'> {
   return {
     async signIn({ user: name, password }, { etcd, options }) {

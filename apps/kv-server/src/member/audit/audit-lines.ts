@@ -16,8 +16,8 @@ const MAX_PENDING_BYTES = 16 << 20
 /** Batching delay after each write, which reduces system calls under load. */
 const GATHER_MS = 100
 /**
- * Queued lines are moved off-heap in chunks of this size, so that the garbage collector does not
- * copy them.
+ * The chunk size for encoding queued lines into Buffers. Buffers are stored off-heap, which reduces
+ * garbage collection work.
  */
 const PIECE_LENGTH = 8 << 10
 /**
@@ -59,7 +59,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   readonly #log: AuditLinesOptions['log']
   readonly #member: string
   readonly #clock: NonNullable<AuditLinesOptions['clock']>
-  /** The queue consists of these encoded chunks, followed by the lines in `#newest`. */
+  /** Queued lines that are already encoded. More recent lines are still in `#newest`. */
   readonly #pieces: Buffer[] = []
   #newest = ''
   #queuedLines = 0
@@ -68,7 +68,8 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   /** The number of records dropped since the last enqueued record. */
   #lost = 0
   /**
-   * The number of records that have been neither written nor reported in the audit log as dropped.
+   * The number of records not yet written. A dropped record counts until the audit log contains a
+   * line that reports the loss.
    */
   #unwritten = 0
   #writing: Promise<void> | null = null
@@ -158,7 +159,8 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     while (written < batch.length) {
       if (this.#isClosed) return false
       try {
-        // After rotation, rewind so that the new file does not start with a partial line.
+        // If the log was rotated in the middle of a line, write that entire line again to the new
+        // file.
         if (await this.#destination.refresh())
           written = batch.subarray(0, written).lastIndexOf(NEWLINE) + 1
         written += await this.#destination.write(batch.subarray(written))

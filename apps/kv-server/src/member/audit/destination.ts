@@ -39,7 +39,8 @@ export async function openDestination(path: string): Promise<Destination> {
 }
 
 /**
- * A full volume must not prevent startup. The first write retries the open and reports the error.
+ * Ignores disk-full errors, so that the server can still start. The first write tries to open the
+ * file again and reports any error.
  */
 function nullIfFull(error: NodeJS.ErrnoException): null {
   // Node.js has no error code for EDQUOT.
@@ -59,15 +60,18 @@ async function openFile(path: string): Promise<{ handle: FileHandle; dev: bigint
   }
 }
 
-/** Terminates a partial line, which a previous process may have left when the disk was full. */
+/**
+ * Appends a newline if the file does not end with one. A previous process may have left a partial
+ * line when the disk was full.
+ */
 async function endLastLine(handle: FileHandle, size: number): Promise<void> {
   const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, size - 1)
   if (buffer[0] !== NEWLINE) await handle.write('\n')
 }
 
 /**
- * Writes fail while the pipe has no reader, so that records are not silently lost in the pipe
- * buffer.
+ * Writes to a named pipe. If the pipe has no reader, writes fail and the records stay queued
+ * instead of being lost.
  */
 function namedPipe(path: string): Destination {
   let handle: FileHandle | undefined

@@ -40,7 +40,10 @@ export function parseAuthToken(text: string): AuthToken {
   return { type, method, publicKeyFile, privateKeyFile, ttlMs: Math.round(ttlMs) }
 }
 
-/** Returns warnings for ignored token options. etcd also accepts these options. */
+/**
+ * Returns a warning for each `--auth-token` option that has no effect. Such options are not errors,
+ * because etcd accepts them.
+ */
 export function idleTokenOptions(text: string): readonly string[] {
   const [type, ...rest] = text.split(',')
   const idle = type === 'jwt' ? rest.filter((each) => !KNOWN.includes(parseOptionName(each))) : rest

@@ -18,7 +18,10 @@ export function openSslName(suite: string): string | null {
   return AVAILABLE.has(name.toLowerCase()) ? name : null
 }
 
-/** Weak suites that Go supports but OpenSSL disables. They are skipped rather than rejected. */
+/**
+ * Weak cipher suites that etcd supports but OpenSSL disables. They are ignored in `--cipher-suites`
+ * instead of causing an error.
+ */
 const TOO_WEAK = /^TLS_(?:RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(?:RC4_128|3DES_EDE_CBC)_SHA$/
 
 /** Whether etcd accepts a suite that OpenSSL disables. */

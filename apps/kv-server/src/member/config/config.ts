@@ -88,7 +88,10 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly remarks: readonly string[]
 }
 
-/** Same limit as in etcd: a longer timeout delays failover too much. */
+/**
+ * The maximum election timeout, the same as in etcd. A longer timeout would delay failover too
+ * much.
+ */
 const MAX_ELECTION_MS = 50_000
 
 /**
@@ -185,7 +188,7 @@ export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): s
 
 function resolveAuditLogPath(settings: Settings): string | null {
   const path = settings['audit-log-path']
-  // Prevent names such as `stderr` from being treated as file paths.
+  // Reject log output names such as `stderr`, which would otherwise create a file with that name.
   if (['stderr', 'default', '-', ...settings['log-outputs']].includes(path))
     throw new UsageError(
       `--audit-log-path must be stdout or a file, and none of --log-outputs, not '${path}'`,
@@ -197,7 +200,10 @@ const HOUR_MS = 3_600_000
 /** Unlike etcd, auto-compaction is enabled by default: otherwise history grows until the quota is exceeded. */
 const DEFAULT_HISTORY_MS = HOUR_MS
 
-/** A retention without a unit means hours in periodic mode and revisions in revision mode. */
+/**
+ * Parses the auto-compaction flags. A plain number is a number of hours in periodic mode, and a
+ * number of revisions in revision mode.
+ */
 function parseAutoCompaction(settings: Settings): AutoCompaction | null {
   const mode = settings['auto-compaction-mode']
   const text = settings['auto-compaction-retention']

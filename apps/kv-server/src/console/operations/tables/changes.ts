@@ -9,8 +9,8 @@ import { openReader } from './databases.ts'
 import { parseCursor } from './reads.ts'
 
 /**
- * Creates a client that attaches `metadata`, including the user's token, to every RPC. The console
- * cannot pass per-call options to the RPCs that a database makes internally.
+ * Creates a client that sends `metadata`, including the user's token, with every RPC. A dedicated
+ * client is needed because `@coracle/tables` does not accept per-request metadata.
  */
 export type Connect = (metadata: Readonly<Record<string, string>>) => EtcdClient
 

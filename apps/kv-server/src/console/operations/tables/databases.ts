@@ -11,7 +11,10 @@ const MAX_DEPTH = 8
 const MAX_PREFIXES = 300
 const SEARCH_MS = 3_000
 
-/** Searches breadth-first, so that one large subtree cannot exhaust the search budget. */
+/**
+ * Finds the databases under a prefix. The search is breadth-first, so that one large subtree cannot
+ * use up the time limit.
+ */
 export async function databases(
   request: RequestOf<'databases'>,
   caller: Caller,

@@ -1,4 +1,4 @@
-/** Read operations for tables and queues. Like key reads, they need no quorum. */
+/** Console operations that read tables and queues. They work without a quorum. */
 import type { Job, Key, Row } from '@coracle/console/api'
 import type { Job as StoredJob } from '@coracle/tables'
 import {
@@ -48,8 +48,8 @@ function toRow({ stored, key, text, isJson, flaw }: StoredRow): Row {
 }
 
 /**
- * Computes ages on the server, whose clock is more likely than the browser's to match the workers'
- * clocks.
+ * Converts a stored job for display. The job's age is computed on the server, because the browser's
+ * clock is more likely to be skewed.
  */
 function toJob({ stored, text, job }: FoundJob, now: number): Job {
   if (job === null)
@@ -67,7 +67,10 @@ function toJob({ stored, text, job }: FoundJob, now: number): Job {
   }
 }
 
-/** Checks the field types, because another tool may have written the job. */
+/**
+ * Extracts the last error from a job. Field types are validated, because another tool may have
+ * written the job.
+ */
 function toFailure({ error, cause, failedAt }: StoredJob, now: number): Job['failure'] {
   if (typeof error !== 'string') return undefined
   const ageMs = typeof failedAt === 'number' ? now - failedAt : null
