@@ -14,7 +14,7 @@ const DOMAIN_FORM = /^[^\s./@:]+(?:\.[^\s./@:]+)*$/
 export interface DiscoveryService {
   /** Identifies the new cluster. Replaces `--initial-cluster-token`. */
   readonly token: string
-  /** Never empty. */
+  /** The discovery service endpoints. There is at least one. */
   readonly endpoints: readonly DiscoveryEndpoint[]
   readonly dialTimeoutMs: number
   readonly requestTimeoutMs: number
@@ -34,7 +34,10 @@ export interface DiscoveryEndpoint {
   readonly isSecure: boolean
 }
 
-/** Throws a {@link UsageError} if several flags define the initial members. */
+/**
+ * Throws a {@link UsageError} if more than one bootstrap method (static, DNS or discovery service)
+ * is configured.
+ */
 export function checkOneSource(settings: Settings): void {
   const sources = [
     settings['initial-cluster'] !== '',

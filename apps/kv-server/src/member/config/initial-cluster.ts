@@ -31,8 +31,8 @@ export function resolveInitialCluster(settings: InitialClusterSettings): Initial
 }
 
 /**
- * Resolves the initial cluster for an already initialized data directory. Ignores conflicting
- * flags, because addresses may have changed since bootstrap.
+ * Like `resolveInitialCluster`, but returns an empty cluster if the flags are inconsistent. Used on
+ * restart, when the bootstrap flags are no longer needed and may be out of date.
  */
 export function tryResolveInitialCluster(settings: Settings): InitialCluster {
   try {
@@ -96,8 +96,8 @@ function ownMember(
 }
 
 /**
- * Whether the mismatched URLs could still resolve to the same addresses. The DNS lookup happens
- * later, during bootstrap.
+ * Whether two different URL lists could refer to the same addresses, which is possible if they
+ * contain host names. The names are resolved later, during bootstrap.
  */
 function mayBeSame(missing: readonly string[], surplus: readonly string[]): boolean {
   const isName = (url: string): boolean =>

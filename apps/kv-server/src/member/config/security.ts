@@ -58,8 +58,8 @@ export function securityWarnings(settings: Settings, listening: Listening): read
 }
 
 /**
- * Names the first setting that requires client-facing TLS, for error messages. `client urls` is
- * etcd's wording.
+ * Returns the name of the first client-facing flag that has an HTTPS URL, for use in an error
+ * message. `--listen-client-urls` is called "client urls" to match etcd's message.
  */
 function nameSecureUrls(settings: Settings): string {
   const endpoints = listenEndpoints(settings)

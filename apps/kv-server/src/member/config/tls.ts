@@ -6,7 +6,9 @@ import type { SecuritySettings, TlsVersion } from '../flags/security.ts'
 import { isTooWeak, openSslName } from './ciphers.ts'
 
 export interface TlsConfig {
-  /** The label used in log and error messages. */
+  /**
+   * Whether this configuration is for client or peer connections. Used in log and error messages.
+   */
   readonly side: 'clients' | 'members'
   readonly certFile: string
   readonly keyFile: string
@@ -37,7 +39,7 @@ export interface TlsConfig {
   readonly ciphers: string | null
 }
 
-/** Additional inputs, besides the TLS flags, for building a client or peer TLS configuration. */
+/** Non-TLS settings that are needed to build a TLS configuration. */
 export interface TlsContext {
   readonly dataDir: string
   /** Whether any listen URL uses HTTPS. */
@@ -48,7 +50,10 @@ export interface TlsContext {
   readonly hosts: readonly string[]
 }
 
-/** Null if no certificate is configured or needed. Throws a {@link UsageError} for invalid flags. */
+/**
+ * Builds the TLS configuration for client connections, or returns null if TLS is not used. Throws a
+ * {@link UsageError} for invalid flags.
+ */
 export function resolveClientTls(
   settings: SecuritySettings,
   context: TlsContext,
@@ -78,8 +83,8 @@ export function resolveClientTls(
 }
 
 /**
- * The peer counterpart of {@link resolveClientTls}. The certificate is also used for outgoing HTTPS
- * connections, even if this member listens without TLS.
+ * Builds the TLS configuration for peer connections. A member that listens without TLS still uses
+ * this configuration to connect to HTTPS peers.
  */
 export function resolvePeerTls(settings: SecuritySettings, context: TlsContext): TlsConfig | null {
   const common = resolveProtocol(settings)
@@ -105,8 +110,9 @@ export function resolvePeerTls(settings: SecuritySettings, context: TlsContext):
     ...files,
     side: 'members',
     calling: resolveKeyPair(settings, 'peer-client-cert-file', 'peer-client-key-file'),
-    // As in etcd, verify the certificate against the discovery domain, because a forged SRV record
-    // could point to any host with a publicly trusted certificate.
+    // With DNS discovery and no private CA, require peer certificates to be valid for the discovery
+    // domain, as etcd does. Otherwise a forged SRV record could point to any host that has a
+    // publicly trusted certificate.
     serverName: isAuto || trustedCaFile !== null ? null : context.srvDomain,
     trustedCaFile,
     crlFile: settings['peer-crl-file'] || null,

@@ -37,8 +37,8 @@ const OPTIONAL: ReadonlySet<ListenFlag> = new Set([
 ])
 
 /**
- * Flags that allow an HTTP and an HTTPS URL on the same port, because their listeners detect TLS
- * per connection. Peer listeners cannot share a port.
+ * The flags that may list an HTTP URL and an HTTPS URL with the same port. Client listeners detect
+ * TLS on each connection, but peer listeners do not.
  */
 const BOTH_WAYS: ReadonlySet<ListenFlag> = new Set([
   'listen-client-urls',
@@ -83,7 +83,10 @@ export function urls<Flag extends UrlFlag>(
 }
 
 const URL_FORM = /^(https?):\/\/(\[[^\]]+\]|[^\s:/?#[\]@]+):(\d{1,5})\/?$/
-/** As in etcd, everything after the scheme is a path, even if it looks like `host:port`. */
+/**
+ * Matches Unix socket URLs. As in etcd, `unix://host:1234` refers to a socket file named
+ * `host:1234`.
+ */
 const SOCKET_FORM = /^(unixs?):\/\/(\S+)$/
 /** The longest portable socket path (`sun_path`), excluding the NUL terminator. */
 const MAX_PATH_BYTES = 103
@@ -108,7 +111,10 @@ export function checkUrl(given: string, flag: UrlFlag | 'initial-cluster'): stri
 
 const ALMOST_A_URL = /^(?:(https?):\/*)?(\[[^\]]+\]|[^\s:/?#[\]@]*)(?::(\d*))?(?:\/.*)?$/i
 
-/** Returns a "did you mean" suffix for a URL that has a path or lacks a scheme or port. */
+/**
+ * Suggests a correction for a malformed URL, such as `http://host:2379` for `host`. Returns an
+ * empty string if there is no suggestion.
+ */
 function meantBy(text: string, flag: string): string {
   const [, scheme = 'http', host = '', port = ''] = ALMOST_A_URL.exec(text) ?? []
   if (host === '' && port === '') return ''
@@ -123,7 +129,10 @@ function isPort(text: string | undefined): boolean {
   return Number(text) >= 1 && Number(text) <= 65_535
 }
 
-/** Requires an IP address or localhost, as in etcd: a host name may resolve to several addresses. */
+/**
+ * Parses a listen URL. As in etcd, the host must be an IP address or localhost, because other host
+ * names may resolve to several addresses.
+ */
 function listenEndpoint(url: string, flag: ListenFlag): Endpoint {
   const [, socketScheme, path] = SOCKET_FORM.exec(url) ?? []
   if (path !== undefined) return { path, isSecure: socketScheme === 'unixs' }

@@ -16,9 +16,11 @@ export function toTemporaryPath(path: string): string {
 }
 
 /**
- * Creates a directory if needed, and fsyncs it and its ancestors. Existing directories are synced
- * as well, because a killed process or `mv` may have left unsynced entries. Resolves with the
- * topmost directory created.
+ * Creates a directory if needed, and fsyncs it and its ancestors. Returns the first directory
+ * created, like `mkdir`.
+ *
+ * The fsync is needed even if the directory exists, because the process that created or moved it
+ * may not have synced it.
  */
 export async function durableDirectory(path: string): Promise<string | undefined> {
   const created = await mkdir(path, { recursive: true, mode: 0o700 })

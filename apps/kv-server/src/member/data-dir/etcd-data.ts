@@ -1,7 +1,7 @@
 /**
- * Detects changes to the etcd files that `migrate` leaves in a data directory. The files change if
- * etcd runs again or a restore job replaces them. The operator would then expect the new data to be
- * served, but Coracle never serves etcd's files.
+ * Detects whether etcd's data changed after a migration. `coracle migrate` copies the data and
+ * leaves etcd's files in the directory. If etcd later runs again, or a restore job replaces those
+ * files, Coracle would silently serve outdated data.
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -18,8 +18,8 @@ import { ETCD_MEMBER } from './foreign-files.ts'
 export const ETCD_FINGERPRINT = '.etcd-fingerprint'
 const ABSENT = 'absent'
 /**
- * The number of bytes to hash for the fingerprint. Covers both bbolt meta pages at any page size,
- * so every etcd commit changes the hash.
+ * The fingerprint is a hash of this many bytes from the start of the etcd database. That range
+ * includes both bbolt meta pages, so the hash changes with every etcd commit.
  */
 const META_BYTES = 128 << 10
 
@@ -38,8 +38,8 @@ export async function isEtcdDataRecorded(dataDir: string): Promise<boolean> {
 }
 
 /**
- * Whether an etcd database exists and differs from the recorded fingerprint. Records the
- * fingerprint if there is none.
+ * Checks whether the etcd database changed since its fingerprint was saved. If no fingerprint was
+ * saved yet, saves it and returns false.
  */
 export async function hasNewEtcdData(dataDir: string, log: Log): Promise<boolean> {
   const isPresent = existsSync(etcdDatabaseLocation(dataDir))

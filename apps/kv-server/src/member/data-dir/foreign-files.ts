@@ -16,14 +16,14 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   'dump.rdb': 'Redis',
 }
 /**
- * Files up to this size are tolerated, because container entrypoint scripts leave small files such
- * as a member ID.
+ * The size limit for unknown files in the data directory. Small files are allowed because container
+ * entrypoint scripts often create them, for example to store a member ID.
  */
 const SMALL_FILE_BYTES = 64 << 10
 
 /**
- * Returns the reason that these unknown files make the directory unusable, or null if they are all
- * small regular files.
+ * Checks the unknown files in a data directory. Returns an error message if they appear to be
+ * another program's data, or null if they are harmless.
  */
 export async function findDirectoryConflict(
   dataDir: string,

@@ -42,7 +42,7 @@ export interface Identity {
   readonly origin?: string | undefined
   /** The `--initial-cluster-token` used at bootstrap. */
   readonly token?: string
-  /** This member's peer URLs, as last confirmed by the cluster membership. */
+  /** This member's peer URLs in the last committed cluster configuration. */
   readonly peerUrls?: readonly string[]
   /** The member joined an existing cluster. */
   readonly joined?: boolean
@@ -65,13 +65,13 @@ type IdentifiedConfig = Pick<
 
 const FILE = 'member.json'
 /**
- * Only immutable fields are checksummed, because older releases update the other fields without
- * recomputing the checksum.
+ * The fields covered by the checksum. Mutable fields are excluded, because older releases update
+ * them without recomputing the checksum.
  */
 const SEALED = ['name', 'memberId', 'clusterId', 'origin', 'token', 'joined'] as const
 const STORAGE = 'raft'
 const STATE = 'state'
-/** Generated self-signed certificates. */
+/** The subdirectory for generated self-signed certificates. */
 const FIXTURES = 'fixtures'
 const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, toTemporaryPath(name)])
 /** The data directory entries that hold a member's state. */
@@ -96,15 +96,16 @@ export function listPartDirectories(dataDir: string): readonly string[] {
 }
 
 /**
- * Whether the data directory is initialized, in which case bootstrap flags are ignored. A directory
- * is initialized by a member's first start, or by a snapshot restore that specifies the member.
+ * Whether the data directory already belongs to a cluster, in which case the bootstrap flags are
+ * ignored. This is true after the first start, or after a `snapshot restore` that was given the
+ * initial cluster flags.
  */
 export function isInitialized(dataDir: string): boolean {
   if (existsSync(join(dataDir, FILE))) return true
   try {
     return (readRestored(dataDir)?.beginning ?? null) !== null
   } catch {
-    // `claimDirectory` reports the error.
+    // Ignore the error here. It is reported later, during startup.
     return false
   }
 }
@@ -136,8 +137,8 @@ export async function filesIn(directory: string): Promise<readonly string[]> {
 }
 
 /**
- * Creates the directory if it does not exist, and checks that it belongs to this member. Resolves with the
- * identity, or null if the member has not started there yet.
+ * Creates the data directory if needed, and checks that it belongs to this member. Returns the
+ * stored member identity, or null on first start.
  */
 export async function claimDirectory(config: ServerConfig, log: Log): Promise<Identity | null> {
   const { dataDir } = config
@@ -184,8 +185,8 @@ async function checkWritable(dataDir: string): Promise<void> {
 }
 
 /**
- * Restricts the permissions of the log, which contains password hashes and tokens: the data directory may
- * have been created with access for other users.
+ * Makes the Raft log directory accessible only to its owner, because the log contains password
+ * hashes and tokens. Also warns if other users can access the data directory.
  */
 async function restrictAccess(dataDir: string, log: Log): Promise<void> {
   // Windows has no POSIX modes: a directory inherits access rights from its parent.
@@ -209,8 +210,8 @@ async function restrictAccess(dataDir: string, log: Log): Promise<void> {
 }
 
 /**
- * The stored identity overrides the flags, because members and addresses may have changed since
- * bootstrap.
+ * Applies the stored member ID and cluster ID to the configuration. The IDs cannot be derived from
+ * the flags, because the flags may have changed since bootstrap.
  */
 export function withIdentity(config: ServerConfig, identity: Identity): ServerConfig {
   const isFounder = identity.joined !== true && formatClusterId(config) === identity.clusterId
@@ -228,9 +229,9 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
 }
 
 /**
- * Writes `member.json` on first start. Must be called after the Raft log is created and locked, and
- * before the member votes. With this order, a `member.json` without a log always indicates data
- * loss.
+ * Writes `member.json` on first start. Call this after creating and locking the Raft log, and
+ * before the member can vote. The order guarantees that if `member.json` exists but the log does
+ * not, the log was lost.
  */
 export async function recordIdentity(config: IdentifiedConfig): Promise<Identity> {
   const { dataDir } = config
@@ -256,8 +257,8 @@ export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>
 }
 
 /**
- * Adds a checksum to a `member.json` from an older release. Call it only after the identity is
- * verified against the log.
+ * Adds a checksum to a `member.json` file written by an older release. Call this only after
+ * verifying that the file matches the Raft log.
  */
 export async function sealIdentity({ dataDir }: ServerConfig): Promise<void> {
   if (!(await readFile(join(dataDir, FILE))).includes('"checksum"'))
@@ -316,7 +317,10 @@ export async function reportFailure<Result>(
   }
 }
 
-/** Compares the name and the token. Addresses are not compared: they may change while the cluster runs. */
+/**
+ * Checks that the member name and cluster token match the stored identity. Peer URLs are not
+ * checked, because they are allowed to change.
+ */
 function checkIdentity(config: ServerConfig, found: Identity): void {
   const { dataDir, name, clusterToken, isNewCluster } = config
   const belongs = `data directory ${dataDir} belongs to member ${found.name}`

@@ -4,8 +4,8 @@ import { ETCD_FINGERPRINT } from './etcd-data.ts'
 import { MEMBER_FILES } from './identity.ts'
 
 /**
- * When running as root, gives the member's files the same owner as the path `model`, so that the
- * service account can access them.
+ * If running as root, changes the owner of the member's files to the owner of the `model` path.
+ * Otherwise the service account could not access files that root created.
  */
 export async function copyOwnership(model: string, dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return
@@ -13,8 +13,8 @@ export async function copyOwnership(model: string, dataDir: string): Promise<voi
   const give = async (path: string): Promise<void> => {
     if ((await lstat(path)).isDirectory())
       for (const name of await readdir(path)) await give(join(path, name))
-    // Even root may get EPERM in a container or on NFS. The files are still valid, and the member
-    // reports any permission problem at startup.
+    // Ignore EPERM, which even root can get in a container or on NFS. If the ownership is wrong,
+    // the server reports it at startup.
     await lchown(path, uid, gid).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EPERM') throw error
     })

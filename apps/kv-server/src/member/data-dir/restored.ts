@@ -18,7 +18,10 @@ export interface Restored {
    * False while the restore is in progress, so that a member cannot start from a partial snapshot.
    */
   readonly isWhole: boolean
-  /** Identifies the restored state. Only members with the same state form a cluster. */
+  /**
+   * A fingerprint of the restored data. Members can form a cluster only if their fingerprints
+   * match.
+   */
   readonly state: string
   /** The snapshot identifier that is sent to peers. Absent in files from older releases. */
   readonly origin?: string
@@ -29,7 +32,7 @@ export interface Restored {
   readonly beginning: InitialClusterSettings | null
 }
 
-/** Null if the directory was not restored from a snapshot, or a member has started in it. */
+/** Reads `restored.json`. Returns null if the file does not exist. */
 export function readRestored(dataDir: string): Restored | null {
   const path = join(dataDir, RESTORED_FILE)
   if (!existsSync(path)) return null

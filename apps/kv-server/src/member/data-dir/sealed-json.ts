@@ -5,7 +5,7 @@
 import { crc32 } from 'node:zlib'
 import { decodeText } from '../../base/text/text-file.ts'
 
-/** The checksum covers the fields in `sealed`. */
+/** Serializes `value` as JSON, and adds a checksum of the listed fields. */
 export function encodeSealed<Value>(value: Value, sealed: readonly (keyof Value)[]): string {
   return `${JSON.stringify({ ...value, checksum: computeChecksum(value, sealed) }, null, 2)}\n`
 }

@@ -20,7 +20,10 @@ export interface DiscoveryOptions {
   readonly signal: AbortSignal
 }
 
-/** Rejects with an {@link OperatorError}, or with the signal's reason while it waits for other members. */
+/**
+ * Determines the initial cluster members. Rejects with an {@link OperatorError} if discovery fails,
+ * or with the signal's reason if aborted.
+ */
 export async function discoverInitialCluster(
   config: ServerConfig,
   { dns, log, signal }: DiscoveryOptions,
@@ -48,7 +51,10 @@ export async function discoverInitialCluster(
   return config
 }
 
-/** Rejects invalid or contradictory registrations, because the members would form different clusters. */
+/**
+ * Builds the initial cluster from the entries in the discovery service. Throws if an entry is
+ * invalid or duplicated, because members could otherwise disagree about the membership.
+ */
 function parseRegistrations(
   { token }: DiscoveryService,
   { name, peerUrls }: InitialMember,
@@ -60,7 +66,8 @@ function parseRegistrations(
       cause,
     })
   const names = new Set(founders.map((founder) => founder.slice(0, founder.indexOf('='))))
-  // etcd merges members with the same name, which results in a cluster that is too small.
+  // Reject duplicate names. etcd merges them into one member, which silently creates a smaller
+  // cluster.
   if (names.size < founders.length) throw failed('duplicate member name')
   try {
     return resolveInitialCluster({

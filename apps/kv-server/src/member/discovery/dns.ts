@@ -9,7 +9,9 @@ export interface Service {
 }
 
 export interface Dns {
-  /** Empty if there are no records. Rejects if the query fails. */
+  /**
+   * Looks up SRV records. Returns an empty array if there are none, and rejects if the query fails.
+   */
   readonly lookUpServices: (name: string) => Promise<readonly Service[]>
   /** The IP addresses of a host. Rejects if there are none. */
   readonly lookUpAddresses: (host: string) => Promise<readonly string[]>
@@ -18,7 +20,10 @@ export interface Dns {
 /** Error codes that indicate an empty result rather than a failed query. */
 const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA'])
 
-/** SRV records come from `resolver`, addresses from the operating system, which also reads `/etc/hosts`. */
+/**
+ * Creates the default DNS client. It looks up SRV records with `resolver`, and resolves host names
+ * through the operating system so that `/etc/hosts` is respected.
+ */
 export function systemDns(resolver: Pick<Resolver, 'resolveSrv'> = new Resolver()): Dns {
   return {
     async lookUpServices(name) {

@@ -15,9 +15,9 @@ import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts
 
 export interface Endpoints extends AsyncDisposable {
   /**
-   * Resolves with the first successful response. As in etcd, it retries indefinitely, because the
-   * discovery service may still be starting. Rejects with an {@link OperatorError} if the service
-   * rejects this member, or with the signal's reason on abort.
+   * Sends a request, retrying indefinitely because the discovery service may still be starting.
+   * Rejects with an {@link OperatorError} on an authentication or permission error, or with the
+   * signal's reason if aborted.
    */
   ask<Answer>(request: Request<Answer>): Promise<Answer>
 }
@@ -35,7 +35,9 @@ export interface EndpointsOptions {
 
 const FIRST_BACKOFF_MS = 500
 const MAX_BACKOFF_MS = 30_000
-/** Matches etcd's client. Servers reject more frequent pings. */
+/**
+ * The minimum keepalive interval, the same as in etcd's client. Servers reject more frequent pings.
+ */
 const MIN_KEEPALIVE_MS = 10_000
 
 /** Rejects with a CertificateError if files are missing or invalid. */

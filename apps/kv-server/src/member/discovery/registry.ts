@@ -26,7 +26,8 @@ export async function discoverByRegistry(
   await using endpoints = await openEndpoints(service, { log, signal })
   const registry = new Registry(service.token, endpoints)
   const ownKey = registry.toMemberKey(itself)
-  // Check for a full cluster before registering, to avoid leaving a stray key.
+  // Check that the cluster is not already full before registering, so that a rejected member does
+  // not leave its key behind.
   await registry.find(ownKey)
   await registry.register(itself)
   let known = 0
@@ -62,8 +63,8 @@ class Registry {
   }
 
   /**
-   * Lists the registered members. Rejects with an {@link OperatorError} if the cluster is full and
-   * does not include `ownKey`.
+   * Lists the registered members. Rejects with an {@link OperatorError} if other members have
+   * already filled the cluster.
    */
   async find(ownKey: string): Promise<Found> {
     const size = await this.#size()

@@ -9,11 +9,11 @@ export interface DiscoveredMember {
 }
 
 /**
- * Builds the initial member list from SRV records. All records that match the local advertised URLs
- * belong to this member. Every other record becomes a peer named `host:port`.
+ * Builds the initial member list from SRV records. Records that match this member's advertised URLs
+ * represent this member. Each remaining record becomes a peer named `host:port`.
  *
- * In contrast, etcd names peers by response order and skips unresolvable records, which can make
- * two members bootstrap different clusters.
+ * Unlike in etcd, the result does not depend on the order of the records or on which hosts
+ * currently resolve. All members therefore compute the same membership.
  */
 export async function discoverBySrv(
   asked: SrvDomain,
@@ -66,7 +66,10 @@ function urlAt(scheme: string, { host, port }: Service): string {
   return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** Deduplicates targets that have both HTTP and HTTPS records, preferring this member's scheme. */
+/**
+ * Removes duplicate hosts. If a host has both an HTTP and an HTTPS record, keeps the record with
+ * the same scheme as this member's peer URL.
+ */
 function deduplicateTargets(urls: readonly string[], wanted: string): readonly string[] {
   const chosen = new Map<string, string>()
   for (const url of urls)

@@ -96,8 +96,8 @@ const SECTIONS: Readonly<Record<string, Section>> = {
 const MAX_BYTES = 1 << 20
 
 /**
- * As in etcd, unknown and duplicate keys only produce warnings. Other problems throw a
- * {@link ConfigFileError} with the file name and line number.
+ * Parses a configuration file. As in etcd, unknown and duplicate keys produce warnings. Throws a
+ * {@link ConfigFileError} with the file name and line number for any other problem.
  */
 export function readConfigFile(path: string, understood: FlagSchema): ConfigFile {
   const lines = new LineCounter()

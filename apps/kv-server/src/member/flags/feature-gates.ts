@@ -5,7 +5,7 @@
 import { InvalidArgumentError } from 'commander'
 import { booleanIn, type Flag } from './kinds.ts'
 
-/** Whether a gate is enabled, by name. */
+/** Maps feature gate names to their enabled state. */
 export type FeatureGates = ReadonlyMap<string, boolean>
 
 export interface FeatureSettings {
@@ -37,7 +37,7 @@ export const FEATURE_FLAGS: { readonly 'feature-gates': Flag<FeatureGates> } = {
   },
 }
 
-/** The gates that were set but have no effect here. */
+/** Returns the configured feature gates that Coracle ignores. */
 export function ignoredGates(gates: FeatureGates): readonly string[] {
   return [...gates.keys()].filter((name) => name !== CORRUPT_CHECK)
 }

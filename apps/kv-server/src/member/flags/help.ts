@@ -1,6 +1,6 @@
 /**
- * Formats `--help`, which fits the essential flags on one screen, and `--help --all`, which lists
- * every flag.
+ * Formats the help output. `--help` shows the most common flags, and `--help --all` shows every
+ * flag.
  */
 import type { Command } from 'commander'
 
@@ -46,7 +46,7 @@ Flags are etcd-compatible. Each overrides its environment variable, such as ETCD
 const RULES = `Flags are etcd-compatible and take one or two dashes. Each overrides its environment variable, such as ETCD_DATA_DIR
 for --data-dir. With --config-file, flags and variables are ignored. Separate multiple URLs with commas.`
 
-/** Expects every option of `command` to be assigned to its help group already. */
+/** Formats the help text. The options must already be assigned to help groups. */
 export function formatHelp(command: Command, { isWhole }: { readonly isWhole: boolean }): string {
   const essential = ESSENTIAL.flatMap((name) =>
     command.options.filter((each) => each.name() === name),

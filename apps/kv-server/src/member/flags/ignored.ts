@@ -1,6 +1,6 @@
 /**
- * etcd flags that are accepted but ignored, so that existing etcd command lines work unchanged. The
- * flags in {@link UNSUPPORTED_FLAGS} are rejected, because ignoring them would bootstrap a different cluster.
+ * etcd flags that Coracle does not implement. Most are accepted and ignored, so that existing etcd
+ * command lines work unchanged. Only {@link UNSUPPORTED_FLAGS} cause an error.
  */
 
 export interface IgnoredFlag {
@@ -10,7 +10,7 @@ export interface IgnoredFlag {
 }
 
 export interface UnsupportedFlag extends IgnoredFlag {
-  /** Non-empty values that disable the feature and are therefore accepted. */
+  /** Values that are accepted because they turn the feature off, such as `--proxy=off`. */
   readonly harmless: readonly string[]
 }
 

@@ -7,17 +7,20 @@ export interface Flag<Value> {
   readonly value: string
   /** The default value, in command-line syntax. */
   readonly default: string
-  /** Throws an InvalidArgumentError that states the valid values. */
+  /**
+   * Parses the flag's value. If it is invalid, throws an InvalidArgumentError that describes the
+   * valid values.
+   */
   readonly parse: (text: string) => Value
   /**
-   * Returns a fallback for an invalid value that etcd tolerates, or null if etcd also rejects the
-   * value.
+   * Called if `parse` fails. Returns a value to use instead, or null to report the error. This lets
+   * Coracle start with out-of-range values that etcd accepts.
    */
   readonly substitute?: (text: string) => string | null
   readonly help: string
 }
 
-/** A flag for each setting. */
+/** Maps each setting name to its flag definition. */
 export type FlagsFor<Settings> = { readonly [Name in keyof Settings]: Flag<Settings[Name]> }
 
 export function text(value: string, initial: string, help: string): Flag<string> {
@@ -50,8 +53,8 @@ interface IntegerRange {
   /** Default: the largest safe integer. */
   readonly most?: number
   /**
-   * Whether to reject out-of-range values. Set for flags that etcd also validates. By default, such
-   * values are replaced with a fallback.
+   * If true, an out-of-range value is an error. By default, it is replaced with a valid value and a
+   * warning is logged. Set this for flags whose range etcd also enforces.
    */
   readonly isStrict?: boolean
 }

@@ -54,8 +54,9 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
 }
 
 /**
- * Defines a slow request threshold flag. An invalid value is replaced with a fallback instead of
- * failing startup, because older releases ignored these flags.
+ * Defines a flag for a slow request threshold. An invalid value produces a warning instead of an
+ * error. Older releases ignored these flags, so an error could stop a member from starting after an
+ * upgrade.
  */
 function threshold(initial: string, help: string): Flag<number> {
   const flag = duration(initial, help, { least: '1ms' })

@@ -58,7 +58,7 @@ const COMPATIBILITY_FLAGS: Readonly<Record<string, IgnoredFlag>> = {
 }
 /** Candidates for "did you mean". */
 const SUGGESTED: readonly string[] = [CONFIG_FILE, ...NAMES]
-/** Every accepted name. */
+/** All accepted flag names, including ignored and deprecated flags. */
 const ALL_NAMES: readonly string[] = [
   CONFIG_FILE,
   ...NAMES,
@@ -84,8 +84,8 @@ interface ParseOptions {
 type Variables = Readonly<Record<string, string | undefined>>
 
 /**
- * The raw value of each explicitly set flag and its source: a flag, environment variable or config
- * file line.
+ * The explicitly configured settings. Each entry has the unparsed value (`text`) and the flag,
+ * environment variable or config file line that set it (`by`).
  */
 type Given = Map<string, { readonly text: string; readonly by: string }>
 
@@ -95,9 +95,11 @@ export function toVariableName(flag: string): string {
 }
 
 /**
- * Flags override environment variables, and a configuration file replaces both. `--help` lists the
- * essential flags on a terminal, and all flags when piped so that scripts can search them. Throws a
- * {@link UsageError} for an unknown flag or out-of-range value.
+ * Parses the server's command line. Flags take precedence over environment variables. With
+ * `--config-file`, all other flags and variables are ignored. Throws a {@link UsageError} for an
+ * unknown flag or invalid value.
+ *
+ * If stdout is not a terminal, `--help` lists all flags so that scripts can search the output.
  */
 export function parseCommandLine(
   args: readonly string[],
@@ -181,7 +183,10 @@ function findValueKind(option: string): ValueKind {
   return typeof parse(initial) === 'number' ? 'number' : 'text'
 }
 
-/** Stores a value under the flag's current name, which takes precedence over a deprecated alias. */
+/**
+ * Stores a flag value, translating a deprecated flag name to its current name. If both names are
+ * set, the current name wins.
+ */
 function keep(
   given: Given,
   name: string,
@@ -266,7 +271,10 @@ function buildCommand(): Command {
   return command
 }
 
-/** The option keeps its raw string value, which {@link parseSetting} parses later. */
+/**
+ * Creates the commander option for a flag. Its value is left as a string for {@link parseSetting}
+ * to parse.
+ */
 function createOption(name: string): Option {
   const foreign = COMPATIBILITY_FLAGS[name]
   if (foreign !== undefined)
@@ -276,7 +284,7 @@ function createOption(name: string): Option {
   return new Option(form, help + (initial === '' ? '' : ` (default: ${initial})`))
 }
 
-/** etcd's flags may also be written with one dash. */
+/** Rewrites `-flag` to `--flag`, because etcd accepts both forms. */
 function withTwoDashes(arg: string): string {
   return /^-[a-z]{2}/.test(arg) ? `-${arg}` : arg
 }

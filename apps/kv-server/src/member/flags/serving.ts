@@ -124,9 +124,7 @@ export interface ApiOptions extends Partial<Omit<EtcdServerOptions, 'cluster'>> 
 const NEVER_MS = Number.MAX_SAFE_INTEGER
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3
 
-/**
- * The result is spread into the `etcdServer` options, so a new option only needs to be added here.
- */
+/** Converts flag values to `etcdServer` options. */
 export function toApiOptions(
   settings: ServingSettings & ClusterSettings & SecuritySettings & StorageSettings,
 ): ApiOptions {

@@ -6,8 +6,8 @@ import { didYouMean } from '../../base/arguments/suggestions.ts'
 const OF_ETCDCTL = new Set(['check', 'downgrade', 'make-mirror'])
 
 /**
- * Returns the argument that was probably intended as a command. An unknown command makes a more
- * useful error than its unknown flags.
+ * Returns the argument that the user probably meant as a command. For `coracle gte --prefix`,
+ * "unknown command" is a more useful error than "unknown flag".
  */
 export function intendedCommand(args: readonly string[]): string | undefined {
   const { word } = splitCommand(args)

@@ -19,8 +19,9 @@ type Texts = Pick<
 const FORM = /^(https?:\/\/(\[[^\]]+\]|[^\s:/?#[\]@]+)):0\/?$/
 
 /**
- * Returns the settings with port 0 resolved. Ports are chosen before listening, because the first
- * log entry contains the peer URLs. Startup fails if another process binds a chosen port first.
+ * Replaces port 0 in the URLs with free ports. The ports must be chosen before the server listens,
+ * because the peer URLs are written to the first log entry. If another process takes a chosen port
+ * in the meantime, startup fails.
  */
 export async function withPorts<Given extends Texts>(settings: Given): Promise<Given> {
   const clients = await chosen(settings['listen-client-urls'], [])
@@ -41,12 +42,13 @@ export async function withPorts<Given extends Texts>(settings: Given): Promise<G
 
 interface Chosen {
   readonly text: string
-  /** The allocated ports, in URL order: one for each host whose URL had port 0. */
+  /** The ports that replaced port 0, one per host, in URL order. */
   readonly ports: readonly number[]
 }
 
 /**
- * Allocates one port per host, shared by its HTTP and HTTPS URLs. Avoids the ports in `earlier`.
+ * Replaces port 0 in a list of URLs. URLs with the same host get the same port. Ports already
+ * assigned to other flags (`earlier`) are not reused.
  */
 async function chosen(text: string, earlier: readonly Chosen[]): Promise<Chosen> {
   const hosts = [

@@ -93,7 +93,7 @@ export async function serveClients(
   return server
 }
 
-/** Returns peer request options with the current certificates. */
+/** Returns the cluster ID and current TLS options for requests to peers. */
 export function toAskOptions(
   { clusterId }: ServerConfig,
   security: Security | undefined,

@@ -1,6 +1,6 @@
 /**
- * A Unix socket for container health checks, which have no access to the member's flags or a client
- * certificate.
+ * A Unix socket for container health checks. The health check script cannot use the client port,
+ * because it has neither the configured address nor a client certificate.
  */
 import type { ServerConfig } from '../config/config.ts'
 

@@ -24,7 +24,8 @@ export async function openTransport(
 ): Promise<TcpTransport | GrpcTransport> {
   const options = {
     id: config.member.nodeId,
-    // Rejects stale connections from another cluster that previously used this address.
+    // The handshake verifies the cluster name. This rejects peers of an old cluster that used the
+    // same address.
     cluster: formatClusterName(config),
     listen: config.listenPeers.map(({ isSecure, ...endpoint }) => ({
       ...endpoint,
@@ -48,8 +49,9 @@ function logPeerEvent(log: Log, event: TransportEvent, tls: TlsConfig | null): v
 }
 
 /**
- * Returns the certificate paths to include in the log message. They help with diagnosis, because a
- * peer that rejects a certificate closes the connection without giving a reason.
+ * Returns the certificate paths to log when a TLS peer is unreachable. A bad certificate is a
+ * possible cause, because a peer closes the connection without explanation when it rejects a
+ * certificate.
  */
 function listTlsFiles(event: TransportEvent, tls: TlsConfig | null): Record<string, string> {
   if (tls === null || event.type !== 'peer-unreachable' || !/^(?:http|unix)s:/.test(event.address))

@@ -26,7 +26,8 @@ export function howToChangePort(error: unknown, listening: Listening): string {
         [listening.listenClients, '--listen-client-urls'],
       ] as const
     ).find(([endpoints]) => isAmong(endpoints)) ?? []
-  // The error may come from the directory lock, which is also a socket.
+  // No flag matches if the error came from the data directory lock, which is implemented as a
+  // socket.
   if (flags === undefined) return ''
   return isPortTaken(failed)
     ? `; is this member running already? change the port with ${flags}`

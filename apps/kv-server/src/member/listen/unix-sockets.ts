@@ -12,8 +12,8 @@ type Listening = Pick<
 >
 
 /**
- * Removes only sockets that refuse connections. etcd removes any file at the path, which can delete
- * a regular file or another process's live socket.
+ * Deletes stale Unix socket files. A socket is stale if connecting to it is refused. Unlike etcd,
+ * never deletes a regular file or a socket that is in use.
  */
 export async function clearSockets(config: Listening): Promise<void> {
   const { listenClients, listenHttp, listenMetrics, listenPeers } = config
@@ -39,7 +39,10 @@ async function clearSocket(path: string): Promise<void> {
   })
 }
 
-/** Only ECONNREFUSED means that no process listens. Other errors may come from a busy process. */
+/**
+ * Whether a process is listening on the socket. Errors other than ECONNREFUSED return true, because
+ * the listener may just be busy.
+ */
 function isServed(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ path })

@@ -1,4 +1,7 @@
-/** Access control for state downloads on the peer port when authentication is enabled. */
+/**
+ * Access control for the peer endpoint from which `coracle repair` downloads a snapshot. It applies
+ * only if authentication is enabled.
+ */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
@@ -13,9 +16,9 @@ const WARNING_INTERVAL_MS = 500
 export type AccessDecision = 'allowed' | 'denied' | 'busy'
 
 /**
- * Accepts a peer certificate, or the password of a user with the root role. Passwords are verified
- * locally, because Authenticate needs a quorum, which may be unavailable until the repair
- * completes.
+ * Authorizes snapshot downloads. The caller needs a peer certificate or the password of a user with
+ * the root role. The password is verified locally, because the Authenticate RPC needs a quorum and
+ * a cluster under repair may not have one.
  */
 export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<AccessDecision> {
   // Verify one password at a time, because bcrypt is expensive and runs on the event loop.

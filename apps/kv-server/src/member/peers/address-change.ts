@@ -9,8 +9,9 @@ import { joinPeerUrls } from './addresses.ts'
 const POLL_MS = 100
 
 /**
- * Returns the member's new peer address. Returns null if the flag is unchanged or omitted, so that
- * a restart does not revert an address set with `member update`.
+ * Returns the new peer address if `--initial-advertise-peer-urls` changed since the last start.
+ * Returns null if the flag is unchanged or omitted, so that a restart does not undo a
+ * `member update`.
  */
 export function findNewAddress(
   { advertisePeerUrls }: Pick<ServerConfig, 'advertisePeerUrls'>,
@@ -22,9 +23,8 @@ export function findNewAddress(
 }
 
 /**
- * Resolves with true once the new address is committed, or false if the node stops first. Uses
- * polling, because `watch` reports a membership change when it is appended to the log, before it
- * commits.
+ * Waits until the member's new address is committed. Returns false if the node stops first. Polls
+ * the node status, because `watch` reports membership changes before they are committed.
  */
 export async function hasMoved(
   node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,

@@ -1,8 +1,7 @@
 /**
  * Implements `--auto-join`, which lets a member with an empty data directory add itself to an
- * existing cluster. The member sends the equivalent of `member remove` and
- * `member add --auto-promote` to the leader's peer port, in the same way that followers forward
- * requests.
+ * existing cluster. The member removes any old member with the same peer URLs, and then adds itself
+ * as a learner that is promoted automatically. Both requests go to the leader's peer port.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { memberIdOf, nodeIdOf } from '@coracle/etcd-api'
@@ -28,7 +27,10 @@ const RETRY_MS = 1_000
 const REQUEST_TIMEOUT_MS = 10_000
 
 export interface JoinOptions {
-  /** Called for each attempt, because certificates may be renewed while the member waits. */
+  /**
+   * Returns the current TLS options. Called before each attempt, because certificates may be
+   * renewed between retries.
+   */
   readonly tls: () => AskOptions['tls']
   readonly log: Log
   readonly signal: AbortSignal
@@ -75,7 +77,8 @@ async function register(
   const removed = views.flatMap((each) => each.removed)
   const members = views.flatMap((each) => each.members).filter(({ id }) => !removed.includes(id))
   const listed = members.filter((each) => haveSameUrls(config.member, each))
-  // A voter that was added manually may be needed for the quorum, so it cannot be replaced.
+  // If an operator already added this member as a voter, reuse that ID. Removing and re-adding the
+  // voter could fail, because the cluster may have no quorum until it starts.
   if (listed[0] !== undefined && listed.every((each) => !each.isLearner && !hasStarted(each)))
     return toJoinedConfig(config, view, listed[0].id)
   const others = members.filter((each) => !listed.includes(each))
@@ -107,8 +110,8 @@ async function checkUnambiguous(
     throw new JoinError(
       `cannot join: the members in --initial-cluster belong to different clusters (${[...ids].join(', ')}); stop the members of the wrong cluster`,
     )
-  // This process is not listening yet, so any response comes from a live member with the same URLs,
-  // which must not be evicted.
+  // Check whether another running member uses our peer URLs, so that we do not remove it from the
+  // cluster. We are not listening yet, so any response must come from another process.
   if ((await fetchView(member.peerUrls, tls)) !== null)
     throw new JoinError(
       `cannot join: another member is running at ${joinPeerUrls(member.peerUrls)}; give this member its own peer URLs`,

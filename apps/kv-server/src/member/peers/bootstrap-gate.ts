@@ -1,10 +1,10 @@
 /**
- * Prevents a member that lost its disk from voting. Its vote could elect a lagging member, which
- * would discard acknowledged writes.
+ * Prevents a member that lost its disk from voting. Such a member could help elect a leader that is
+ * missing acknowledged writes.
  *
- * An empty log can mean either a first start or a lost disk, so the member queries its peers at
- * startup to find out whether it has run before. Some peers may be down at that time. Raft messages
- * from each peer are therefore held back until that peer has been queried and reports no conflict.
+ * An empty log can mean either a first start or a lost disk. To tell them apart, the member checks
+ * whether any peer has a record of it running before. A peer may be down at startup, so Raft
+ * messages from each peer are buffered until that peer has been checked.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Message, NodeId, Peer, RaftNode, Transport } from '@coracle/raft-core'
@@ -15,21 +15,21 @@ import { findBootstrapConflict, JoinError } from './bootstrap-rules.ts'
 import { type AskOptions, askCluster } from './peer-client.ts'
 import type { ClusterView } from './protocol.ts'
 
-/** The log index of the initial membership, and of a restored snapshot. */
+/** The log index at which every new or restored cluster starts. */
 const INITIAL_INDEX = 1
 const CHECK_INTERVAL_MS = 10
 const CHECKS_PER_POLL = 50
 const CHECKS_PER_WARNING = 1_000
 const QUERY_TIMEOUT_MS = 10_000
 /**
- * The limit on buffered Raft messages. Dropping the excess is safe because Raft retries; the buffer
- * only speeds up the first election.
+ * The maximum number of buffered Raft messages. Older messages are dropped, which is safe because
+ * Raft retransmits them. Buffering only speeds up the first election.
  */
 const MAX_HELD_MESSAGES = 16
 
 /**
- * Thrown with `--auto-join` when the member must join an existing cluster instead of bootstrapping.
- * The log contains only the initial membership.
+ * Thrown if a member with `--auto-join` finds an existing cluster while bootstrapping. Its log has
+ * no data yet, so the caller can discard the log and join that cluster.
  */
 export class RejoinError extends JoinError {}
 
@@ -76,10 +76,11 @@ export class BootstrapGate {
   }
 
   /**
-   * Runs the bootstrap check. Resolves with null once an entry from a leader is persisted, or the
-   * node stops. The member must wait for the result before publishing its name and client URLs.
-   * Otherwise, a crash could leave it known to the cluster but with an empty log, which looks like
-   * a lost disk.
+   * Checks with the peers that this member may bootstrap. Resolves with an error if it may not.
+   * Resolves with null once the member has persisted an entry from a leader, or if the node stops.
+   *
+   * Wait for the result before publishing the member's client URLs. If the member published them
+   * and then crashed with an empty log, its next start would be mistaken for a lost disk.
    */
   async run(node: Pick<RaftNode, 'status' | 'stopped'>, log: Log): Promise<JoinError | null> {
     let isStopped = false
@@ -110,9 +111,9 @@ export class BootstrapGate {
   #admits(id: NodeId): boolean {
     if (this.#isOpen) return true
     if (this.#failure !== null || !this.#confirmed.has(id)) return false
-    // With --auto-join, wait for all peers instead of a majority. After a scale-up, most members in
-    // `--initial-cluster` may be new, and the one unresponsive peer may belong to the existing
-    // cluster.
+    // With --auto-join, every peer must be checked, not just a majority. When scaling from 1 to 3
+    // members, the two new members could otherwise bootstrap a second cluster while the original
+    // member is unreachable.
     return !this.#joinsAutomatically || this.#listUnconfirmed().length === 0
   }
 
@@ -123,8 +124,8 @@ export class BootstrapGate {
   #hold(message: Message): void {
     if (this.#held.push(message) > MAX_HELD_MESSAGES) this.#held.shift()
     if (this.#peers === null) return
-    // The sender may be missing from the initial member list, or have a new address, if the
-    // membership changed after bootstrap.
+    // Prefer the address in the message. If the membership has changed, the initial member list may
+    // not contain the sender's current address.
     const sender =
       'address' in message && message.address !== ''
         ? { id: message.from, address: message.address }

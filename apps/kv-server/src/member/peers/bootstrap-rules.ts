@@ -10,7 +10,7 @@ import type { ClusterView, RemoteMember } from './protocol.ts'
 /** The connect timeout is short because the other members may not be running yet. */
 const TIMEOUTS = { connectTimeoutMs: 1_000, timeoutMs: 5_000 }
 
-/** This member can neither bootstrap nor join the cluster that its flags describe. */
+/** Thrown if the member can neither bootstrap a new cluster nor join an existing one. */
 export class JoinError extends DirectoryError {}
 
 /**
@@ -56,7 +56,8 @@ export function findBootstrapConflict(config: ServerConfig, view: ClusterView): 
   if (view.removed.includes(nodeId))
     return `member ${nodeId} has already been removed from the cluster`
   const isOther = view.clusterId !== config.clusterId.toString(16)
-  // A restored cluster deliberately replaces the old one, whose members may still be running.
+  // Allow a restored member to bootstrap even if the old cluster is still running, because the
+  // restore is meant to replace that cluster.
   if (!isOther || !isEstablished(view) || config.origin !== undefined) return null
   const urls = view.members.flatMap(({ peerUrls }) => peerUrls).join(',')
   return (

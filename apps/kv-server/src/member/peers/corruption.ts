@@ -6,8 +6,8 @@ import { type AskOptions, askHash } from './peer-client.ts'
 
 const ANSWER_TIMEOUT_MS = 5_000
 /**
- * How many times longer than the local member a peer may take to compute its hash. Scales the
- * request timeout with the size of the store.
+ * The hash request timeout grows by this multiple of the local hashing time, so that peers have
+ * enough time to hash a large store.
  */
 const MAX_SLOWDOWN = 4
 
@@ -25,7 +25,7 @@ export interface Comparison extends Omit<AskOptions, 'timeoutMs'> {
 export interface Findings {
   readonly revision: number
   readonly compactRevision: number
-  /** The local member's hash comes first. */
+  /** The hash of each member, starting with the local member. */
   readonly holdings: readonly MemberHash[]
   /** Peers that did not respond. */
   readonly silent: readonly string[]
@@ -83,8 +83,8 @@ export function formatFindings(findings: Findings): string {
 }
 
 /**
- * Returns the members whose hash differs from the majority's. Without a majority, the first hash
- * (the leader's) is the reference.
+ * Returns the members whose hash differs from the majority hash. If there is no majority, compares
+ * against the leader's hash, which must be first in the list.
  */
 export function differing(holdings: readonly MemberHash[], members: number): readonly string[] {
   const counts = new Map<number, number>()

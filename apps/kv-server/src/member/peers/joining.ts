@@ -13,9 +13,9 @@ import type { ClusterView, RemoteMember } from './protocol.ts'
 const JOIN_TIMEOUT_MS = 10_000
 
 /**
- * Queries the other initial members. A member that has already run in the cluster must not
- * bootstrap again, because it lost its votes along with its data. A joining member adopts the ID
- * assigned by `member add`. Rejects with a {@link JoinError} that uses etcd's wording.
+ * Validates a first start against the other members. Rejects with a {@link JoinError} if this
+ * member has run before, because a member that lost its data must not vote again. When joining an
+ * existing cluster, returns a configuration with the member ID that `member add` assigned.
  */
 export async function bootstrapOrJoin(
   config: ServerConfig,

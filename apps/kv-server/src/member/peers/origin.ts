@@ -1,7 +1,7 @@
 /**
- * A cluster's origin is the snapshot that it was restored from. Members with different origins must
- * not connect: every restored log starts at the same index and term, so Raft would assume that
- * their states are identical.
+ * Prevents members that were restored from different snapshots from forming a cluster. Every
+ * restored log starts at the same index and term, so Raft itself cannot detect that their data
+ * differs. In this module, `origin` identifies the snapshot.
  */
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
@@ -19,18 +19,15 @@ export function formatOrigin(checksum: string, revision: number): string {
   return `snapshot ${hash.slice(0, 12)} at revision ${revision}`
 }
 
-/**
- * Describes which snapshot a member was restored from. In error messages, the phrase follows the
- * member's name.
- */
+/** Returns a phrase for error messages, such as "was restored from snapshot 1a2b at revision 7". */
 export function describeOrigin(origin: string | undefined): string {
   return origin === undefined ? 'has no record of a restore' : `was restored from ${origin}`
 }
 
 /**
- * Returns the cluster name that transports verify in the handshake. For a restored cluster, the
- * name also identifies the snapshot, because clusters restored from different snapshots can have
- * the same ID.
+ * Returns the cluster name that peers compare in the transport handshake. It consists of the
+ * cluster ID and, for a restored cluster, the snapshot identifier. The ID alone is not enough,
+ * because restoring different snapshots can produce the same cluster ID.
  */
 export function formatClusterName({ clusterId, origin }: ServerConfig): string {
   const id = clusterId.toString(16)
@@ -42,9 +39,9 @@ interface Comparing extends Pick<ServerConfig, 'dataDir' | 'origin'>, Pick<AskOp
 }
 
 /**
- * Checks that the voters were restored from the same snapshot as this member. Rejects with a
- * {@link DirectoryError} if the mismatches make a quorum impossible. Resolves once there is a
- * leader, or soon after `signal` aborts.
+ * Checks that the other voters were restored from the same snapshot as this member. Rejects with a
+ * {@link DirectoryError} if at least half of the voters used a different snapshot. Resolves once a
+ * leader is elected or `signal` aborts.
  */
 export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing): Promise<void> {
   for (;;) {
@@ -71,7 +68,8 @@ async function otherOrigins(
     .map(async ({ address }) => {
       const view = await askCluster(splitPeerUrls(address), { timeoutMs: ANSWER_TIMEOUT_MS, tls })
       if (view === null || view.origin === origin) return []
-      // An unrelated cluster may have reused the peer's address.
+      // Ignore a response that does not list this member. It comes from an unrelated cluster that
+      // now uses the peer's address.
       const isMeant = view.members.some(
         ({ peerUrls }) => joinPeerUrls(peerUrls) === itself?.address,
       )

@@ -26,8 +26,8 @@ import { IDLE_TIMEOUT_MS, receiveState } from './state-transfer.ts'
 const MAX_ANSWER_BYTES = 8 << 20
 
 /**
- * Limits concurrent requests, because clients can trigger any number and each uses its own
- * connection and file descriptor. Excess requests are queued, subject to their timeout.
+ * Limits concurrent peer requests, so that clients cannot exhaust file descriptors by triggering
+ * many forwarded requests. Excess requests wait in a queue until they time out.
  */
 const LIMITS = { maxTotalSockets: 32 }
 const plainAgent = new HttpAgent(LIMITS)
@@ -84,8 +84,8 @@ export async function askCluster(
 }
 
 /**
- * Forwards a call to the leader, at its first reachable URL. Resolves with null if none is reachable. Rejects
- * if the outcome of the call is unknown.
+ * Forwards a request to the leader, trying each of its URLs in order. Returns null if no URL is
+ * reachable. Rejects if the request was sent but its outcome is unknown.
  */
 export async function forwardCall(
   { leader, path, request }: ForwardedCall,
@@ -134,8 +134,8 @@ export async function askHash(
 }
 
 /**
- * Downloads a member's latest snapshot. `body` is the local state machine's `snapshotBase`.
- * `timeoutMs` applies only to connecting.
+ * Downloads a snapshot from a peer. `body` describes the data that is already present locally (see
+ * `snapshotBase`). `timeoutMs` limits only the time to connect.
  */
 export async function askState(
   base: string,

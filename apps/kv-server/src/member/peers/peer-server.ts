@@ -10,8 +10,8 @@ export interface PeerServer extends Disposable {
   /** Starts serving requests. Until then, requests fail with status 503. */
   serve(answers: PeerRouteContext): void
   /**
-   * Waits briefly for in-flight responses to finish. If the member is stopping because of
-   * corruption, a response may still be reporting that error to a peer.
+   * Waits briefly for in-flight responses before shutdown. If a snapshot download hits corrupted
+   * data, this lets the peer receive the error before the process exits.
    */
   drain(): Promise<void>
 }
@@ -34,8 +34,8 @@ export function peerServer(limits: Partial<typeof LIMITS> = {}): PeerServer {
     const answered = routes(request, response).finally(() => answering.delete(answered))
     answering.add(answered)
   })
-  // Node enforces the timeouts only after this event. Emit it manually, because this server never
-  // calls `listen`.
+  // Node starts enforcing HTTP timeouts on the `listening` event. Emit it manually, because this
+  // server never calls `listen`.
   server.emit('listening')
   return {
     accept(socket) {

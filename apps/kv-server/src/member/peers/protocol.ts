@@ -1,6 +1,6 @@
 /**
- * The peer HTTP protocol, served on the peer port as in etcd. It covers the member list, request
- * forwarding, corruption check hashes and state transfer for repairs.
+ * The HTTP API on the peer port. Peers use it to list members, forward requests to the leader,
+ * compare hashes and download snapshots.
  */
 import type { ForwardedAnswer } from '@coracle/etcd-api'
 

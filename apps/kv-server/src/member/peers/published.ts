@@ -20,9 +20,9 @@ export interface PublishedSources {
 }
 
 /**
- * Reads the members' published attributes, including those in unapplied log entries. After a
- * restart, the latest entries are not applied until a leader is elected, but they may be the only
- * evidence that a peer has run before.
+ * Returns the name and client URLs that each member has published. Also scans unapplied log
+ * entries, because a restarted member does not apply them until a leader is elected. Without the
+ * scan, a peer that lost its disk could be mistaken for a new member.
  */
 export async function readPublished({
   node,
@@ -43,7 +43,10 @@ export async function readPublished({
   return [...published.values()]
 }
 
-/** Returns null for other formats, such as migration commands and commands of a later release. */
+/**
+ * Decodes a key-value command. Returns null for unrecognized commands, such as migration commands
+ * or commands from a newer release.
+ */
 function tryDecode(data: Uint8Array): KvCommand | null {
   try {
     return decodeCommand(data)

@@ -33,7 +33,7 @@ export interface PeerRouteContext extends PublishedSources {
   readonly origin?: string | undefined
   readonly node: Pick<RaftNode, 'status' | 'snapshot'>
   readonly stateMachine: KvStateMachine
-  /** The on-disk interface of `stateMachine`, if it is durable. */
+  /** Provides access to on-disk snapshots. Undefined if the state machine is in memory. */
   readonly durable?: KvOnDisk | undefined
   readonly answerForwarded: (path: string, request: Uint8Array) => Promise<ForwardedAnswer>
 }
@@ -48,8 +48,8 @@ export type PeerRoutes = (request: IncomingMessage, response: ServerResponse) =>
 const MAX_BODY_BYTES = 64 * 1024
 
 /**
- * Limits concurrent hash requests, which each scan the entire store. High enough for all members to
- * run their startup check simultaneously.
+ * The maximum number of concurrent hash requests. Each request scans the entire store. The limit
+ * still allows all members to run their startup corruption check at the same time.
  */
 const MAX_HASHES = 8
 
@@ -91,7 +91,8 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
     const { url = '' } = request
     const body = await readBody(request, MAX_BODY_BYTES)
     if (body === null) response.setHeader('connection', 'close')
-    // Report an oversized request as a gRPC error, which indicates that it was not applied.
+    // Reject an oversized request with a gRPC error. With an HTTP error, the sender could not tell
+    // whether the request was applied.
     const outcome =
       body === null
         ? { code: requestTooLarge.code, message: requestTooLarge.message }

@@ -15,12 +15,15 @@ import {
 const META = 'x-coracle-snapshot'
 const BYTES = 'x-coracle-snapshot-bytes'
 const CHECKSUM = 'x-coracle-snapshot-crc32'
-/** The trailer that replaces the checksum if the sender hits a storage error. */
+/**
+ * The HTTP trailer that reports a storage error on the sender. It is sent instead of the checksum
+ * trailer.
+ */
 const DAMAGE = 'x-coracle-snapshot-damage'
 
 /**
- * Idle transfers are aborted after this timeout, because the files that a transfer reads cannot be
- * deleted until it finishes.
+ * The idle timeout for snapshot transfers. Without it, a stalled transfer would prevent old store
+ * files from being deleted.
  */
 export const IDLE_TIMEOUT_MS = 60_000
 
@@ -44,7 +47,10 @@ export async function sendState(
   await pipeline(sealed(), response)
 }
 
-/** The returned chunk stream throws after the last chunk if the checksum does not match. */
+/**
+ * Reads a snapshot from an HTTP response. If the checksum does not match, the stream throws at the
+ * end.
+ */
 export function receiveState(response: IncomingMessage, source: string): StoredSnapshot {
   const { headers } = response
   async function* verified(): AsyncGenerator<Uint8Array> {

@@ -5,7 +5,10 @@ import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { howToRepair } from './replacement.ts'
 
-/** The deadline for a forced exit, because a graceful shutdown can hang on a failing disk. */
+/**
+ * How long to wait for a graceful shutdown before exiting. Shutdown can hang if the disk is
+ * failing.
+ */
 const SHUTDOWN_MS = 5_000
 
 export interface DiskFaults {

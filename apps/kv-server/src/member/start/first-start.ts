@@ -25,7 +25,7 @@ export interface FirstStart {
   readonly identity: Identity
 }
 
-/** Creates the log and records the identity. From then on, a missing log is an error. */
+/** Creates the Raft log and writes `member.json`. Later starts fail if the log is missing. */
 export async function startFirst(
   flags: ServerConfig,
   options: FirstStartOptions,
@@ -36,8 +36,8 @@ export async function startFirst(
     discoverInitialCluster(as, { dns: systemDns(), ...options })
   const settled =
     restored === null ? await settle(flags) : await resolveRestoredConfig(flags, restored, settle)
-  // Run the bootstrap check even after a restore. A restored member has lost its votes and
-  // acknowledged entries, so it must not rejoin its old cluster.
+  // Check with the peers even after a restore. A restored member must not rejoin its old cluster,
+  // because it no longer has its vote or the entries that it acknowledged.
   const config =
     flags.autoJoin && restored === null
       ? await autoJoin(settled, options)
@@ -46,8 +46,8 @@ export async function startFirst(
   const stored = await storage.load()
   checkOwner(config, stored)
   if (restored !== null) await setMembership(storage, stored.snapshot, config.initialMembers)
-  // The restored membership uses the peer URLs passed to `snapshot restore`, which may differ from
-  // the flags.
+  // Record the peer URLs that were passed to `snapshot restore`, because the stored membership
+  // contains them. The current flags may specify different URLs.
   const hasMembership = (restored?.beginning ?? null) !== null
   const advertisePeerUrls = hasMembership ? config.member.peerUrls : config.advertisePeerUrls
   const identity = await recordIdentity({ ...config, advertisePeerUrls })
@@ -68,9 +68,10 @@ function checkOwner(config: ServerConfig, { owner }: Stored): void {
 }
 
 /**
- * A restored snapshot always bootstraps a new cluster. The initial members come from
- * `snapshot restore` if specified there, and otherwise from the flags. In the latter case, the IDs
- * are derived from the snapshot so that they differ from the old cluster's.
+ * Builds the configuration for the first start after a restore, which always creates a new cluster.
+ * Uses the initial members passed to `snapshot restore`, if any. Otherwise uses the startup flags,
+ * and adds the snapshot fingerprint to the cluster token so that the old cluster's IDs are not
+ * reused.
  */
 async function resolveRestoredConfig(
   flags: ServerConfig,

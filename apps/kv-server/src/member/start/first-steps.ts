@@ -20,8 +20,8 @@ Ctrl-C stops it, and its data stays in ${config.dataDir}.
 }
 
 /**
- * Returns client connection flags. Prefers a local plaintext endpoint, and otherwise uses the
- * advertised URL, which matches the certificate.
+ * Returns the flags that a client needs to connect to this member. Uses a plaintext endpoint if
+ * there is one. For TLS, uses the advertised URL so that the host name matches the certificate.
  */
 function howToReach(serving: Serving): readonly string[] {
   const { listenClients, advertiseClientUrls, clientTls } = serving

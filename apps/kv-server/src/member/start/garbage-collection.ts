@@ -2,8 +2,8 @@
 import * as nodeModule from 'node:module'
 
 /**
- * Minimum memory growth (objects and buffers) between major GCs. A larger value uses more memory
- * for little gain.
+ * The minimum amount by which memory (objects and buffers) may grow before a major GC runs. Larger
+ * values use more memory and barely improve performance.
  */
 const MIN_GROWTH_BYTES = 64 << 20
 const ADJUSTMENT_INTERVAL_MS = 5_000
@@ -31,9 +31,9 @@ export async function tuningGarbageCollection(serve: () => Promise<void>): Promi
 }
 
 /**
- * Returns the heap growth percentage that triggers a major GC, or 0 for V8's default. V8 counts new
- * buffers as heap growth, so by default a few large values would trigger a major GC on a 16 MB
- * heap.
+ * Computes V8's `--heap-growing-percent`, where 0 selects the default. V8 counts buffer allocations
+ * as heap growth. With the default setting and a 16 MB heap, writing a few large values would
+ * already trigger a major GC.
  */
 function growthPercent(heapBytes: number): number {
   return heapBytes < MIN_GROWTH_BYTES ? Math.round((100 * MIN_GROWTH_BYTES) / heapBytes) : 0

@@ -5,7 +5,10 @@ import type { Log } from '../../base/log/log.ts'
 const CHECK_INTERVAL_MS = 1_000
 const CHECKS_PER_REMINDER = 60
 
-/** Logs each phase of an unfinished migration when it begins, and then once a minute, until the signal aborts. */
+/**
+ * Logs a warning once a minute while a migration is unfinished, and whenever its phase changes.
+ * Stops when `signal` aborts.
+ */
 export function remindOfMigration(
   stateMachine: KvStateMachine,
   log: Log,

@@ -11,8 +11,8 @@ export function toMemberAttributes({
 }
 
 /**
- * Throws if the attributes exceed the request size limit, which would make {@link publishMember}
- * retry indefinitely.
+ * Throws if the member's name and client URLs exceed `--max-request-bytes`. Without this check,
+ * {@link publishMember} would retry indefinitely.
  */
 export function checkPublishable(config: ServerConfig): void {
   const { length } = encodeCommand({ type: 'publish-member', request: toMemberAttributes(config) })
@@ -23,8 +23,9 @@ export function checkPublishable(config: ServerConfig): void {
 }
 
 /**
- * Proposes the attributes, retrying as needed because the command is idempotent. Resolves with true
- * once the proposal is applied locally, or false if the signal aborts or the node stops first.
+ * Publishes the member's name and client URLs through Raft. The command is idempotent, so failures
+ * are retried. Returns true once it is applied locally, or false if the signal aborts or the node
+ * stops.
  */
 export async function publishMember(
   node: RaftNode,

@@ -3,8 +3,8 @@ import type { Trace } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 
 /**
- * Runs for every message, so ignoring an event must be cheap. `node-failed` is skipped, because
- * `runMember` logs that error.
+ * Creates a trace callback that logs Raft events. It is called for every Raft message, so it must
+ * be fast. `node-failed` events are logged by `runMember` instead.
  */
 export function logEvents(log: Log): Trace {
   let leader: string | null = null

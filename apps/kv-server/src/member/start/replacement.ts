@@ -1,7 +1,4 @@
-/**
- * Recovery instructions for a member that lost its log, including its votes and acknowledged
- * entries.
- */
+/** Builds recovery instructions for a member whose data is lost or corrupted. */
 import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
 import { causes } from '../../base/log/explain.ts'
 import { quoted } from '../../base/text/quoted.ts'
@@ -58,14 +55,15 @@ function isStateMissing(error: Error): boolean {
 }
 
 /**
- * Returns null if the member does not need replacing. Corruption errors already include the advice.
+ * Returns the advice to append to an error, or null if the member does not need to be replaced.
+ * Returns an empty string for corruption errors, whose message already contains the advice.
  */
 function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
     return '; put its own log back, or replace this member of the cluster by a new one'
-  // An invariant violation means that the log contradicts this member's earlier acknowledgements.
-  // The log may have been replaced with an old copy.
+  // An invariant violation means that the log no longer matches the entries that this member
+  // acknowledged, for example because an old copy of the log was restored.
   const isBroken = error instanceof InvariantError
   return isBroken ? '; replace this member of the cluster by a new one' : null
 }

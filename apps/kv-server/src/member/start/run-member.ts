@@ -92,8 +92,8 @@ export async function runMember(
 }
 
 /**
- * Aborts on SIGTERM, SIGINT, or `disconnect`: the IPC channel to the parent process closed. A second
- * signal exits immediately, without a graceful shutdown.
+ * Returns a signal that aborts on SIGTERM or SIGINT, or when the IPC channel to the parent process
+ * closes. On a second signal, the process exits immediately.
  */
 function stopSignal(log: Log): AbortSignal {
   const controller = new AbortController()
@@ -107,8 +107,8 @@ function stopSignal(log: Log): AbortSignal {
     controller.abort()
   }
   process.on('SIGTERM', stop).on('SIGINT', stop)
-  // `process.send` is defined if the process was started with an IPC channel, even after the
-  // channel closes.
+  // Also stop if the parent has already exited. In that case `process.connected` is false, but
+  // `process.send` is still defined.
   if (process.connected) process.on('disconnect', () => stop('disconnect'))
   else if (process.send !== undefined) stop('disconnect')
   return controller.signal

@@ -38,7 +38,10 @@ import { logEvents } from './raft-events.ts'
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
   readonly storage: Storage
   readonly transport: Transport
-  /** The caller must dispose the state machine after the server. Default: an in-memory store. */
+  /**
+   * The state machine. The caller must dispose of it after disposing of the server. Default: an
+   * in-memory store.
+   */
   readonly stateMachine?: DurableKvStateMachine
   /** The optional server for HTTP requests from peers. */
   readonly peers?: PeerServer
@@ -93,7 +96,8 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       logEvent(event)
     },
     copyCommands: false,
-    // The server transfers leadership itself, before it stops serving clients.
+    // Disable the node's automatic leadership transfer on shutdown. The server transfers leadership
+    // earlier, while it is still serving clients.
     handOver: false,
     ...nodeOptions(config),
   })
@@ -154,8 +158,8 @@ function nodeOptions(config: ServerConfig) {
     initialElectionTickAdvance: electsEarly ? Math.max(0, electionTicks - FIRST_ELECTION_TICKS) : 0,
     requestTimeoutTicks: Math.ceil(requestTimeoutMs(config) / heartbeatMs),
     maxCommandBytes: config.maxRequestBytes,
-    // Keep messages small: followers acknowledge only complete messages, and 1 MiB takes 84 ms at
-    // 100 Mbit/s.
+    // Keep Raft messages small to reduce commit latency. A follower cannot acknowledge any entry
+    // until the entire message arrives, which takes 84 ms for 1 MiB at 100 Mbit/s.
     maxMessageBytes: 256 << 10,
     // Limits the log entries cached in memory. Older entries for lagging followers are read from
     // the OS page cache.
@@ -168,8 +172,9 @@ function nodeOptions(config: ServerConfig) {
 }
 
 /**
- * Defragments the store, then takes a snapshot so that obsolete files can be deleted. Taking the
- * snapshot requires committing a log entry, so without a quorum the files are deleted later.
+ * Defragments the store, and then takes a snapshot so that the old files can be deleted. A new
+ * snapshot needs a newly committed log entry. If there is no quorum, the old files remain until the
+ * next snapshot.
  */
 export async function defragmentState(
   state: Pick<KvOnDisk, 'defragment'>,
@@ -177,14 +182,18 @@ export async function defragmentState(
   config: ServerConfig,
 ): Promise<void> {
   await state.defragment()
-  // On a congested link, even a healthy cluster can take longer than an election timeout to commit.
+  // Use the full request timeout if there is a leader. On a congested network, a commit can take
+  // longer than an election timeout.
   const hasLeader = node.status().leader !== null
   const signal = AbortSignal.timeout(hasLeader ? requestTimeoutMs(config) : config.electionMs)
   await publishMember(node, toMemberAttributes(config), { signal })
   await node.snapshot()
 }
 
-/** A member with corrupt data must not serve clients. */
+/**
+ * Compares this member's hash with its peers' hashes at startup. Throws on a mismatch, so that
+ * corrupted data is never served.
+ */
 async function checkInitialCorruption(
   node: RaftNode<KvResult>,
   comparison: Comparison,
@@ -209,8 +218,8 @@ class Member implements Server {
   readonly ready: Promise<boolean>
   readonly bootstrapFailure: Promise<Error | null>
   /**
-   * True once the member has caught up. Applying its own first proposal proves that it has applied
-   * every entry committed before startup.
+   * Whether the member has caught up. It is set when the member applies its own first proposal,
+   * because all entries committed before startup precede that proposal in the log.
    */
   isReady = false
   readonly #api: RunningEtcdServer
@@ -279,8 +288,8 @@ class Member implements Server {
   }
 
   /**
-   * Logs the auto-compaction policy. The default depends on whether the cluster was migrated from
-   * etcd, which a joining member can determine only after catching up.
+   * Logs the auto-compaction policy. Call this only after the member has caught up, because the
+   * default policy depends on replicated state (whether the cluster was migrated from etcd).
    */
   #logCompaction(policy: ServerConfig['autoCompaction']): void {
     if (policy === null) this.#log.info({}, 'auto-compaction disabled')
@@ -300,8 +309,8 @@ class Member implements Server {
   async #dispose(): Promise<void> {
     this.#disposed.abort()
     await this.#transferLeadership()
-    // Avoid regaining leadership while requests drain. The call fails on a stopped node, which
-    // cannot lead anyway.
+    // Set the leader priority to 0, so that leadership does not return to this member during
+    // shutdown. Ignore the error if the node has already stopped.
     await this.node.reconfigure({ leaderPriority: 0 }).catch(() => {})
     await this.#api[Symbol.asyncDispose]()
     await this.node[Symbol.asyncDispose]()

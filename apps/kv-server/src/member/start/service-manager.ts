@@ -17,7 +17,10 @@ export interface ServiceManager {
   stopping(): void
 }
 
-/** Sends WATCHDOG=1 periodically if the service has a watchdog. Does nothing without NOTIFY_SOCKET. */
+/**
+ * Connects to systemd's notification socket, and starts sending watchdog pings if the unit requires
+ * them. Returns a no-op implementation if NOTIFY_SOCKET is unset.
+ */
 export async function openServiceManager(log: Log): Promise<ServiceManager> {
   const { env } = process
   const address = env['NOTIFY_SOCKET'] ?? ''
@@ -58,9 +61,9 @@ const MSG_NOSIGNAL = 0x4000
 const EAGAIN = 11
 
 /**
- * Calls libc, because Node does not support Unix datagram sockets and systemd rejects notifications
- * from child processes. The socket stays open, so that the watchdog still works if the process runs
- * out of file descriptors.
+ * Opens the notification socket through libc, because Node does not support Unix datagram sockets.
+ * Running `systemd-notify` would not work, because systemd rejects notifications from child
+ * processes. The socket is kept open so that watchdog pings work even if file descriptors run out.
  */
 async function openSocket(address: string): Promise<Send> {
   if (process.platform !== 'linux' || !/^[/@]./.test(address))

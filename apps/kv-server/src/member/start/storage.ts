@@ -10,8 +10,8 @@ export interface MemberStorage extends Storage {
 }
 
 /**
- * `config.storage` selects the engine for new directories only. Loading rejects if the storage does
- * not exist, unless `createIfMissing` is set.
+ * Opens the Raft storage. An existing directory keeps its storage engine, and a new directory uses
+ * `config.storage`. If the storage does not exist, `load` rejects unless `createIfMissing` is set.
  */
 export async function openStorage(
   config: Pick<ServerConfig, 'dataDir' | 'storage' | 'fsync'>,
@@ -29,7 +29,10 @@ export async function openStorage(
   return levelStorage(options)
 }
 
-/** Null if the directory is missing, empty or unreadable. */
+/**
+ * Detects the storage engine of a directory. Returns null if the directory is missing, empty or
+ * unreadable.
+ */
 async function existingKind(location: string): Promise<ServerConfig['storage'] | null> {
   if (await isFileStorage(location)) return 'file'
   const names = await readFileNames(location).catch(() => [])

@@ -23,8 +23,8 @@ export interface LoopClock {
 const SYSTEM: LoopClock = { times: () => performance.eventLoopUtilization(), sleep: setTimeout }
 
 /**
- * Creates a throttle shared by all background tasks. The tasks pause at the same time, so that
- * event-loop utilization during a pause reflects only client load.
+ * Creates a throttle that all background tasks share. Client load is measured as the event-loop
+ * utilization during a pause, so all background tasks must pause at the same time.
  */
 export function createThrottle({ times, sleep }: LoopClock = SYSTEM): () =>
   | Promise<void>

@@ -41,8 +41,9 @@ export function checkAllowedNames(
 }
 
 /**
- * Checks that the source address matches one of the certificate's SANs, if it has any. Host names
- * use a forward lookup and wildcards a reverse lookup. Returns the rejection reason, or null.
+ * Checks that a connection's source address matches one of the certificate's SANs. DNS names are
+ * checked with a forward lookup, and wildcard names with a reverse lookup. Returns an error
+ * message, or null if the address matches or the certificate has no SANs.
  */
 export async function checkSourceAddress(
   certificate: X509Certificate,

@@ -91,7 +91,10 @@ function findRejectionReason(socket: TLSSocket, { config, material }: Certificat
   return objection === null ? null : `${objection}: ${nameCertificate(certificate)}`
 }
 
-/** The certificate and its issuers. A self-signed CA is its own issuer. */
+/**
+ * Returns the certificate chain. Stops at the first repeated certificate, because a root CA is its
+ * own issuer.
+ */
 function listChain(certificate: X509Certificate): readonly X509Certificate[] {
   const chain: X509Certificate[] = []
   let next: X509Certificate | undefined = certificate
@@ -112,6 +115,6 @@ async function checkSocketAddress(
 ): Promise<string | null> {
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined || !checksCallerAddress) return null
-  // A Unix socket has no address; its client is on this host.
+  // Treat Unix socket connections, which have no remote address, as coming from localhost.
   return checkSourceAddress(certificate, socket.remoteAddress ?? '127.0.0.1', resolver)
 }

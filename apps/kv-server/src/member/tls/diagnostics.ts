@@ -44,7 +44,7 @@ function describeVerifyCode(
   if (/SELF_SIGNED/.test(code)) return `was not signed by a CA in ${authorities}`
   if (/SIGNATURE_FAILURE/.test(code))
     return `was not signed by a CA in ${authorities}, or has no authority key identifier to choose among CAs of one name`
-  // Node uses this code for OpenSSL verification errors that it does not map.
+  // Node reports UNSPECIFIED for any OpenSSL verification error that has no Node error code.
   if (code === 'UNSPECIFIED')
     return 'has a weak key or signature, an unknown critical extension or a name that its CA may not sign, or an issuer has'
   return `was rejected: ${code}`
@@ -102,9 +102,13 @@ export function whyFailed(
   return describeOpenSslError(error)
 }
 
-/** Whether the remote side closed the connection before it was sent a certificate. */
+/**
+ * Whether the client disconnected before the server sent any handshake data, as a TCP health check
+ * does.
+ */
 export function isProbe(error: Error, socket: Socket): boolean {
-  // A TLS socket counts only plaintext bytes, and Node has no public API for the underlying socket.
+  // Use the private `_parent` field to reach the TCP socket. The TLS socket's `bytesWritten` does
+  // not include handshake data.
   const below = Reflect.get(socket, '_parent') as Socket | null | undefined
   return 'code' in error && error.code === 'ECONNRESET' && below?.bytesWritten === 0
 }
