@@ -61,7 +61,7 @@ class MemberSecurity implements Security {
     this.forPeers =
       peers === null
         ? {}
-        : // TLS is enabled per listen address.
+        : // Default to plaintext. Each HTTPS listen address enables TLS individually.
           { tls: peerSecurity(peers), mixed: { listen: 'plain' } }
   }
 

@@ -149,7 +149,10 @@ function generalName(host: string): GeneralName {
   }
 }
 
-/** 16 random bytes: positive and without leading zeros, as DER requires. */
+/**
+ * Generates a random 16-byte serial number. The first byte is adjusted so that the DER integer is
+ * positive and has no leading zeros.
+ */
 function serialNumber(): ArrayBuffer {
   const serial = randomBytes(16)
   serial[0] = ((serial[0] ?? 0) & 0x3f) | 0x40

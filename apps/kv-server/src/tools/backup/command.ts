@@ -58,8 +58,8 @@ export async function runBackupCommand(words: readonly string[]): Promise<number
 }
 
 /**
- * Accepts the connection flags even for subcommands that only read the archive, so that a shell
- * alias such as `coracle --endpoints=…` always works.
+ * Accepts and ignores connection flags in subcommands that do not connect to a cluster. This lets
+ * users alias `coracle` to `coracle --endpoints=…`.
  */
 function acceptGlobalFlags(parser: Command): void {
   for (const { flags, long } of addConnectionFlags(new Command()).options)

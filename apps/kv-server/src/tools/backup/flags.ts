@@ -35,7 +35,10 @@ export interface MomentFlags extends SourceFlags {
   readonly timeline?: string
 }
 
-/** Allowed clock skew. A time further in the future indicates a wrong date or time zone. */
+/**
+ * How far in the future `--at` may be, to allow for clock skew. A later time probably has the wrong
+ * date or time zone.
+ */
 const FUTURE_MS = 60_000
 
 export function addArchiveFlags(command: Command, address: 'to' | 'from'): Command {

@@ -24,11 +24,12 @@ export function probeOption(): Option {
 }
 
 /**
- * Serves the health probes. The liveness probe does not check the cluster or the archive, because
- * restarting the agent would not fix them and would discard buffered changes.
+ * Serves `/livez` and `/readyz`. The liveness probe succeeds even if the cluster or the archive is
+ * unavailable. Restarting the agent would not fix such an outage, and would lose the changes
+ * buffered in memory.
  */
 export async function serveProbes(address: ProbeAddress, etcd: EtcdClient): Promise<Disposable> {
-  // Concurrent probes share one read.
+  // Concurrent readiness probes share a single status request to the cluster.
   let check: Promise<string | null> | undefined
   const server = createServer(({ url }, response) => {
     if (url === '/livez') response.end('ok\n')

@@ -49,7 +49,8 @@ export const putBack: BackupCommand<Flags> = {
       )
     const options = toMomentOptions(flags, bar)
     await using etcd = openClient(await readClientOptions(flags))
-    // Query the cluster first, to fail before a potentially long download.
+    // Contact the cluster before downloading the backup, so that connection errors are reported
+    // early.
     const { revision } = await etcd.range({ prefix: flags.prefix }, { limit: 1, keysOnly: true })
     // Wait for the backup agent to catch up, because the archive may not contain the latest writes
     // yet.

@@ -46,8 +46,8 @@ export const run: BackupCommand<Flags> = {
   async run(flags) {
     await using etcd = openClient(await readClientOptions(flags, log))
     using _ = flags.listenHealth && (await serveProbes(flags.listenHealth, etcd))
-    // Fail early if the user lacks the root role, because the agent retries every error. Tolerate
-    // an unavailable cluster, which may still be starting.
+    // Check that the user has the root role, because the agent would retry a permission error
+    // indefinitely. Ignore connection errors, because the cluster may still be starting.
     await etcd.users.list().catch(nullIf(Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED))
     const stop = stopSignal()
     await using backup = await startBackup(etcd, {

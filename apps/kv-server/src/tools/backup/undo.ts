@@ -1,6 +1,6 @@
 /**
- * Undo support for in-place restores. A restore can be undone only if the revision before it is
- * backed up.
+ * Helps the user undo an in-place restore. Undoing is possible only if the cluster's state just
+ * before the restore was backed up.
  */
 import { setTimeout } from 'node:timers/promises'
 import { listBackups, type SourceOptions } from '@coracle/backup'
@@ -8,7 +8,7 @@ import type { EtcdClient } from '@coracle/etcd-client'
 import { describeFailure } from '../../client/failure.ts'
 import { fetchBackup } from '../../console/health/backup.ts'
 
-/** Three times the default backup interval. */
+/** How long to wait for the backup agent: three times the default backup interval. */
 const WAIT_MS = 15_000
 const POLL_MS = 100
 
@@ -27,8 +27,8 @@ export async function waitForAgent(etcd: EtcdClient, revision: number): Promise<
 }
 
 /**
- * Returns instructions for undoing an in-place restore. They include the flags to use only if the
- * archive contains the revision for the cluster's current timeline.
+ * Returns a message that explains how to undo an in-place restore. If the pre-restore revision is
+ * not in the archive, the message says that undo is not available yet.
  */
 export async function describeUndo(
   etcd: EtcdClient,

@@ -30,7 +30,7 @@ export interface ClusterOptions {
   readonly signal: AbortSignal
 }
 
-/** Long enough for the user to see the failover. */
+/** The delay before restarting a crashed member, so that the user can observe the failover. */
 const RESTART_DELAY_MS = 2_000
 
 /** Disposal shuts down all members gracefully. */

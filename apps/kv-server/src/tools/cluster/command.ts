@@ -148,10 +148,7 @@ function openDirectory(directory: string): void {
 interface Display {
   readonly screen: Screen
   readonly observe: () => Promise<readonly Row[]>
-  /**
-   * Printed once all members respond to status requests, shortly after they log that they are
-   * ready.
-   */
+  /** The welcome message, printed once all members are serving requests. */
   readonly greeting: string
 }
 

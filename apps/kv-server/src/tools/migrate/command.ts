@@ -1,6 +1,6 @@
 /**
- * `coracle migrate`: converts a stopped etcd's data directory, copies a running cluster, or
- * replicates a running cluster until switchover.
+ * The `coracle migrate` command. It has three modes: converting an etcd data directory, copying a
+ * snapshot of a running cluster, and live replication followed by a switchover.
  */
 import { Command, type CommanderError } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'

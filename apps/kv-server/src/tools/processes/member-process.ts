@@ -47,8 +47,8 @@ export interface MemberProcessOptions {
 const READY = 'ready to serve client requests'
 
 /**
- * Starts a member. Disposal shuts it down gracefully, and kills it after a timeout. It also stops if this
- * process exits for any reason, because the IPC channel closes.
+ * Starts a member as a child process. Disposing of the handle stops the member gracefully, or kills
+ * it after a timeout. The member also stops if the parent process exits.
  */
 export function startMember(options: MemberProcessOptions): MemberProcess {
   const { program, flags, through = [] } = options
@@ -89,7 +89,7 @@ class Member implements MemberProcess {
       // Listen for `exit`, because Node.js does not emit `close` after `disconnect()`.
       child.once('exit', (code, signal) => {
         const finish = (): void => resolve({ code, signal, why: this.#why })
-        // The last lines may still be buffered.
+        // Wait for stderr to close, because the last log lines may still be buffered.
         if (stderr === null || stderr.closed) finish()
         else stderr.once('close', finish)
       })

@@ -20,7 +20,7 @@ interface Asked<Answer = Status | MemberStatus> {
 /** Status timeout for leader detection. Members that time out are ignored. */
 const LEADER_TIMEOUT_MS = 500
 
-/** Null if the member does not respond in time. */
+/** Returns the member's status, or null if the request fails or times out. */
 export async function statusOf<Answer = MemberStatus>(
   client: Asked<Answer>,
   timeoutMs: number,
@@ -32,7 +32,7 @@ export async function statusOf<Answer = MemberStatus>(
   }
 }
 
-/** The leader according to all members that respond. Null if they disagree or none responds. */
+/** Returns the leader if all reachable members agree on it, and null otherwise. */
 export async function agreedLeader<Member extends { readonly client: Asked }>(
   members: readonly Member[],
 ): Promise<Member | null> {

@@ -1,6 +1,6 @@
 /**
- * Replaces a stopped member's state with a copy from a peer. The log is kept, preserving votes and
- * acknowledged entries, so this is equivalent to InstallSnapshot (Fig. 13).
+ * Replaces a stopped member's key-value store with a snapshot from a peer. The Raft log and vote
+ * are preserved, so the repair is as safe as Raft's InstallSnapshot (Fig. 13).
  */
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -25,8 +25,8 @@ export interface Repair extends Pick<AskOptions, 'tls'> {
 
 const CONNECT_TIMEOUT_MS = 5_000
 /**
- * Staging directory, ignored by the server. It is inside the state directory, which may be a
- * symlink or a separate mount.
+ * The staging directory for the download. It is inside the state directory so that both are on the
+ * same file system. The server ignores it.
  */
 const COPY = '.repair'
 
@@ -56,7 +56,7 @@ export async function repairState(repair: Repair): Promise<void> {
  */
 async function checkSource({ from, tls }: Repair, origin: Identity['origin']): Promise<void> {
   const view = await askCluster([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
-  // If the peer is unreachable, the subsequent state request reports the error.
+  // Ignore an unreachable peer here. The snapshot download reports that error.
   if (view === null || view.origin === origin) return
   throw new Error(
     `${from} ${describeOrigin(view.origin)}, but this member ${describeOrigin(origin)}`,
@@ -64,8 +64,8 @@ async function checkSource({ from, tls }: Repair, origin: Identity['origin']): P
 }
 
 /**
- * Deletes the old files first, so that a crash never mixes old and new state. After a crash, the
- * member reports that it needs another repair.
+ * Moves the downloaded files into the state directory. The old files are deleted first, so a crash
+ * cannot leave a mix of old and new files. After such a crash, the repair must be run again.
  */
 async function adoptCopy(state: string): Promise<void> {
   await using old = fileStateFiles({ location: state })

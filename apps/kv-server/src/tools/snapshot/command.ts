@@ -40,8 +40,8 @@ interface RestoreFlags extends MemberFlags {
 }
 
 /**
- * The arguments of `snapshot`, or null for another command. Flags may precede the command, as in
- * `etcdutl --data-dir DIR snapshot restore FILE`.
+ * Returns the arguments of the `snapshot` command, or null if the command line runs a different
+ * command. Flags may precede the command, as in `etcdutl --data-dir DIR snapshot restore FILE`.
  */
 export function snapshotArguments(args: readonly string[]): readonly string[] | null {
   const at = args.findIndex(
@@ -145,8 +145,8 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
 /** Prints hash, revision, key count and size, in the same order as etcdutl. */
 async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlags): Promise<void> {
   const { status, damage, lacksDigest } = await withSnapshot(path, async (file) => {
-    // Call `status()` before checking the digest, because a `status()` error reports where the file
-    // is corrupt.
+    // Parse the file before verifying its digest. A parse error says where the file is corrupted,
+    // whereas a digest mismatch does not.
     const read = { ...file, status: await file.status() }
     if (!skipHashCheck && !file.lacksDigest) await file.checkDigest()
     return read

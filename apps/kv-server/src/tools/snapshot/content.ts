@@ -14,13 +14,19 @@ export interface SnapshotStatus {
 /** An open file or data directory. */
 export interface SnapshotSource extends AsyncDisposable {
   /**
-   * Describes the corrupt data that was skipped while reading a data directory. Empty for snapshot
-   * files, which are rejected if corrupt.
+   * A message for each corruption that was skipped while reading a data directory. Always empty for
+   * a snapshot file, where corruption is an error.
    */
   readonly damage: readonly string[]
-  /** True for a raw database file, such as a stopped etcd's, whose values cannot be verified. */
+  /**
+   * Whether the file has no SHA-256 trailer, as with a database file copied from an etcd data
+   * directory.
+   */
   readonly lacksDigest: boolean
-  /** Rejects with etcd's message unless a file ends with the SHA-256 of the preceding bytes. */
+  /**
+   * Verifies the SHA-256 hash at the end of a snapshot file. Rejects if the hash is missing or
+   * wrong.
+   */
   checkDigest(): Promise<void>
   status(): Promise<SnapshotStatus>
   contents(): Promise<KvContents>

@@ -1,6 +1,6 @@
 /**
- * Reads a stopped member's data directory as a snapshot. Access is read-only, because it may be the
- * only remaining copy.
+ * Reads a stopped member's data directory as a snapshot. The directory is never modified, because
+ * it may hold the only copy of the data.
  */
 import { isUtf8 } from 'node:buffer'
 import { existsSync } from 'node:fs'
@@ -77,12 +77,12 @@ function findDataDir(path: string): string {
 }
 
 /**
- * Opens the state files through symlinks, because opening the original directory would lock it and
- * delete incomplete files.
+ * Opens the state files through symlinks in a temporary directory. Opening the original directory
+ * would modify it, by taking a lock and deleting incomplete files.
  */
 async function linkedState(dataDir: string, scratch: Scratch): Promise<StateFiles> {
   const [from, location] = [stateLocation({ dataDir }), scratch.makePath('state')]
-  // Creating symlinks requires privileges on Windows.
+  // Copy the files on Windows, where creating symlinks requires privileges.
   const link = process.platform === 'win32' ? copyFile : symlink
   await mkdir(location)
   for (const name of await filesIn(from)) {
@@ -94,8 +94,8 @@ async function linkedState(dataDir: string, scratch: Scratch): Promise<StateFile
 }
 
 /**
- * Reports a corrupt identity file, which does not affect the data. The file is absent until the
- * first start.
+ * Returns a warning if `member.json` is corrupted. A missing file is not an error, because the
+ * member may never have started.
  */
 async function identityDamage(dataDir: string): Promise<readonly string[]> {
   try {

@@ -1,4 +1,4 @@
-/** Flags for creating a member from another cluster's data. */
+/** Flags that configure the new member created by a restore or migration. */
 import { type Command, Option } from 'commander'
 import { resolveDataDir } from '../../member/config/config.ts'
 import { resolveInitialCluster } from '../../member/config/initial-cluster.ts'

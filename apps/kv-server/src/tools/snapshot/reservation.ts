@@ -8,7 +8,7 @@ import { fileStateFiles, StorageError } from '@coracle/storage-file'
 import { OperatorError } from '../../base/operator-error.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 
-/** A dotfile, so that the data directory still counts as empty. */
+/** The lock's name starts with a dot, so that the check for an empty data directory ignores it. */
 const LOCK = '.restoring'
 
 /**

@@ -37,9 +37,9 @@ export interface RestoreOptions {
   /** The initial members. If null, they are taken from the server flags on first start. */
   readonly beginning: InitialClusterSettings | null
   /**
-   * Amount to add to the snapshot's revision, or 0 for no change. All earlier revisions are marked
-   * as compacted, so clients that saw a newer revision before the restore get an error instead of
-   * stale data.
+   * The amount to add to the snapshot's revision, or 0 to keep it. Bumping also marks all earlier
+   * revisions as compacted. Clients with data cached from before the restore then get a compaction
+   * error and reload.
    */
   readonly bumpRevision: number
   readonly skipHashCheck: boolean
@@ -63,10 +63,12 @@ const MOST_CHECKSUM_BYTES = 32
 const BEGINNING: Position = { term: 1, index: 1 }
 
 /**
- * Resolves with the restored revision. All initial members must be restored from the same file with
- * the same member list. An interrupted restore can be retried. Rejects with an
- * {@link OperatorError}, leaving the directory unchanged, if the file is corrupt or the directory
- * is not empty.
+ * Restores a snapshot to a data directory, and returns the restored revision. All members of the
+ * new cluster must be restored from the same file, with the same member list. An interrupted
+ * restore can be retried.
+ *
+ * Rejects with an {@link OperatorError} if the file is corrupted or the directory is not empty. The
+ * directory is then left unchanged.
  */
 export function restoreSnapshot(
   source: string | Download,
@@ -133,7 +135,8 @@ async function checkFree({ dataDir, besides = [] }: Destination): Promise<void> 
   })
   const isFree = async (name: string): Promise<boolean> => {
     const path = join(dataDir, name)
-    // Allow empty subdirectories, which may be mount points or symlinks prepared for the member.
+    // Allow empty `raft` and `state` subdirectories, because the operator may have created them as
+    // mount points or symlinks.
     if (listPartDirectories(dataDir).includes(path)) return (await readFileNames(path)).length === 0
     return besides.includes(name) || name === toTemporaryPath(RESTORED_FILE)
   }

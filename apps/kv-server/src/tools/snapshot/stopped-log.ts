@@ -62,7 +62,10 @@ export function stripAdvice({ message }: Error): string {
   return message.replace(/; replace this member.*/, '')
 }
 
-/** Includes entries beyond the stored commit index, which can lag behind acknowledged writes. */
+/**
+ * Reads all log entries after a position. Does not stop at the stored commit index, because that
+ * index can be stale and later entries may have been acknowledged.
+ */
 async function* entriesAfter(
   { index, term }: Position,
   storage: Storage,

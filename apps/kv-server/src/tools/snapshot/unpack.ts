@@ -14,8 +14,8 @@ import yauzl from 'yauzl'
 import type { Scratch } from './scratch.ts'
 
 /**
- * The maximum number of nested compression layers. Allows backups that were compressed twice, but
- * stops recursive archives.
+ * The maximum nesting depth of compressed files, as in `backup.zip.gz`. The limit guards against
+ * recursive archives.
  */
 const MAX_LAYERS = 3
 
@@ -58,8 +58,8 @@ function gunzip({ from, to }: Paths): Promise<void> {
 }
 
 /**
- * Extracts the snapshot, skipping extra files added by RKE or macOS Finder. Entry names are never
- * used as paths.
+ * Extracts the snapshot from a zip file, ignoring other entries such as RKE or macOS metadata.
+ * Entry names are not used as output paths, which prevents path traversal.
  */
 async function unzip({ from, to }: Paths): Promise<void> {
   // Disable string decoding, because yauzl would otherwise reject absolute paths.

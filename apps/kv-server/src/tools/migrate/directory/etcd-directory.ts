@@ -14,7 +14,10 @@ export interface EtcdDirectory {
   /** Path of the WAL directory, which may not exist. */
   readonly log: string
   readonly hasLog: boolean
-  /** False if etcd may be running in another container. */
+  /**
+   * Whether etcd is known to be stopped. False if that cannot be confirmed, for example because
+   * etcd runs in another container.
+   */
   readonly isStopped: boolean
   /**
    * Number of WAL writes that may be missing from the database. etcd would replay them on restart.
@@ -40,10 +43,13 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
   const hasLog = existsSync(log)
   const isClosed = hasLog && (await isLogClosed(log))
   const entries = hasLog ? await entriesAfter(Math.min(applied, snapshot?.index ?? 0), log) : []
-  // Before etcd 3.5, requests that modify no keys do not advance the stored applied index.
+  // Find WAL entries that were not applied to the database. Before etcd 3.5, a request that changes
+  // no keys does not update the applied index, so it looks unapplied. After a clean shutdown, we
+  // therefore count only unconditional puts.
   const isMissing = ({ index, type }: Entry): boolean =>
     index > applied && (type === 'put' || (type === 'write' && !isClosed))
-  // Before etcd 3.5, a restored database still lists the members of the original cluster.
+  // Count only members that also appear in the Raft state. Before etcd 3.5, a restored database
+  // still lists the members of the original cluster.
   const isMember = (id: bigint): boolean =>
     snapshot === null ||
     snapshot.members.includes(id) ||
@@ -59,8 +65,9 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
 }
 
 /**
- * Tests bbolt's flock(2) lock. Node.js has no binding for it, so this runs flock(1) and falls back
- * to /proc/locks, which covers only the current PID namespace.
+ * Checks whether etcd holds the lock on its database file. Node.js has no flock(2) binding, so this
+ * runs the `flock` command. If the command is unavailable, reads /proc/locks, which does not show
+ * locks held in other containers.
  */
 async function probeLock(file: FileHandle): Promise<'held' | 'free' | 'unknown'> {
   const { status } = spawnSync('flock', ['-n', '-s', '0'], { stdio: [file.fd, 'ignore', 'ignore'] })

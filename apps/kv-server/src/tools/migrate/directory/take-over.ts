@@ -27,7 +27,10 @@ export interface TakeOverFlags extends MemberFlags {
   readonly forceNewCluster: boolean
 }
 
-/** Writes the converted data alongside etcd's files, leaving them unmodified. */
+/**
+ * Converts an etcd data directory. Coracle's files are written next to etcd's files, which are not
+ * modified.
+ */
 export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
   const { text, ...member } = resolveNewMember(flags)
   const { dataDir } = member
@@ -86,7 +89,10 @@ function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
   )
 }
 
-/** Lists the existing files to preserve. Rejects if they would prevent the member from starting. */
+/**
+ * Lists the non-Coracle files in the data directory. Rejects if the directory already contains data
+ * from Coracle or another database.
+ */
 async function listOtherFiles(dataDir: string): Promise<readonly string[]> {
   const names = await readFileNames(dataDir)
   const others = names.filter((name) => !MEMBER_FILES.includes(name))

@@ -26,8 +26,8 @@ export async function connect(access: Access): Promise<Cluster> {
 }
 
 /**
- * Finds the oldest readable revision in a range by binary search, because no cheap RPC returns the
- * compaction revision.
+ * Finds the oldest revision between `from` and `to` that is not compacted. Uses binary search,
+ * because etcd has no cheap way to query the compaction revision.
  */
 export async function findOldestRevision(
   { client }: Cluster,

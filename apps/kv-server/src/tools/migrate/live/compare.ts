@@ -25,8 +25,9 @@ export async function compareUsers({ source, target }: Sides): Promise<void> {
 }
 
 /**
- * Resolves with a revision at which both clusters match. Rejects with a {@link MigrationError}
- * naming the first key that differs. Avoids HashKV, because etcd blocks writes while hashing.
+ * Compares all keys in the two clusters, and returns the revision that was compared. Rejects with a
+ * {@link MigrationError} at the first difference. Uses range requests instead of HashKV, because
+ * etcd blocks writes while hashing.
  */
 export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<number> {
   let revision = await fetchCommonRevision(sides)
@@ -35,8 +36,8 @@ export async function compareKeys(sides: Sides, signal: AbortSignal): Promise<nu
       page = await comparePage(sides, { ...page, revision }, signal)
     } catch (cause) {
       if (!(cause instanceof ClientError) || cause.message !== compacted.message) throw cause
-      // Continue the comparison at a newer revision. Earlier pages need not be compared again,
-      // because both clusters have applied the same writes since.
+      // The revision was compacted during the comparison, so continue at a newer revision. Keys
+      // that already matched are not checked again, because both clusters apply the same writes.
       const later = await fetchCommonRevision(sides)
       if (later === revision)
         throw new MigrationError(
@@ -77,8 +78,8 @@ async function comparePage(
     { ...request, range_end: ANY_KEY },
     options,
   )
-  // Value sizes vary, so trim the page to its byte limit before querying the source, which is
-  // serving live traffic.
+  // Limit the page size in bytes before reading the same keys from the source. A page of large
+  // values could otherwise slow down production traffic.
   const copied = withinPage(found.kvs)
   const more = found.more || copied.length < found.kvs.length
   // Bound the range to this page, because etcd scans the entire range regardless of the limit.
@@ -114,7 +115,10 @@ function countBytes({ key, value }: KeyValue): number {
 
 const NUMBERS = ['mod_revision', 'create_revision', 'version', 'lease'] as const
 
-/** Describes how two pairs differ, or returns null. Assumes that all preceding pairs matched. */
+/**
+ * Describes the difference between a source key-value pair and its copy, or returns null if they
+ * are equal. All smaller keys must already have matched.
+ */
 function describeDifference(
   old: KeyValue | undefined,
   copied: KeyValue | undefined,

@@ -15,8 +15,8 @@ export const HOW_TO_FINISH =
   'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
 
 /**
- * Finishes the migration, so that the leases copied to the target can expire again. If `from` is
- * null, skips the check that the source is stopped.
+ * Finishes the migration, which re-enables lease expiry on the target. First checks that the source
+ * cluster is stopped, unless `from` is null.
  */
 export async function finish(target: Target, from: Access | null): Promise<void> {
   const state = await target.state()
@@ -32,7 +32,10 @@ export async function finish(target: Target, from: Access | null): Promise<void>
   say(FINISHED)
 }
 
-/** Makes the target writable after the source is lost. */
+/**
+ * Forces the target cluster to accept writes. Used if the source cluster is permanently
+ * unavailable.
+ */
 export async function release(target: Target, to: Access): Promise<void> {
   const state = await target.state()
   if (state.phase === 'following') await checkLost(target, to, state)
@@ -56,8 +59,8 @@ export async function abort(clusters: Clusters): Promise<void> {
       throw new MigrationError(
         `nothing was changed: ${state.phase === 'finished' ? 'the move is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, move back to a cluster made from its snapshot. To lose them, stop it, and run \`etcdctl alarm disarm\` at the old one`,
       )
-    // The phase change fails if the revision has changed, which detects a client write after the
-    // check above.
+    // Make the target read-only again. The request is conditional on the revision, so it fails if a
+    // client wrote to the target after the check above.
     await follow(clusters, state, switchedAt)
   }
   for (const each of freezes) await unfreeze(source, each)
@@ -75,9 +78,9 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
 }
 
 /**
- * Checks whether the source cluster has stopped. Returns null if nothing listens at `url` or a
- * different cluster responds. Otherwise, returns the reason that the source may still be running. A
- * timeout is inconclusive, because a network partition could cause it.
+ * Checks that no member of the source cluster is running at `url`. Returns null if the connection
+ * is refused or a different cluster responds, and an error message otherwise. A timeout counts as
+ * an error, because the member may be running behind a network partition.
  */
 async function findDoubt(url: string, from: Access, source: string): Promise<string | null> {
   const answer = await fetchStatus(url, from)
@@ -87,8 +90,8 @@ async function findDoubt(url: string, from: Access, source: string): Promise<str
 }
 
 /**
- * Checks that the source cluster is really down, in case --from was omitted by accident. The check
- * works only if the source accepts the target's credentials.
+ * Throws if the source cluster is still serving requests, which suggests that the user forgot
+ * `--from`. This check is best-effort, because it connects with the target's credentials.
  */
 async function checkLost(
   target: Target,

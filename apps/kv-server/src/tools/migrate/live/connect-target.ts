@@ -7,12 +7,14 @@ import { etcdTarget } from './etcd-target.ts'
 import type { Target } from './target.ts'
 
 /**
- * Connects to the target cluster. Falls back to the etcd API if any member lacks the
- * coracle.Migration service, because that member would skip the migration's log entries.
+ * Connects to the target cluster. Uses the coracle.Migration service only if all members support
+ * it, and the standard etcd API otherwise. An older member would ignore the service's log entries
+ * and diverge.
  */
 export async function connectTarget(access: Access): Promise<Target> {
   const cluster = await connect(access)
-  // Check every member, because log entries are also replicated to members not listed in --to.
+  // Check all members, not only the `--to` endpoints, because every member has to apply the
+  // migration's log entries.
   const endpoints = new Set([...access.endpoints, ...(cluster.size > 1 ? cluster.urls : [])])
   const lacking = await Promise.all(
     Array.from(endpoints, (endpoint) => lacksService(access, endpoint, cluster.id)),
@@ -21,8 +23,9 @@ export async function connectTarget(access: Access): Promise<Target> {
 }
 
 /**
- * Whether the member is known to lack the coracle.Migration service. Returns false if the endpoint
- * is unreachable, or if an advertised URL leads to a different cluster.
+ * Returns true if the member does not implement the coracle.Migration service. Returns false if
+ * that cannot be determined, because the member is unreachable or its advertised URL points to a
+ * different cluster.
  */
 async function lacksService(access: Access, endpoint: string, clusterId: bigint): Promise<boolean> {
   await using client = etcdClient({ ...access, endpoints: endpoint, waitForReady: false })

@@ -11,7 +11,10 @@ import { splitIntoChunks } from './tasks.ts'
 
 type ReplayStream = DuplexStream<'coracle.Migration/Replay'>
 
-/** Small enough for any --max-request-bytes setting. */
+/**
+ * The maximum size of each message in the replay stream. It is small enough for any
+ * `--max-request-bytes` setting.
+ */
 const FRAGMENT_BYTES = 256 << 10
 const LEASES_PER_FRAGMENT = 8_192
 /** The finish step can be slow, because it renews every copied lease. */
@@ -76,7 +79,10 @@ function toTargetState({
 
 const FRAGMENTS_IN_FLIGHT = 8
 
-/** The target acknowledges each fragment and applies the batch after the final fragment. */
+/**
+ * Sends a batch as a sequence of fragments. The target acknowledges each fragment, and applies the
+ * batch once it has received them all.
+ */
 async function send(stream: ReplayStream, batch: Batch): Promise<void> {
   const fragments = [...splitIntoFragments(batch)]
   for (const window of splitIntoChunks(fragments, FRAGMENTS_IN_FLIGHT)) {

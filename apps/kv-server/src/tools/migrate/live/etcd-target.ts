@@ -14,7 +14,8 @@ export function etcdTarget(cluster: Cluster): Target {
   const writer = new EtcdWriter(client)
   const keepAlives = new LeaseRenewer(client)
   const grant = async ({ id, ttl }: GrantedLease): Promise<void> => {
-    // The lease may already exist if an earlier response was lost.
+    // Ignore "lease already exists". An earlier attempt may have succeeded even though its response
+    // was lost.
     await client.raw
       .call('etcdserverpb.Lease/LeaseGrant', { ID: fromBigInt(id), TTL: ttl })
       .catch(nullIf(Code.FAILED_PRECONDITION))
@@ -29,7 +30,8 @@ export function etcdTarget(cluster: Cluster): Target {
     hasPhases: false,
     state: () => Promise.resolve(STATELESS),
     async enter(phase) {
-      // Older Coracle releases support Follow, which blocks client writes.
+      // If the target is an older Coracle release, use its Follow RPC to block or allow client
+      // writes. etcd does not implement this RPC.
       await client.raw
         .call('coracle.Migration/Follow', { following: phase === 'following' })
         .catch(nullIf(Code.UNIMPLEMENTED))

@@ -1,4 +1,7 @@
-/** Replays revisions to etcd in order, although etcd may reorder concurrent requests. */
+/**
+ * Replays source revisions on an etcd target. Requests are pipelined, and transaction comparisons
+ * ensure that they are applied in order.
+ */
 import type { Revision } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, type Init, toSafeInteger } from '@coracle/etcd-protocol'
@@ -19,8 +22,8 @@ const MAX_WINDOW = 1_024
 export class EtcdWriter {
   readonly #client: EtcdClient
   /**
-   * The maximum number of in-flight transactions. Adjusted to twice the number that succeeded in
-   * the previous batch.
+   * The maximum number of in-flight transactions. After each batch, the window is set to twice the
+   * number of transactions that succeeded.
    */
   #window = 1
 
@@ -28,7 +31,10 @@ export class EtcdWriter {
     this.#client = client
   }
 
-  /** Rejects with ABORTED if the next revision's preconditions fail. */
+  /**
+   * Writes the revisions in order. Rejects with ABORTED if a revision conflicts with the target's
+   * current data.
+   */
   async write(revisions: readonly Revision[], signal: AbortSignal): Promise<void> {
     for (let at = 0; at < revisions.length;) {
       signal.throwIfAborted()
@@ -54,16 +60,17 @@ export class EtcdWriter {
     // Wait for all requests to settle. Otherwise, an in-flight request could change the revision
     // after the caller reads it.
     await Promise.allSettled(calls)
-    // Each transaction is conditional on the previous one, so none succeeds after the first
-    // failure. Check the resulting revisions to detect writes by other clients.
+    // Each transaction depends on the previous one, so the successful transactions form a prefix of
+    // the batch. If a transaction got an unexpected revision number, another client has written to
+    // the target.
     const written = (await Promise.all(calls)).filter(({ succeeded }) => succeeded)
     for (const [at, { header }] of written.entries()) checkRevision(first.number + at, header)
     return written.length
   }
 
   /**
-   * Replays a large revision using range deletes or a lease revocation, because one operation per
-   * key could exceed etcd's request size limit.
+   * Replays a revision that has too many events for one operation per key. Deletions are combined
+   * into range deletes or a lease revocation, to stay within etcd's request size limit.
    */
   async #sendLarge(revision: Revision): Promise<number> {
     const { events, number } = revision
@@ -97,8 +104,9 @@ export class EtcdWriter {
   }
 
   /**
-   * Finds a range delete that produces exactly these events. The range must not include a key that
-   * the same transaction puts, because etcd rejects such overlaps.
+   * Returns a single range delete that is equivalent to `events`, or null if there is none. The
+   * range must not contain any key in `puts`, because etcd rejects a transaction that both puts and
+   * deletes a key.
    */
   async #findRangeDeletion(
     events: readonly Event[],

@@ -15,14 +15,14 @@ import { fetchBothRevisions, fetchFollowingState } from './migration-status.ts'
 import type { Clusters } from './target.ts'
 
 /**
- * A lost response can cause a spurious conflict. Repeated conflicts mean that the clusters have
- * diverged.
+ * The number of consecutive conflicts after which the clusters are considered diverged. A single
+ * conflict is tolerated, because a lost response can cause it.
  */
 const MAX_CONFLICTS = 3
 const MIN_RECONCILE_INTERVAL_MS = 500
 /**
- * Replication lag thresholds for starting a switchover. The lower value is the goal. The higher
- * value applies once the lag stops decreasing.
+ * A switchover may start once the replication lag is below this threshold. If the lag stops
+ * decreasing, `LONGEST_LAG_MS` is used as the threshold instead.
  */
 const SHORT_LAG_MS = 100
 const LONGEST_LAG_MS = 1_000
@@ -93,14 +93,14 @@ export class TargetFollower extends Follower {
       const begun = performance.now()
       await this.reached(revision, signal)
       const lagMs = performance.now() - begun
-      // Under sustained load the lag may never reach the goal, so accept it once it stops
-      // improving.
+      // Under sustained load, the lag may never drop below `SHORT_LAG_MS`. Accept a higher lag once
+      // it stops decreasing.
       if (lagMs < SHORT_LAG_MS || (lagMs >= lastLagMs && lagMs < LONGEST_LAG_MS)) return
       lastLagMs = lagMs
     }
   }
 
-  /** The number of conflicts since the target last advanced. */
+  /** Records a conflict, and returns the number of conflicts at the current revision. */
   #countConflict(): number {
     if (this.revision > this.#conflicts.after) this.#conflicts = { after: this.revision, count: 0 }
     return ++this.#conflicts.count

@@ -5,8 +5,8 @@ import type { Cluster } from './cluster.ts'
 import type { Target, TargetState } from './target.ts'
 
 /**
- * Each switchover attempt uses a distinct alarm, so a rollback cannot clear another attempt's
- * alarm.
+ * Returns the identifier of the alarm that makes the source read-only. Each switchover attempt gets
+ * its own alarm, so rolling back one attempt cannot clear another attempt's alarm.
  */
 export function freezeFor({ id, hasPhases }: Target, { epoch }: TargetState): Freeze {
   // The target ID and attempt number are encoded in the alarm's member ID. The attempt is 0 if the
@@ -14,7 +14,10 @@ export function freezeFor({ id, hasPhases }: Target, { epoch }: TargetState): Fr
   return { target: Number(BigInt.asUintN(32, id)), attempt: hasPhases ? 1 + (epoch % 0xff_ff) : 0 }
 }
 
-/** Returns one item per CORRUPT alarm, with null for alarms not raised by a migration. */
+/**
+ * Lists the cluster's CORRUPT alarms. Each item identifies the migration that raised the alarm, or
+ * is null if no migration raised it.
+ */
 export async function fetchFreezes({ client }: Cluster): Promise<readonly (Freeze | null)[]> {
   const alarms = await client.alarms.list()
   return alarms.filter(({ type }) => type === 'CORRUPT').map(({ memberId }) => freezeOf(memberId))

@@ -1,6 +1,6 @@
 /**
- * Renews the leases copied to a target cluster that cannot suspend lease expiry. The copies would
- * otherwise expire, because clients send keep-alives only to the source.
+ * Keeps copied leases alive on an etcd target during a migration. Clients send keep-alives only to
+ * the source cluster, so the copies would otherwise expire.
  */
 import { sleep } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'

@@ -3,10 +3,12 @@ import { fetchLeaseIds, fetchTtls, toGrants, without } from '@coracle/backup/fol
 import type { Clusters } from './target.ts'
 
 /**
- * After switchover, syncs leases without keys that were granted or removed since the last poll. If
- * a lease has keys but is missing on the target, it must have been removed there after being
- * copied, so it is not recreated. Pass `known` to avoid listing the target's leases, which can
- * delay the first client writes.
+ * Runs a final lease sync after the switchover. Only leases without keys are copied, because
+ * watches do not report them. A lease with keys was already copied, so if the target no longer has
+ * it, it expired or was revoked there.
+ *
+ * `known` is the set of copied lease IDs. Passing it avoids listing the target's leases, which
+ * could slow down client writes.
  */
 export async function settleLeases(
   { source, target }: Clusters,
@@ -18,8 +20,8 @@ export async function settleLeases(
     known ?? fetchLeaseIds(target),
   ])
   const ttls = await fetchTtls(source, without(originals, copies), { keylessOnly: true })
-  // Remove leases only if the target tracks migration state. Other targets cannot distinguish
-  // copied leases from leases that clients have just created.
+  // Remove leases that no longer exist on the source. Skip this on an etcd target, where we cannot
+  // tell a copied lease from a lease that a client just created.
   const ended = target.hasPhases ? without(copies, originals) : []
   await target.apply({ granted: toGrants(ttls), ended }, signal)
 }

@@ -1,4 +1,4 @@
-/** Drives a migration from its current phase through switchover. */
+/** Runs a live migration up to and including the switchover. Resumes an interrupted migration. */
 import { createInterface } from 'node:readline'
 import { alongside, fetchRevision, type Task } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
@@ -43,11 +43,11 @@ export async function migrateLive(clusters: Clusters, options: MigrationOptions)
   const move = status.phase === 'switched' ? null : new LiveMigration(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
-    // If the target does not track migration state, send the switchover request again, because an
-    // earlier run may not have completed it.
+    // An etcd-API target does not record whether a previous run completed the switchover, so send
+    // the request again.
     if (!target.hasPhases) await target.enter('switched', status.state)
-    // Print the endpoints before the slow lease sync, because clients cannot write until they are
-    // redirected.
+    // Print the new endpoints now, because the lease sync below can be slow. Clients cannot write
+    // until the operator points them to the new cluster.
     say(`Clients use these endpoints from now on: ${target.urls.join(',')}`)
     await settleLeases(clusters, { known: move?.leases ?? null, signal: options.signal })
     say(`The new cluster has everything up to revision ${await fetchRevision(clusters.source)}. ${pause}
@@ -93,8 +93,8 @@ class LiveMigration {
     const hold = this.#withRetries((signal) => target.holdLeases(signal))
     const replay = this.#withRetries((signal) => this.#follower.run(signal))
     const show = this.#withRetries((signal) => progress.showLag(source, this.#follower, signal))
-    // Keep leases alive throughout the comparison and switchover. An expiry on the target would
-    // delete keys and put its revisions out of sync with the source.
+    // Keep the target's leases alive until the switchover completes. If a lease expired there,
+    // deleting its keys would create a revision that the source does not have.
     return await alongside([hold], this.#options.signal, async (held) => {
       await this.#begin(held)
       return alongside([replay, show], held, (signal) =>
@@ -106,8 +106,8 @@ class LiveMigration {
   }
 
   /**
-   * Whether the last switchover attempt was interrupted after it compared the clusters and made the
-   * source read-only.
+   * Whether a previous run was interrupted in the middle of the switchover, leaving the source
+   * read-only.
    */
   get #isInterrupted(): boolean {
     const { phase, state, freezes } = this.#status
@@ -139,8 +139,8 @@ class LiveMigration {
     if (this.#options.mode === 'follow') return reconcileForever(signal)
     if (this.#options.mode === 'ask')
       await alongside([reconcileForever], signal, (ended) => this.#ask(ended))
-    // To minimise downtime, run all slow steps before blocking writes on the source. Then catch up
-    // again, so that only a few batches remain.
+    // To minimise downtime, compare the clusters while the source still accepts writes. Catch up
+    // again afterwards, so that little remains to replicate once writes are blocked.
     await catchUp(signal)
     this.#progress.say('comparing the clusters')
     await this.#withRetries((ended) => compareKeys(this.#clusters, ended))(signal)

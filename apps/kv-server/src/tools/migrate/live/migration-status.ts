@@ -1,6 +1,6 @@
 /**
- * Determines the migration status. The command is stateless, so it queries both clusters before
- * making changes.
+ * Determines the current migration phase by querying both clusters. The `migrate` command keeps no
+ * local state.
  */
 import { fetchRevision, nullIf } from '@coracle/backup/follow'
 import { Code } from '@coracle/etcd-client'
@@ -23,8 +23,8 @@ export interface MigrationStatus {
   /** Alarms that this migration raised on the source. */
   readonly freezes: readonly Freeze[]
   /**
-   * Whether the source is a Coracle cluster. If so, it stops renewing leases at switchover when the
-   * target cannot suspend lease expiry.
+   * Whether the source is a Coracle cluster. Unlike etcd, a Coracle source stops renewing leases
+   * after a switchover to an etcd target.
    */
   readonly isSourceCoracle: boolean
 }
@@ -34,7 +34,8 @@ export async function fetchMigrationStatus(clusters: Clusters): Promise<Migratio
   const { source, target } = clusters
   const ofSource = await fetchMigrationState(source.client).catch(nullIf(Code.UNIMPLEMENTED))
   const isSourceCoracle = ofSource !== null
-  // In containers, etcd and Coracle may both have the default id and URLs.
+  // Matching IDs and URLs do not prove that the clusters are the same. An etcd container and a
+  // Coracle container may both use the defaults, so also compare the server types.
   const isAlike = source.id === target.id && source.urls.join() === target.urls.join()
   if (isAlike && isSourceCoracle === target.hasPhases)
     throw refusal('--from and --to are the same cluster, or have the same id and client URLs')
@@ -50,8 +51,8 @@ export async function fetchMigrationStatus(clusters: Clusters): Promise<Migratio
     throw refusal(
       `the new cluster is a copy of cluster ${state.source}, and --from is ${source.id.toString(16)}`,
     )
-  // Select only the alarms raised by this migration. Any other alarm may indicate real corruption,
-  // so the migration must not clear it or copy the data.
+  // Fail if the source has a CORRUPT alarm that this migration did not raise. Such an alarm may
+  // indicate real corruption.
   const freezes = alarms.filter(
     (each): each is Freeze => each?.target === freezeFor(target, state).target,
   )
@@ -77,7 +78,10 @@ async function determinePhase(
   return (await fetchRevision(target)) < (await fetchRevision(source)) ? 'frozen' : 'switched'
 }
 
-/** Rejects with a {@link MigrationError} if the target is ahead. */
+/**
+ * Returns the current revisions of both clusters. Rejects with a {@link MigrationError} if the
+ * target is ahead of the source.
+ */
 export async function fetchBothRevisions({
   source,
   target,
@@ -92,7 +96,10 @@ export async function fetchBothRevisions({
   )
 }
 
-/** Rejects with a {@link MigrationError} if another command has made the target writable. */
+/**
+ * Returns the target's migration state. Rejects with a {@link MigrationError} if another `migrate`
+ * process has already switched over.
+ */
 export async function fetchFollowingState(target: Target): Promise<TargetState> {
   const state = await target.state()
   if (state.phase === 'following' || !target.hasPhases) return state
@@ -102,8 +109,9 @@ export async function fetchFollowingState(target: Target): Promise<TargetState> 
 }
 
 /**
- * Puts the target in the `following` phase with a new epoch, which fences earlier switchover
- * attempts. A non-zero `revision` must match the target's revision.
+ * Makes the target a read-only replica of the source. Also increments the epoch, so that the target
+ * rejects delayed requests from earlier switchover attempts. If `revision` is not 0, fails unless
+ * the target is at that revision.
  */
 export function follow(
   { source, target }: Clusters,

@@ -1,7 +1,7 @@
 /**
- * Warns about a side effect of blocking writes with an alarm on etcd before 3.6. After an alarm is
- * raised or cleared, these versions stop enforcing permissions and other alarms until restarted,
- * because they replace their entire applier chain.
+ * Warns about a bug in etcd versions before 3.6. After an alarm is raised or cleared, they skip
+ * some permission checks and ignore other alarms until restarted. The switchover triggers this bug,
+ * because it uses an alarm to block writes.
  */
 import type { Cluster } from './cluster.ts'
 

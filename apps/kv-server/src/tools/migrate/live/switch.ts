@@ -10,15 +10,18 @@ import { freeze, freezeFor, unfreeze } from './freeze.ts'
 import { fetchBothRevisions, fetchFollowingState, follow } from './migration-status.ts'
 import type { Clusters } from './target.ts'
 
-/** Catch-up timeout, after which writes resume on the source. */
+/**
+ * How long the target may take to catch up during a switchover. On timeout, the switchover is
+ * rolled back.
+ */
 const LONGEST_PAUSE_MS = 5_000
 
 const WHILE_FROZEN =
   'Repeat the command to complete the switch, or add --abort to continue at the old cluster'
 
 /**
- * A request to block writes may still take effect after it times out. It cannot be fenced, because
- * etcd has no conditional alarms.
+ * Advice to print if the request that makes the source read-only timed out. The request may still
+ * be applied after the rollback, and etcd offers no way to cancel it.
  */
 const LATE_FREEZE =
   '. The request to stop its writes had no answer: if it takes effect after all, add --abort'
@@ -32,20 +35,23 @@ export interface SwitchOptions {
 }
 
 /**
- * Performs the switchover, and resolves with the write downtime in milliseconds. Rejects with a
- * {@link MigrationError} stating which cluster is writable. Two invariants ensure that at most one
- * cluster is writable, even if the command crashes:
+ * Switches writes from the source to the target, and returns the write downtime in milliseconds. On
+ * failure, rejects with a {@link MigrationError} that says which cluster is writable.
  *
- * 1. The target becomes writable only while the source is read-only and fully replicated.
- * 2. The source becomes writable again only after this attempt's switchover request is fenced.
+ * Two invariants prevent split brain, even if the command crashes:
+ *
+ * 1. The target becomes writable only after the source is read-only and all its writes are
+ *    replicated.
+ * 2. A rollback makes the source writable only after the target can no longer apply the switchover
+ *    request.
  */
 export async function switchOver(
   clusters: Clusters,
   { follower, isResumed, signal }: SwitchOptions,
 ): Promise<number> {
   const { source, target } = clusters
-  // Start a new epoch to fence in-flight requests from earlier attempts and get a distinct alarm
-  // ID.
+  // Increment the epoch, so that the target rejects delayed requests from earlier attempts. The
+  // epoch also gives this attempt a unique alarm ID.
   const state = await follow(clusters, await fetchFollowingState(target))
   const alarm = freezeFor(target, state)
   const begun = performance.now()
@@ -58,7 +64,8 @@ export async function switchOver(
     // writes is already committed and this read is linearizable.
     const revision = await fetchRevision(source, signal)
     await alongside([deadline], signal, (ended) => follower.reached(revision, ended))
-    // An etcd target cannot verify its revision during switchover, so check for other writers here.
+    // Check that no other client has written to an etcd target. A Coracle target performs this
+    // check itself as part of the switchover request.
     if (!target.hasPhases) await fetchBothRevisions(clusters)
     // Set the flag before sending the request, because even a failed request may take effect.
     isRequested = true
@@ -71,9 +78,9 @@ export async function switchOver(
         { cause },
       )
     }
-    // Fence the switchover request before re-enabling writes on the source (invariant 2). If the
-    // target is unreachable, leave the source read-only, because downtime is safer than split
-    // brain.
+    // Before making the source writable again, ensure that the target will not apply the switchover
+    // request later. If the target is unreachable, leave the source read-only, because downtime is
+    // safer than split brain.
     const isSwitched = isRequested && (await fence(clusters).catch(inDoubt))
     if (isSwitched) return performance.now() - begun
     // An earlier attempt made the source read-only, so let the operator decide whether to re-enable
@@ -96,12 +103,15 @@ async function deadline(signal: AbortSignal): Promise<never> {
   throw new MigrationError(`the new cluster is more than ${LONGEST_PAUSE_MS / 1_000} s behind`)
 }
 
-/** Fences any in-flight switch request. Resolves with true if it had already taken effect. */
+/**
+ * Prevents an in-flight switchover request from being applied, by incrementing the target's epoch.
+ * Returns true if the request was already applied.
+ */
 async function fence(clusters: Clusters): Promise<boolean> {
   const state = await clusters.target.state()
   if (clusters.target.hasPhases && state.phase !== 'following') return true
-  // This call cannot undo a completed switchover. If the switchover took effect after the read
-  // above, the epoch has changed and the call fails.
+  // This call is a compare-and-swap on the epoch. If the switchover was applied after the read
+  // above, the call fails instead of undoing it.
   await follow(clusters, state)
   return false
 }

@@ -1,6 +1,6 @@
 /**
- * The migration target. Coracle has a dedicated migration service; etcd and older releases use the
- * standard API.
+ * The interface to a migration's target cluster. It has one implementation for Coracle's migration
+ * service and one for the standard etcd API.
  */
 import type { Batch } from '@coracle/backup/follow'
 import type { Migration, MigrationTransition } from '@coracle/kv-state-machine'
@@ -10,19 +10,19 @@ export type TargetState = Omit<Migration, 'copiedRenewal'>
 
 export interface Target extends Cluster {
   /**
-   * Whether the cluster tracks the migration phase and suspends expiry of copied leases. If false,
-   * `state()` is constant.
+   * Whether the target supports the coracle.Migration service, which stores the migration phase and
+   * suspends lease expiry. If false, `state()` always reports the phase `none`.
    */
   readonly hasPhases: boolean
   state(): Promise<TargetState>
   /**
-   * Changes the phase. Rejects with ABORTED unless `from.epoch` and any non-zero `from.revision`
-   * match the cluster.
+   * Sets the migration phase using compare-and-swap. Rejects with ABORTED if the cluster's epoch
+   * differs from `from.epoch`. The revision is also compared, unless `from.revision` is 0.
    */
   enter(phase: MigrationTransition['phase'], from: TargetState): Promise<TargetState>
   /**
-   * Applies a batch. Calls must not overlap. Rejects with ABORTED if the batch does not follow on
-   * from the cluster's history.
+   * Applies a batch of changes. Must not be called concurrently. Rejects with ABORTED if the batch
+   * conflicts with the target's revision history.
    */
   apply(batch: Batch, signal: AbortSignal): Promise<void>
   /** Keeps the copied leases from expiring, until the signal aborts or a request fails. */

@@ -20,10 +20,12 @@ export const MAX_OPERATIONS = 128
 const OPERATIONS_PER_LEVEL = 16
 
 /**
- * Builds transactions for the longest prefix of `revisions` that can be pipelined, assuming that
- * all earlier revisions are applied. Each transaction succeeds only after its predecessor,
- * regardless of arrival order. The chain stops at a revision with more than {@link MAX_OPERATIONS}
- * events.
+ * Converts revisions to transactions that can be sent concurrently. Each transaction checks that
+ * the previous one was applied, so a reordered request fails instead of being applied out of order.
+ * All earlier revisions must already be applied.
+ *
+ * Stops at the first revision that cannot be pipelined, such as one with more than
+ * {@link MAX_OPERATIONS} events.
  */
 export function buildChain(revisions: readonly Revision[]): readonly Init<TxnRequest>[] {
   const chain: Init<TxnRequest>[] = []
@@ -41,7 +43,10 @@ export function buildChain(revisions: readonly Revision[]): readonly Init<TxnReq
   return chain
 }
 
-/** Builds a transaction of any size by nesting operations. It must not be pipelined. */
+/**
+ * Builds a transaction for a large revision, nesting the operations to stay within `--max-txn-ops`.
+ * The transaction does not check for its predecessor, so it must be sent on its own.
+ */
 export function buildTransaction(
   revision: Revision,
   operations: readonly Init<RequestOp>[],
@@ -70,9 +75,12 @@ export function getKey({ kv }: Event): Uint8Array {
 }
 
 /**
- * Returns a transaction comparison that is true only after the revision is applied, or null if
- * there is no such comparison. A deleted key is unsuitable if an earlier pipelined transaction
- * writes it: the key is also absent while that put is in flight.
+ * Builds a comparison that checks whether a revision was applied, or returns null if that cannot be
+ * checked.
+ *
+ * For a put, compares the key's mod revision. For a delete, checks that the key is absent. Absence
+ * proves nothing if an in-flight transaction also writes the key (`touched`), because the key may
+ * not have been created yet.
  */
 function proveApplied(
   { number, events }: Revision,
@@ -85,8 +93,8 @@ function proveApplied(
 }
 
 /**
- * Returns comparisons that fail if the revision is already applied. They guard against a duplicate
- * request from an earlier connection.
+ * Builds comparisons that fail if the revision was already applied. They prevent a delayed
+ * duplicate request from applying it twice.
  */
 function proveNotApplied({ number, events }: Revision): readonly Init<Compare>[] {
   const first = events[0] as Event

@@ -19,7 +19,7 @@ export interface AccessFlags {
 }
 
 export interface Access {
-  /** Never empty. */
+  /** The cluster's endpoints. There is at least one. */
   readonly endpoints: readonly string[]
   readonly tls: NetworkOptions['tls']
   readonly user: User | undefined
