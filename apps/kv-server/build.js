@@ -27,8 +27,9 @@ const shared = {
   banner: {
     js: "import { createRequire as _of } from 'node:module'; const require = _of(import.meta.url)",
   },
-  // Strip whitespace to speed up startup: Node decodes and hashes the entire source, even with the
-  // compile cache. Identifiers and short lines are kept for readable stack traces.
+  // Strip whitespace to speed up startup, because Node reads and hashes the entire source even with
+  // the compile cache. Do not mangle names, and limit the line length, so that stack traces stay
+  // readable.
   minifyWhitespace: true,
   lineLimit: 120,
   metafile: true,
@@ -82,8 +83,8 @@ function leaveTo(path, filter) {
 }
 
 /**
- * Loads `node:http` with `require`. An `import` evaluates every export, which loads Node's `fetch`
- * and accounts for a tenth of the startup time.
+ * An esbuild plugin that loads `node:http` with `require` instead of `import`. Importing it would
+ * also load Node's `fetch` implementation, which takes about 10% of the startup time.
  */
 function httpByRequire() {
   return {

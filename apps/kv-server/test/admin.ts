@@ -114,7 +114,7 @@ export function adminOf(address: string): Admin {
       await alarm({ action: Action.DEACTIVATE, memberID: wireId(id), alarm: type })
     },
     async deletePrefix(prefix) {
-      // `0` is the ASCII character after `/`.
+      // The range ends at `0`, which is the ASCII character after `/`.
       const range = { key: Buffer.from(prefix), range_end: Buffer.from(`${prefix.slice(0, -1)}0`) }
       await call('etcdserverpb.KV/DeleteRange', range)
     },

@@ -1,6 +1,6 @@
 /**
- * Runs the release archives, which bundle Node.js, in a root directory containing only a shell and
- * shared libraries.
+ * Tests the release archives in a chroot that contains only a shell and shared libraries. This
+ * verifies that they work without a system Node.js.
  */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'

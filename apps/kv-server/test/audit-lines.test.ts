@@ -15,7 +15,10 @@ afterAll(() => rm(directory, { recursive: true }))
 const call = (method: string): CallRecord => ({ method, remote: 'in-process', outcome: 'ok' })
 const drained = (audit: AuditLines) => until('all is written', () => audit.pendingBytes === 0)
 
-/** Maps each log line to its method name or dropped-line count. */
+/**
+ * Parses the audit log. Returns the method name for each request line, and the count for each line
+ * that reports dropped records.
+ */
 function summarize(text: string): unknown[] {
   const lines = text.trimEnd().split('\n')
   return lines.map((line) => JSON.parse(line)).map(({ method, lost }) => lost ?? method)
@@ -27,7 +30,9 @@ function logInto(messages: string[]) {
   return { error: note, info: note } as never
 }
 
-/** Creates a log on a fake disk with `room` bytes free and no retry delay. */
+/**
+ * Creates an audit log on a fake disk with the given number of free bytes. Retries are not delayed.
+ */
 function onDisk(room: number) {
   const disk = { room, text: '', messages: [] as string[] }
   const destination = {

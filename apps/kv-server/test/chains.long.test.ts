@@ -1,6 +1,6 @@
 /**
- * Servers, peers and clients must accept exactly the certificate chains that Go or an earlier
- * release accepts.
+ * Tests certificate chain validation in servers, peers and clients. A chain must be accepted if Go
+ * or an earlier Coracle release accepts it, and rejected otherwise.
  */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'

@@ -1,6 +1,6 @@
 /**
- * The Helm chart. Its default rendering is committed as `deploy/kubernetes.yaml`. The tests start members
- * with exactly the environment of its pods.
+ * Tests the Helm chart by starting members with the environment variables of its pods.
+ * `deploy/kubernetes.yaml` is the chart rendered with default values.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -63,7 +63,9 @@ function render(settings: readonly string[] = [], release: string = 'coracle'): 
   return execFileSync('helm', args, { encoding: 'utf8', stdio: 'pipe' })
 }
 
-/** Detects stale rendered manifests without running Helm. */
+/**
+ * Hashes the chart files, so that outdated manifests can be detected even if Helm is not installed.
+ */
 function checksumOfChart(): string {
   const hash = createHash('sha256')
   const files = readdirSync(CHART, { recursive: true, encoding: 'utf8' }).filter((path) =>
@@ -88,7 +90,7 @@ async function renderAndCompare(): Promise<void> {
   await expect(HEADER + render()).toMatchFileSnapshot(MANIFESTS)
   const larger = render(['replicas=4', 'initialClusterState=existing'])
   expect(variablesOf(containerIn(larger), 3)).toEqual(joining(containerIn(render())))
-  // Changing the pod template would restart all pods.
+  // Scaling must not change the pod template, because that would restart all pods.
   expect(statefulSetIn(larger).template).toEqual(statefulSetIn(render()).template)
   expect(() => render(['replica=5'])).toThrow('replica')
   const longest = ['a', 'b'].map((last) =>

@@ -39,8 +39,8 @@ const NOT_DRIVEN: Readonly<Record<string, string>> = {
 }
 
 /**
- * Older etcdctl versions list all subcommands, indented by a tab. Newer versions list one level,
- * indented by two spaces.
+ * Lists all etcdctl commands by parsing `--help`. Older versions list every subcommand at once.
+ * Newer versions list only one level, so the function recurses.
  */
 async function listCommands(group: readonly string[] = []): Promise<readonly string[]> {
   const help = await etcdctl('', [...group, '--help'])

@@ -10,7 +10,7 @@ import {
   type TestMember,
 } from './members.ts'
 
-// Every test leaves all members running.
+// The cluster is shared, so each test must restart any members that it stops.
 let cluster: TestCluster
 beforeAll(async () => {
   cluster = await startCluster({ flags: SHORT_TIMEOUTS })
@@ -80,7 +80,8 @@ describe('graceful leader shutdown', () => {
     await putSomewhere(others, 'after', 'the hand-over')
     const since = others.flatMap(({ log }, i) => log.slice(seen[i]))
     const elections = since.filter(({ msg }) => msg === 'starting an election')
-    // Only elections triggered by a leadership transfer skip the pre-vote.
+    // Expect one election without a pre-vote, which shows that it was started by a leadership
+    // transfer.
     expect(elections.map(({ fields }) => fields['pre-vote'])).toEqual([false])
     await leader.restart()
     await expectAllHold(members, 'after', new Map([['after', 'the hand-over']]))

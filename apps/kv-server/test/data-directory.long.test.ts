@@ -21,7 +21,7 @@ async function prepared(): Promise<{ cluster: TestCluster; member: TestMember }>
   return { cluster, member }
 }
 
-/** Recursively lists the paths that other users can access. */
+/** Lists the directory entries that other users can access. */
 async function openTo(path: string): Promise<readonly string[]> {
   const open: string[] = []
   for (const name of await readdir(path)) {
@@ -86,7 +86,7 @@ test('a new member killed before receiving the membership joins after a restart'
   const both = { members: [founder.plan, plan], flags: ['--initial-cluster-state=existing'] }
   const line = parseCommandLine(flagsOf(both, plan), {})
   if (line.type !== 'run') throw new Error(line.type)
-  // Run only the startup steps that precede Raft participation.
+  // Simulate a crash after the data directory is initialized but before the Raft node starts.
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
   const { signal } = new AbortController()
   await mkdir(plan.dataDir)

@@ -16,7 +16,10 @@ const SRV = 33
 const SERVER_FAILURE = 2
 const NO_SUCH_NAME = 3
 
-/** Answers NXDOMAIN for unknown names, and SERVFAIL for those in `broken`. */
+/**
+ * Starts the DNS server. It returns NXDOMAIN for unknown names, and SERVFAIL for names mapped to
+ * `broken`.
+ */
 export async function startDnsServer(
   answers: Readonly<Record<string, Answer>>,
 ): Promise<DnsServer> {

@@ -21,7 +21,7 @@ export function etcdctl(endpoints: string, args: readonly string[], input = ''):
       if (code === 0) resolve(printed)
       else reject(new Error(complained))
     })
-    // Commands that do not read stdin may already have exited.
+    // Ignore EPIPE, because the command may exit without reading stdin.
     child.stdin.on('error', () => {})
     child.stdin.end(input)
   })

@@ -39,7 +39,7 @@ test('rejects an invalid protocol on the peer port without affecting other conne
   const before = await member.client.status()
   for (const greeting of ['GET / HTTP/1.1\r\nHost: x\r\n\r\n', '\0'.repeat(4_096)]) {
     const socket = connect(member.plan.peerPort, '127.0.0.1')
-    // A paused socket does not detect that the peer closed it.
+    // Resume the socket, because a paused socket does not detect that the peer closed it.
     socket.on('error', () => {}).resume()
     socket.write(greeting)
     await once(socket, 'close')

@@ -1,4 +1,5 @@
-// Preload script that prevents state files from growing while the file $DISK_IS_FULL exists.
+// A preload script that simulates a full disk. Writes fail with ENOSPC while the file named by
+// $DISK_IS_FULL exists.
 import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 

@@ -274,8 +274,8 @@ describe('lock', () => {
     const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
     const holder = start('lock /x/a -- sh -c', `${traps}; echo runs; while :; do sleep 0.05; done`)
     await holder.printed('runs')
-    // Wait until a signal is forwarded to the child. By then the watchdog process, which starts
-    // just after the child, is also running.
+    // Make sure that the watchdog process is running before sending SIGKILL. Signal forwarding is
+    // set up after the watchdog, so wait for a forwarded signal.
     holder.child.kill('SIGINT')
     await holder.printed('passed on')
     holder.child.kill('SIGKILL')
@@ -353,7 +353,8 @@ test('manages members, saves snapshots and reports quorum loss', { timeout: 120_
   await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
   const [first, second] = cluster.members
   const at = `--endpoints=${first!.address}`
-  // A slow write during startup can cause a warning for up to a minute.
+  // Poll, because one slow disk write during startup makes `status` show a warning for up to a
+  // minute.
   await expect
     .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
     .toMatch(/ leader .*The cluster is healthy/s)

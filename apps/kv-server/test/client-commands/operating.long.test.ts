@@ -143,8 +143,8 @@ test('move-leader finds the leader, and an unreachable member does not affect ot
     ['endpoint status', /^Failed to get the status of endpoint/],
     ['defrag', /^Failed to defragment etcd member/],
   ] as const) {
-    // Retry, because the short timeout intended for the unreachable member may also expire for the
-    // healthy member.
+    // The short timeout makes the request to the stopped member fail quickly. Retry in case the
+    // healthy member also times out.
     const ended = await until(`${line} reaches one member`, async () => {
       const result = await runInProcess(
         toArguments(`${line} --command-timeout=300ms`, `${down},${up}`),

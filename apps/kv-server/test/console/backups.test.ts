@@ -1,6 +1,6 @@
 /**
- * Browsers treat a download as complete at Content-Length, so the final bytes must be withheld
- * until the backup is verified.
+ * Tests snapshot downloads. A browser considers a download complete once it receives Content-Length
+ * bytes, so the server must verify the snapshot before sending the last bytes.
  */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'

@@ -300,8 +300,8 @@ describe.runIf(isInstalled('nginx'))('behind nginx with a custom host name and p
   }
   let proxy: { server: string }
   /**
-   * Browsers omit Sec-Fetch-Site for insecure, non-local hosts. Using nginx as the browser's proxy
-   * avoids a DNS lookup.
+   * Use a plain HTTP host other than localhost, so that the browser omits Sec-Fetch-Site. The host
+   * name needs no DNS entry, because nginx is configured as the browser's proxy.
    */
   const openKeys = (location: keyof typeof LOCATIONS, query = '') =>
     open(`http://console.test/${location}/console/#/keys${query}`, { proxy })

@@ -24,8 +24,8 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : PARTS.keys(
 }
 
 /**
- * Measures the statistics overhead with a profiler, because it is smaller than the run-to-run
- * variance.
+ * Measures the CPU cost of collecting request statistics. A profiler is used because the cost is
+ * too small to measure by comparing benchmark runs.
  */
 async function measureStatistics(): Promise<void> {
   const requests = {

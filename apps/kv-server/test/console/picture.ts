@@ -16,7 +16,7 @@ import { startLocalConsole } from './local-console.ts'
 import { openDesk } from './sample-tables.ts'
 import { sendRequests, writeSample } from './sample.ts'
 
-/** Long enough to populate a chart. */
+/** How long to generate load, so that the charts have enough data. */
 const LOAD_MS = 90_000
 
 await using browser = await launchChromium()

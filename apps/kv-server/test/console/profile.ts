@@ -23,7 +23,7 @@ export async function profileOf(
     await load(etcd)
     member.kill('SIGTERM')
     await member.exited
-    // The file name ends with the thread ID and a sequence number.
+    // Find the main thread's profile. File names end with the thread ID (0) and a sequence number.
     const name = (await readdir(directory)).find((each) => /\.0\.\d+\.cpuprofile$/.test(each))
     return JSON.parse(await readFile(join(directory, name!), 'utf8')) as Profiler.Profile
   } finally {
@@ -48,7 +48,9 @@ export function shareOfStatistics({ nodes }: Profiler.Profile): number {
 
 const bundles = new Map<string, readonly string[]>()
 
-/** The bundler puts the path of each source file in a comment before its code. */
+/**
+ * Finds the source file of a profiled function, using the path comments that the bundler inserts.
+ */
 function sourceOf({ callFrame: { url, lineNumber } }: Profiler.ProfileNode): string {
   if (!url.startsWith('file:')) return ''
   const lines = bundles.get(url) ?? readFileSync(new URL(url), 'utf8').split('\n')

@@ -50,8 +50,8 @@ const TABLES = {
 }
 
 /**
- * Creates one waiting job per ticket, and two jobs that stay active until disposal. The server must
- * allow large transactions.
+ * Populates a sample help desk database. Each ticket gets a delayed job, and two jobs keep running
+ * until the database is disposed of. The server must allow large transactions.
  */
 export async function openDesk(
   etcd: EtcdClient,

@@ -18,7 +18,7 @@ function keyOf(kind: string, i: number): string {
   return `/registry/${kind}/${i % 4 === 0 ? 'staging' : 'production'}/${APPS[i % APPS.length]}-${(50_000 + i * 7_919).toString(36)}`
 }
 
-/** `scale` 1 writes 4,000 keys. */
+/** Writes about 4,000 sample keys, multiplied by `scale`. */
 export async function writeSample(etcd: EtcdClient, scale: number): Promise<void> {
   for (const [kind, count, bytes] of KINDS)
     await concurrently(count * scale, 64, (i) =>

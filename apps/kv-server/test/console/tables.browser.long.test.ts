@@ -10,7 +10,7 @@ import { startLocalConsole } from './local-console.ts'
 import { confirm, expectAccessible, follow, press, sees, test, useBrowser } from './pages.ts'
 import { openDesk } from './sample-tables.ts'
 
-/** The nightly run uses 100,000. */
+/** The number of sample rows. The nightly run uses 100,000. */
 const TICKETS = Number(process.env['CORACLE_TICKETS'] ?? 1_000)
 const TABLES = { users: table(), webhooks: queue() }
 

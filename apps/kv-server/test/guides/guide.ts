@@ -17,7 +17,7 @@ export function blocksOf(name: string, language = 'sh'): readonly string[] {
     .map(([, , block = '']) => block)
 }
 
-/** The commands in order, each on one line. */
+/** Returns the shell commands on a documentation page, with continuation lines joined. */
 export function commandsOf(name: string): readonly string[] {
   return blocksOf(name).flatMap((block) =>
     block
@@ -38,7 +38,7 @@ export function shell(command: string, cwd: string, input = ''): Promise<string>
     child.once('close', (code) =>
       code === 0 ? resolve(output) : reject(new Error(`${command}\n${output}`)),
     )
-    // Commands that do not read stdin may already have exited.
+    // Ignore EPIPE, because the command may exit without reading stdin.
     child.stdin.on('error', () => {})
     child.stdin.end(input)
   })
