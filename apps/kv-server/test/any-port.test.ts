@@ -28,7 +28,7 @@ test('resolves port 0 in listen and advertise URLs for clients and peers', async
   expect(member.peerUrls).toEqual([`http://127.0.0.1:${portOf(listenPeers)}`])
 })
 
-test('picks one port per host, shared by its http and https URLs', async () => {
+test('assigns the same port to the http and https URLs of a host', async () => {
   const both = 'http://127.0.0.1:0,https://127.0.0.1:0,http://127.0.0.2:0'
   const { listenClients } = await configOf(`--listen-client-urls=${both}`, '--auto-tls')
   const ports = listenClients.map((place) => ('port' in place ? place.port : 0))

@@ -94,7 +94,7 @@ describe.runIf(process.platform === 'linux')('Linux release archives', () => {
     },
   )
 
-  test('the systemd unit starts with only the archive installed, and reports readiness', async () => {
+  test("the server starts with the systemd unit's environment and reports readiness", async () => {
     const installed = unpacked(process.arch, join(folder, 'here'))
     // Skip the musl build of LevelDB.
     const programs = programsIn(installed).filter((path) => !path.includes('musl'))

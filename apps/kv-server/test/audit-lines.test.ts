@@ -78,7 +78,7 @@ test('buffers up to 16 MiB while the disk is full, and logs the number of droppe
   ])
 })
 
-test('does not write a partial first line after the log file is truncated', async () => {
+test('rewrites a partially written line after the log file is truncated', async () => {
   const { disk, audit } = onDisk(10)
   audit.write(call('Put'))
   await until('it has failed', () => disk.messages.length === 1)
@@ -94,7 +94,7 @@ test('shuts down and reports the dropped lines if the disk stays full', async ()
   expect(disk.messages.at(-1)).toBe('shutting down with unwritten audit records {"lost":2}')
 })
 
-test('creates a private file and supports rotation by rename or truncation', async () => {
+test('supports log rotation by renaming or truncating the file', async () => {
   const { path, audit } = await inFile('rotated')
   for (const [method, rotate] of [
     ['Put', () => rename(path, `${path}.1`)],
@@ -111,7 +111,7 @@ test('creates a private file and supports rotation by rename or truncation', asy
   expect((await stat(path)).mode & 0o777).toBe(0o600)
 })
 
-test('starts a new line after a partial line from a previous process', async () => {
+test('appends a newline if the existing file ends with a partial line', async () => {
   await writeFile(join(directory, 'torn'), '{"ts":')
   const { path, audit } = await inFile('torn')
   audit.write(call('Put'))
@@ -134,7 +134,7 @@ test('names the flag in the error for an unwritable file', async () => {
   await expect(inFile('missing/audit')).rejects.toThrow(/^--audit-log-path: ENOENT.*missing/)
 })
 
-test('the log opens on a full volume, and writes its lines once there is space', async () => {
+test('opens the audit log even if the disk is full', async () => {
   await using torn = await open(join(directory, 'full'), 'w')
   await torn.write('{"ts":')
   const write = vi

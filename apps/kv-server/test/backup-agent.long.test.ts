@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Authority } from './authority.ts'
 import { builtProgram, startCluster } from './members.ts'
 
-test('an agent becomes ready after its certificate is renewed and its archive is repaired', async () => {
+test('the readiness probe fails until the agent can access both the cluster and the archive', async () => {
   using authority = new Authority()
   const own = authority.issue()
   await using cluster = await startCluster({
@@ -66,7 +66,7 @@ test('an agent becomes ready after its certificate is renewed and its archive is
 
 // The AWS SDK imports credential providers dynamically, and bundling can break those imports.
 test.each(['profile', 'container', 'web'] as const)(
-  'the bundle loads %s credentials',
+  'the bundled AWS SDK loads credentials from the %s provider',
   async (kind) => {
     using files = new Authority()
     const [port] = await freePorts(1)

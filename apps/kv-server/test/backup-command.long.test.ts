@@ -13,7 +13,7 @@ import { builtProgram, startCluster } from './members.ts'
 
 const KEYS = 3_000
 
-test('`backup put-back` and `backup restore` recover from an accidental change, even after SIGKILL', async () => {
+test('the backup commands recover accidentally deleted keys', async () => {
   using authority = new Authority()
   const [own, root] = [authority.issue(), authority.issue({ commonName: 'root' })]
   const tls = { ca: authority.ca, cert: root.cert, key: root.key }
@@ -120,7 +120,7 @@ test('`backup put-back` and `backup restore` recover from an accidental change, 
   await expect(rm(path('new'), { recursive: true })).rejects.toThrow('ENOENT')
 })
 
-test('once the backup agent stops, an in-place restore offers no undo and rejects later recovery times', async () => {
+test('an in-place restore can be undone only while the backup agent is running', async () => {
   await using cluster = await startCluster({ size: 1 })
   const { url } = cluster.members[0]!
   await using etcd = etcdClient({ endpoints: url })

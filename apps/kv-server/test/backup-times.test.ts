@@ -11,7 +11,7 @@ test.for([
   ['Europe/Berlin', ' 2026-12-24 17:59:00 UTC ', '2026-12-24T17:59Z'],
   ['America/St_Johns', '2026-12-24 17:59', '2026-12-24T21:29Z'],
   ['America/St_Johns', '2026-12-24T17:59:00.123456789+0530', '2026-12-24T12:29:00.123Z'],
-] as const)('in time zone %s, %s parses to %s and round-trips', ([zone, text, instant]) => {
+] as const)('in time zone %s, parses "%s" as %s', ([zone, text, instant]) => {
   vi.stubEnv('TZ', zone)
   expect(parseTime(text)).toEqual(new Date(instant))
   expect(parseTime(formatTime(new Date(instant)))).toEqual(new Date(instant))

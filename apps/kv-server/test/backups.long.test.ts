@@ -51,11 +51,11 @@ function snapshot(args: readonly string[], input: Uint8Array | string = '') {
 const restore = (path: string) => snapshot(['restore', path, `--data-dir=${target}`])
 const flipped = (bytes: Uint8Array, at: number) => bytes.with(at, bytes.at(at)! ^ 1)
 
-describe('a snapshot file', () => {
+describe('snapshot files', () => {
   test.each([
     ['gzip', GZIP],
     ['zip', ZIP],
-  ])('is read in %s format from a path or pipe, leaving no temporary files', async (_, bytes) => {
+  ])('reads a %s-compressed snapshot from a file or a pipe', async (_, bytes) => {
     await writeFile(join(directory, 'backup'), bytes)
     expect(snapshot(['status', '/dev/stdin'], bytes)).toMatchObject({
       status: 0,
@@ -73,7 +73,7 @@ describe('a snapshot file', () => {
     ['as gzip failed', GZIP.subarray(0, -100)],
     ['daily has a wrong checksum', flipped(ZIP, ZIP.lastIndexOf('backup/daily') - 30)],
     ['packed with zstd', Buffer.from('28b52ffd00', 'hex')],
-  ])('makes `snapshot status` fail with "%s"', async (reason, bytes) => {
+  ])('`snapshot status` rejects an invalid file with the error "%s"', async (reason, bytes) => {
     expect(snapshot(['status', '/dev/stdin'], bytes)).toMatchObject({
       status: 1,
       stderr: expect.stringContaining(reason),
@@ -81,7 +81,7 @@ describe('a snapshot file', () => {
     expect(await readdir(directory)).toEqual([])
   })
 
-  test('is restored to a dedicated log volume, even after a failed attempt', async () => {
+  test('restore preserves a symlinked log directory', async () => {
     const disk = join(directory, 'disk')
     await Promise.all([mkdir(disk), mkdir(target)])
     await symlink(disk, join(target, 'raft'))
@@ -125,7 +125,7 @@ describe('a restore in progress', () => {
   })
 })
 
-describe('the data directory of a killed member', () => {
+describe("restoring from a crashed member's data directory", () => {
   /**
    * Writes four keys, so that `a` and `b` are stored only in the state files, and `c` and `d` only
    * in the Raft log.
@@ -161,14 +161,14 @@ describe('the data directory of a killed member', () => {
       'ab',
     ],
     [
-      'an old entry damaged',
+      'corrupted log entry',
       'file',
       (at) => corrupt(join(at, 'raft'), 'value of a'),
       /infra1\/raft is corrupted/,
       'abcd',
     ],
     [
-      'a value damaged',
+      'corrupted value',
       'file',
       (at) => corrupt(join(at, 'state'), 'value of a'),
       /segments-\d+ .*\n.*"key\/a" is lost/,
@@ -185,7 +185,7 @@ describe('the data directory of a killed member', () => {
       'ab',
     ],
   ])(
-    'with %s is restored without being modified (%s storage)',
+    'recovers the intact keys (scenario: %s, storage: %s)',
     async (what, storage, damage, said, left) => {
       await using cluster = await startCluster({
         size: 1,

@@ -51,7 +51,7 @@ async function expectThreeVoters(members: Three): Promise<void> {
   expect((await admin.members()).map(({ isLearner }) => isLearner)).toEqual([false, false, false])
 }
 
-test('a majority bootstraps the cluster, and a member that starts later counts towards the quorum', async () => {
+test('a member can start after the majority has bootstrapped the cluster', async () => {
   await using cluster = await createStoppedCluster()
   const [first, second, late] = cluster.members as Three
   await Promise.all([first.restart(), second.restart()])
@@ -70,7 +70,7 @@ test('a member does not bootstrap if a listed peer belongs to another cluster', 
   await expect(early.ready()).rejects.toThrow('already belongs to cluster')
 })
 
-test('a member that lost its data does not help elect a lagging member, even if it starts first', async () => {
+test('a member that lost its data cannot vote for a lagging member', async () => {
   await using cluster = await createCluster({ size: 3 })
   const [emptied, lagging, intact] = cluster.members as Three
   await loseDisk([emptied, lagging, intact])
@@ -85,7 +85,7 @@ test('a member that lost its data does not help elect a lagging member, even if 
 })
 
 describe('--auto-join', () => {
-  test('new members wait for a member that is down, and then join its cluster', async () => {
+  test('new members wait for an unreachable existing member instead of bootstrapping', async () => {
     await using cluster = await createStoppedCluster()
     const [single, ...added] = cluster.members as Three
     await startAlone(single)
@@ -95,7 +95,7 @@ describe('--auto-join', () => {
     await expectThreeVoters([single, ...added])
   })
 
-  test('a member that lost its data rejoins as a new member once the others have a quorum', async () => {
+  test('a member that lost its data rejoins as a new member', async () => {
     await using cluster = await createCluster({ size: 3, options: () => AUTO_JOIN })
     const [emptied, lagging, intact] = cluster.members as Three
     await loseDisk([emptied, lagging, intact])
@@ -106,7 +106,7 @@ describe('--auto-join', () => {
     await expectThreeVoters([emptied, lagging, intact])
   })
 
-  test('a waiting member uses a renewed certificate', async () => {
+  test('reloads a renewed certificate between join attempts', async () => {
     using authority = new Authority()
     const flagsFor = ({ certFile, keyFile } = authority.issue()): string[] => [
       `--peer-cert-file=${certFile}`,

@@ -73,13 +73,13 @@ describe('host names and addresses', () => {
     expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b'] })).toContain('"a"')
   })
 
-  test('uses the last common name, unmodified, if a certificate has several', () => {
+  test('uses the last common name if a certificate has several', () => {
     const certificate = new X509Certificate(certify(['a', 'b, c'], '127.0.0.1').cert)
     expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b, c'] })).toBeNull()
     expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['a'] })).not.toBeNull()
   })
 
-  test('accepts any of the allowed hosts, ignoring the common name', () => {
+  test('checks allowed host names against the SANs, not the common name', () => {
     const certificate = issue(['a.example', '10.0.0.1'], 'b.example')
     for (const host of ['a.example', '10.0.0.1'])
       expect(checkAllowedNames(certificate, { ...any, allowedHostnames: ['x', host] })).toBeNull()

@@ -109,7 +109,7 @@ describe.each(CHAINS)(
     })
 
     test.each([tcpTransport, grpcTransport])(
-      'the peer port validates the chain with %o',
+      'the peer port validates the chain (transport: %o)',
       async (open) => {
         using certificates = await openChain(chain)
         const security = peerSecurity(certificates)
@@ -139,7 +139,7 @@ describe.each(CHAINS)(
     )
 
     test.runIf(isInstalled('etcdctl'))(
-      'etcdctl accepts the same chains, except those allowed only for backward compatibility',
+      'etcdctl confirms the expected Go validation result',
       async () => {
         const isAcceptedByGo = name in ACCEPTED
         const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
@@ -154,7 +154,7 @@ describe.each(CHAINS)(
   },
 )
 
-test('host name verification does not fall back to the common name when no root CA is trusted', async () => {
+test('requires a SAN if the CA file contains only an intermediate CA', async () => {
   const chain = chainForNames([], 'middle')
   using certificates = await openChain(chain)
   const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
@@ -162,7 +162,7 @@ test('host name verification does not fall back to the common name when no root 
   expect(await isTrusted(chain, byClient(chain.ca))).toBe(false)
 })
 
-test('a member warns about an ignored issuer certificate', async () => {
+test('warns about a CA certificate without basic constraints', async () => {
   using ignoring = await openChain(REFUSED['a signer that is no CA, but fit to sign']!)
   expect(ignoring.material.remarks).toEqual([expect.stringContaining('no basic constraints')])
 })

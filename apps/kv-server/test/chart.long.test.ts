@@ -107,29 +107,22 @@ function compareChecksum(): void {
 }
 
 test.runIf(isInstalled('helm'))(
-  'helm renders the manifests from the chart, and rejects unknown values',
+  'the committed manifests match the output of `helm template`',
   renderAndCompare,
 )
 
-test.runIf(isInstalled('helm'))(
-  'backup pods receive no client traffic and have valid flags',
-  () => {
-    const settings = ['backup.to=s3://bucket/prod', 'backup.envSecret=aws', 'backup.keySecret=key']
-    const { spec } = parseAllDocuments(render([...settings, 'tls.clientSecret=tls']))
-      .find((each) => each.get('kind') === 'Deployment')!
-      .toJS()
-    expect(spec.template.metadata.labels['app.kubernetes.io/name']).toBe('coracle-backup')
-    expect(spec.strategy.rollingUpdate.maxUnavailable).toBe('100%')
-    const args: string[] = spec.template.spec.containers[0].args
-    const help = execFileSync(process.execPath, [
-      builtProgram('main'),
-      ...args.slice(0, 2),
-      '--help',
-    ])
-    for (const arg of args.slice(2)) expect(String(help)).toContain(`  ${arg.split('=')[0]} <`)
-    expect(() => render(settings.slice(0, 1))).toThrow('backup.envSecret')
-  },
-)
+test.runIf(isInstalled('helm'))('renders a valid backup Deployment', () => {
+  const settings = ['backup.to=s3://bucket/prod', 'backup.envSecret=aws', 'backup.keySecret=key']
+  const { spec } = parseAllDocuments(render([...settings, 'tls.clientSecret=tls']))
+    .find((each) => each.get('kind') === 'Deployment')!
+    .toJS()
+  expect(spec.template.metadata.labels['app.kubernetes.io/name']).toBe('coracle-backup')
+  expect(spec.strategy.rollingUpdate.maxUnavailable).toBe('100%')
+  const args: string[] = spec.template.spec.containers[0].args
+  const help = execFileSync(process.execPath, [builtProgram('main'), ...args.slice(0, 2), '--help'])
+  for (const arg of args.slice(2)) expect(String(help)).toContain(`  ${arg.split('=')[0]} <`)
+  expect(() => render(settings.slice(0, 1))).toThrow('backup.envSecret')
+})
 
 function renderBackupPod(...settings: string[]) {
   return parseAllDocuments(render(['backup.to=s3://bucket/prod', ...settings]))
@@ -163,11 +156,14 @@ test.runIf(isInstalled('helm'))('the chart renders with Helm values from release
   expect(pod.containers[0].args).toContain('--keep=14d')
 })
 
-test.runIf(isInstalled('helm'))('auto-join is enabled by default where it is supported', () => {
-  expect(render()).toContain('ETCD_AUTO_JOIN')
-  for (const setting of ['autoJoin=false', 'image.tag=0.4.0'])
-    expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')
-})
+test.runIf(isInstalled('helm'))(
+  'enables auto-join by default unless the image is too old to support it',
+  () => {
+    expect(render()).toContain('ETCD_AUTO_JOIN')
+    for (const setting of ['autoJoin=false', 'image.tag=0.4.0'])
+      expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')
+  },
+)
 
 test('the committed manifests match the chart checksum', compareChecksum)
 
@@ -232,7 +228,7 @@ class Pods implements AsyncDisposable {
   }
 }
 
-test('the pods form a cluster and pass their probes, and a fourth member joins', async () => {
+test('the pods form a healthy cluster that a fourth pod can join', async () => {
   const stateful = statefulSetIn(readFileSync(MANIFESTS, 'utf8'))
   const container = containerIn(readFileSync(MANIFESTS, 'utf8'))
   const volumes = await mkdtemp(join(tmpdir(), 'coracle-pods-'))

@@ -59,7 +59,7 @@ describe('suggests a correction for an unknown command', () => {
     [['data-dir', '/x'], 'data-dir is not a flag: did you mean --data-dir?'],
     [['\u2013name', 'm1'], '\u2013name is not a flag: did you mean --name?'],
     [['--name=m1', ' '], expect.stringContaining('must end the line')],
-  ])('explains the mistake in the arguments %j', (args, answer) => {
+  ])('prints a hint for the invalid arguments %j', (args, answer) => {
     expect(refusalOf(...args)).toEqual(answer)
   })
 })

@@ -74,11 +74,11 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
   const run = async (...args: string[]): Promise<string> =>
     etcdctl((await followers())[0].address, args)
 
-  test('version', async () => {
+  test('prints the etcdctl version', async () => {
     expect(await run('version')).toMatch(/^etcdctl version: 3\./)
   })
 
-  test('leases: grant, keepalive, list, timetolive and revoke', async () => {
+  test('grants, renews, lists and revokes a lease', async () => {
     const [, id = ''] = /^lease ([0-9a-f]+) granted/.exec(await run('lease', 'grant', '600')) ?? []
     await run('put', 'leased', 'x', `--lease=${id}`)
     expect(await run('lease', 'keep-alive', '--once', id)).toContain('keepalived with TTL(600)')
@@ -178,7 +178,7 @@ describe('the etcd3 npm client against followers', () => {
     expect(await first.etcd.get('sum').number()).toBe(20)
   })
 
-  test('a watch loses no events when its member is killed', async () => {
+  test('a watch loses no events when the connected member is killed', async () => {
     const victims = await followers()
     using writer = clientOf(`http://${(await cluster.leader()).address}`)
     for (const victim of victims) {

@@ -29,7 +29,7 @@ function read(
   return { config: resolveConfig(line.settings), warnings: line.warnings }
 }
 
-describe('a configuration file', () => {
+describe('--config-file', () => {
   test('accepts etcd keys and uses defaults for empty values', () => {
     const { config, warnings } = read(`
 # This is the configuration file for the etcd server.
@@ -124,7 +124,7 @@ discovery-config:
     expect(read(text).config.api.limits?.watchProgressIntervalMs).toBe(5_000)
   })
 
-  test('causes flags and environment variables to be ignored, with a warning', () => {
+  test('overrides all flags and environment variables', () => {
     const { config, warnings } = read('name: in-file', ['--heartbeat-interval=50'], {
       ETCD_NAME: 'in-env',
     })
@@ -141,7 +141,7 @@ discovery-config:
     expect(line).toMatchObject({ settings: { name: 'in-file' } })
   })
 
-  test.each(['', '# nothing', '---\n'])('may be empty, with a warning: %j', (text) => {
+  test.each(['', '# nothing', '---\n'])('warns about an empty file: %j', (text) => {
     const { config, warnings } = read(text)
     expect(config.name).toBe('default')
     expect(warnings).toEqual([expect.stringContaining('is empty: all flags have their default')])
@@ -168,7 +168,7 @@ discovery-config:
     expect(warnings).toEqual([expect.stringContaining(why)])
   })
 
-  test('supports etcd syntax: case-insensitive keys, YAML 1.1 booleans, aliases and numeric names', () => {
+  test('accepts the same YAML syntax as etcd', () => {
     const { config, warnings } = read(`
 Name: 007
 initial-cluster-token: &token 1e3
@@ -228,7 +228,7 @@ listen-client-urls: https://127.0.0.1:2379
     expect(() => read(text)).toThrow(message)
   })
 
-  test('causes a one-line error and exit code 1 if unreadable or invalid', () => {
+  test('exits with code 1 if the file is unreadable or invalid', () => {
     const run = (path: string): object =>
       spawnSync(process.execPath, [builtProgram('main'), `--config-file=${path}`], {
         encoding: 'utf8',

@@ -51,7 +51,7 @@ describe('flag combinations', () => {
     expect(config.advertiseClientUrls).toEqual(['http://localhost:2379'])
   })
 
-  test('HTTP is unrestricted and shares the client port by default', () => {
+  test('serves HTTP on the client port to all origins and hosts by default', () => {
     expect(configOf()).toMatchObject({
       listenMetrics: [],
       api: { jsonGateway: true, corsOrigins: ['*'], hostWhitelist: ['*'] },
@@ -72,7 +72,7 @@ describe('flag combinations', () => {
     })
   })
 
-  test('accepts empty origin and host lists, and a snapshot count of 0', () => {
+  test('accepts empty or zero values for --cors, --host-whitelist and --snapshot-count', () => {
     expect(configOf('--cors=', '--host-whitelist=', '--snapshot-count=0')).toMatchObject({
       api: { corsOrigins: [], hostWhitelist: [] },
       snapshotEntries: 0,

@@ -51,7 +51,7 @@ describe('crash recovery after SIGKILL', () => {
     await expectAllHold(members, 'test1/', acknowledged)
   })
 
-  test('acknowledges no writes without a quorum, and recovers when it is restored', async () => {
+  test('does not acknowledge writes until quorum is restored', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
     const followers = survivorsOf(members, leader)

@@ -77,7 +77,7 @@ test('a data directory may have any name, and may be a symbolic link', async () 
   expect((await listTexts(member.client, 'a')).get('a')).toBe('b')
 })
 
-test('a new member killed before receiving the membership joins after a restart', async () => {
+test('a joining member can restart before it receives the cluster configuration', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [founder] = cluster.members as [TestMember]
   const plan = await planMember(cluster.directory, { name: 'joined' })

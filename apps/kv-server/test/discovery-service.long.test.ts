@@ -116,7 +116,7 @@ function founder(
 }
 
 describe('v3 discovery', () => {
-  test('three members form a cluster and log the progress; the fourth is rejected', async () => {
+  test('bootstraps a three-member cluster and rejects a fourth member', async () => {
     const registry = await startRegistry('3')
     const [place = ''] = registry.addresses
     const ports = await freePorts(6)
@@ -193,7 +193,7 @@ describe('v3 discovery', () => {
     expect((await again.settled).initialMembers).toEqual(initialMembers)
   })
 
-  test('recognises a restarted member, and rejects a different member with the same key', async () => {
+  test('allows a restarted member to register again, but only with the same name', async () => {
     const registry = await startRegistry('2')
     const [place = ''] = registry.addresses
     const stopped = founder('a', 2380, place)

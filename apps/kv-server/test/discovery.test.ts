@@ -69,7 +69,7 @@ function urlsIn({ initialMembers }: ServerConfig): readonly string[] {
 }
 
 describe('--discovery-srv', () => {
-  test('yields the same cluster ID on every member as the equivalent --initial-cluster', async () => {
+  test('produces the same cluster ID as the equivalent --initial-cluster', async () => {
     const zone = { services: { [PLAIN]: THREE } }
     const found = await settle([AT_I0], zone)
     const named = configOf(
@@ -90,7 +90,7 @@ describe('--discovery-srv', () => {
     expect(other.member.peerUrls).toEqual(['http://i1.example.com:2380'])
   })
 
-  test('matches the local member by IP address and uses the host name from the record', async () => {
+  test("finds the local member's SRV record by resolving host names", async () => {
     const found = await settle(['--initial-advertise-peer-urls=http://10.0.0.2:2380'], {
       services: { [PLAIN]: THREE },
       addresses: { 'i1.example.com': '10.0.0.2', 'i2.example.com': '10.0.0.3' },
@@ -131,28 +131,32 @@ describe('--discovery-srv', () => {
       {},
       /^no DNS SRV records of _etcd-server-ssl\._tcp\.example\.com or _etcd-server\._tcp\.example\.com: add them, or /,
     ],
-    ['a service that is not offered', { services: { [PLAIN]: [':0'] } }, /^no DNS SRV records of /],
     [
-      'a server that fails',
+      'the service is marked as unavailable',
+      { services: { [PLAIN]: [':0'] } },
+      /^no DNS SRV records of /,
+    ],
+    [
+      'the DNS server fails',
       { services: { [SSL]: new Error('querySrv ESERVFAIL'), [PLAIN]: THREE } },
       /^error querying DNS SRV records for _etcd-server-ssl\._tcp\.example\.com: querySrv ESERVFAIL$/,
     ],
     [
-      'records without this member',
+      'no record matches this member',
       { services: { [PLAIN]: THREE.slice(1) } },
       /^cannot find local etcd member "infra0" in SRV records: of http:\/\/i1.*, none is at --initial-advertise-peer-urls=http:\/\/i0\.example\.com:2380$/,
     ],
     [
-      'this member with another scheme',
+      'the record has a different scheme',
       { services: { [SSL]: THREE } },
       /^cannot find local etcd member "infra0" in SRV records: of https:\/\/i0/,
     ],
     [
-      'this member at another port',
+      'the record has a different port',
       { services: { [PLAIN]: ['i0.example.com:2381'] } },
       /^cannot find local etcd member "infra0"/,
     ],
-  ])('fails with %s', async (_, zone, why) => {
+  ])('reports a discovery error: %s', async (_, zone, why) => {
     await expect(settle([AT_I0], zone)).rejects.toThrow(why)
   })
 
@@ -164,7 +168,7 @@ describe('--discovery-srv', () => {
     expect(() => configOf(...OF_EXAMPLE, ...args)).toThrow(why)
   })
 
-  test('requires peer certificates for the domain, unless a CA file is set', () => {
+  test('verifies peer certificates against the discovery domain unless a CA file is set', () => {
     const pair = [AT_I0, '--peer-cert-file=c', '--peer-key-file=k']
     expect(configOf(...OF_EXAMPLE, ...pair).peerTls?.serverName).toBe('example.com')
     const trusting = [...pair, '--peer-trusted-ca-file=ca']

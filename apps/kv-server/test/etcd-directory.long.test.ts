@@ -32,7 +32,7 @@ test('finds writes after a given index in the etcd WAL', async () => {
   expect(puts.map(({ index }) => index)).toEqual([6, 7, 8, 9, 12])
 })
 
-test('decodes 64-bit fields exactly, and keeps the leading fields of a truncated message', () => {
+test('decodes the complete fields of a truncated protobuf message', () => {
   const id = [0x08, ...Array<number>(9).fill(0xff), 0x01]
   const fixed = [0x15, 1, 2, 3, 4]
   const fields = new Fields(Uint8Array.of(...id, ...fixed, 0x18, 7, 0x22, 0xff))
@@ -52,10 +52,10 @@ test('rejects a directory without etcd data', async () => {
   expect(await readdir(directory)).toEqual([])
 })
 
-describe.runIf(isInstalled('etcd'))('a real etcd data directory', () => {
+describe.runIf(isInstalled('etcd'))('migrating a real etcd data directory', () => {
   const startEtcd = (plan: MemberPlan): Promise<Member> => startSingleMember(realEtcd(), plan)
 
-  test('is migrated completely, and can be migrated again after further etcd writes', async () => {
+  test('preserves all keys and their history', async () => {
     const member = await planMember(directory)
     {
       await using etcd = await startEtcd(member)
@@ -96,7 +96,7 @@ describe.runIf(isInstalled('etcd'))('a real etcd data directory', () => {
     expect(await etcdctl(own.address, ['get', 'key'])).toBe('key\n4\n')
   })
 
-  test('is rejected if it belongs to a multi-member cluster, unless forced', async () => {
+  test('requires --force-new-cluster for a member of a multi-member cluster', async () => {
     const member = await planMember(directory)
     await using etcd = await startEtcd(member)
     const [port] = await freePorts(1)
@@ -115,7 +115,7 @@ describe.runIf(isInstalled('etcd'))('a real etcd data directory', () => {
     expect(migrate(member.dataDir, '--force-new-cluster')).toMatchObject({ status: 0 })
   })
 
-  test('is rejected if etcd was killed before committing its last write to the database', async () => {
+  test('fails if the WAL contains writes that are missing from the database', async () => {
     const member = await planMember(directory)
     await using etcd = await startEtcd(member)
     await etcdctl(etcd.url, ['put', 'key', 'first'])

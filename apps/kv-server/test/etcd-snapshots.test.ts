@@ -89,7 +89,7 @@ test('requires --skip-hash-check to restore a raw etcd database', async () => {
   expect(await restore(target, true)).toBe(REVISION)
 })
 
-test('rejects a corrupt file with the byte offset, and cleans up', async () => {
+test('reports the byte offset at which a snapshot file is corrupted', async () => {
   await writeFile(path, bytes.subarray(0, 60_000))
   await expect(restore(join(directory, 'target'), true)).rejects.toThrow(
     'is corrupted: the file is truncated: it has 60000 bytes of 118784, at byte 60000',
@@ -112,7 +112,7 @@ test('restores keys, leases and users from an embedded server backup', async () 
   expect(stateMachine.auth.userNames()).toEqual(['root', 'u1'])
 })
 
-test('rejects a replica backup with a specific error, and cleans up', async () => {
+test('rejects a backup created by @coracle/replica', async () => {
   const stateMachine = kvStateMachine()
   stateMachine.snapshot = async function* () {
     yield Buffer.from('\xab\x66format', 'latin1')

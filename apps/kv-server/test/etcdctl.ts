@@ -48,7 +48,7 @@ function atEveryMember(
     withInput,
   }: { prefix: string; withInput: (input: string, ...args: string[]) => Promise<string> },
 ): void {
-  test('put, get, del', async () => {
+  test('puts, gets and deletes a key', async () => {
     expect(await run('put', `${prefix}/a`, '1')).toBe('OK\n')
     expect(await run('put', `${prefix}/a`, '2', '--prev-kv')).toBe(`OK\n${prefix}/a\n1\n`)
     expect(await run('get', `${prefix}/a`)).toBe(`${prefix}/a\n2\n`)
@@ -57,7 +57,7 @@ function atEveryMember(
     expect(await run('del', `${prefix}/a`)).toBe('0\n')
   })
 
-  test('get with every option', async () => {
+  test('get supports sorting, limits and key ranges', async () => {
     for (const [key, value] of Object.entries({ 1: 'c', 2: 'a', 3: 'b' }))
       await run('put', `${prefix}/get/${key}`, value)
     const get = (...options: string[]): Promise<string> =>
@@ -99,7 +99,7 @@ function atEveryMember(
     )
   })
 
-  test('txn: both branches', async () => {
+  test('txn runs the success or failure branch', async () => {
     await run('put', `${prefix}/txn`, 'one')
     const txn = `value("${prefix}/txn") = "one"\n\nput ${prefix}/txn two\nget ${prefix}/txn\n\nget ${prefix}/txn\n\n`
     expect(await withInput(txn, 'txn')).toBe(`SUCCESS\n\nOK\n\n${prefix}/txn\ntwo\n`)
@@ -125,7 +125,7 @@ function overTheCluster(run: Run, cluster: Cluster): void {
   const endpointsOf = (answers: readonly Record<string, unknown>[]): Set<unknown> =>
     new Set(answers.map((answer) => answer['Endpoint'] ?? answer['endpoint']))
 
-  test('member list', async () => {
+  test('member list shows all members', async () => {
     const lines = (await run('member', 'list')).trimEnd().split('\n')
     const column = (place: number): Set<unknown> =>
       new Set(lines.map((line) => line.split(', ')[place]))
@@ -144,7 +144,7 @@ function overTheCluster(run: Run, cluster: Cluster): void {
     expect(ids).toContain(statuses[0]?.['leader'])
   })
 
-  test('endpoint health --cluster', async () => {
+  test('endpoint health --cluster reports all members as healthy', async () => {
     const answers = await ofAll('health')
     expect(endpointsOf(answers)).toEqual(urls())
     expect(answers.every(({ health }) => health === true)).toBe(true)

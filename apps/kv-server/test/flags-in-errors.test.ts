@@ -62,7 +62,7 @@ test.each([
   expect(howToChangePort(error, config)).toContain(flag)
 })
 
-test('does not suggest changing the address of a socket that no flag configures', () => {
+test('does not blame a listen flag for an error from the directory lock', () => {
   const lock = { code: 'EROFS', syscall: 'listen', address: '/data/raft/lock', port: -1 }
   expect(howToChangePort(Object.assign(new Error('EROFS'), lock), resolve([]))).toBe('')
 })

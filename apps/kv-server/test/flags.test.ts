@@ -142,7 +142,7 @@ describe('etcd-compatible flag values', () => {
     ['--max-request-bytes=4294967295', 1 << 30],
     ['--max-concurrent-streams=0', 0xffff_ffff],
     ['--metrics=all', 'basic'],
-  ])('%s falls back to %s with a warning', (arg, value) => {
+  ])('replaces the invalid value in %s with %s and logs a warning', (arg, value) => {
     const { settings, warnings } = parse([arg])
     const name = arg.slice(2, arg.indexOf('=')) as keyof Settings
     expect(settings[name]).toBe(value)

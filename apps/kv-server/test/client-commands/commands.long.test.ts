@@ -71,7 +71,7 @@ function failure(code: number, text: string): object {
   return { code, stderr: expect.stringContaining(text) }
 }
 
-test('put, get and del', async () => {
+test('put, get and del write, read and delete keys', async () => {
   await server.client.put('ab', '1')
   expect(await outputOf('put -- a -1')).toBe('OK\n')
   expect(await outputOf('put --prev-kv a 2')).toBe('OK\na\n-1\n')
@@ -80,7 +80,7 @@ test('put, get and del', async () => {
   expect(await outputOf('get a --from-key --count-only')).toBe('1\n')
 })
 
-test('pipes a megabyte of binary data and tolerates a closed output pipe', async () => {
+test('reads and writes 1 MiB of binary data through pipes', async () => {
   const value = Buffer.from(Array.from({ length: 1 << 20 }, (_, i) => i % 256))
   await outputOf('put big', value)
   expect((await outputOf('get big --print-value-only')) === `${value.toString('latin1')}\n`).toBe(
@@ -107,7 +107,7 @@ test
     'del none -w json',
     'member list',
     'member list -w json',
-  ])('%s matches etcdctl output', async (line) => {
+  ])('the output of "%s" matches etcdctl', async (line) => {
   await server.client.put('b', '')
   await server.client.put('a', Buffer.from('ff1b220ac3a9', 'hex'), {
     lease: await server.client.leases.grant(600),
@@ -122,11 +122,11 @@ test.each([
   ['put a', 'put needs a value'],
   ['member remove infra1', 'is no member ID'],
   ['get a --endpoints=ftp://127.0.0.1', 'is none of host:port'],
-])('%s is a usage error', async (line, text) => {
+])('"%s" fails with a usage error', async (line, text) => {
   expect(await run(line)).toMatchObject(failure(2, text))
 })
 
-test('reports the endpoints tried and how to start a server if none is reachable', async () => {
+test('explains how to start a server if no endpoint is reachable', async () => {
   const [port] = await freePorts(1)
   const ended = await run(`put a 1 --endpoints=127.0.0.1:${port} --command-timeout=200ms`)
   expect(ended).toMatchObject(failure(1, `127.0.0.1:${port}`))
@@ -162,7 +162,7 @@ test('authenticates with certificates and passwords', async () => {
   )
 })
 
-test('watch prints changes, runs a program for each, and reports a compaction', async () => {
+test('watch prints each event and runs the given program for it', async () => {
   const { revision } = await server.client.put('a', '1')
   const watch = start(
     `watch a --rev ${revision} --prev-kv --`,
@@ -179,7 +179,7 @@ test('watch prints changes, runs a program for each, and reports a compaction', 
   )
 })
 
-test('watch prints the resume revision if a value is too large to pass to the child process', async () => {
+test('watch reports an error if a value is too large for an environment variable', async () => {
   const { revision } = await server.client.put('a', 'x'.repeat(1_400_000))
   const { ended } = start(`watch a --rev ${revision} --`, process.execPath, '-e', '')
   expect((await ended).stderr).toMatch(new RegExp(`too long.*--rev=${revision} resumes`))
@@ -188,7 +188,7 @@ test('watch prints the resume revision if a value is too large to pass to the ch
 describe('lock', () => {
   const count = async () => (await server.client.range({ prefix: '/x/a/' })).count
 
-  test('holds the lock until interrupted, or runs a command with the fencing token and returns its exit code', async () => {
+  test('runs the command after the previous holder releases the lock', async () => {
     const first = start('lock /x/a --ttl 600')
     await first.printed('/x/a/')
     const second = start(
@@ -257,18 +257,15 @@ describe('lock', () => {
     expect(await holder.ended).toMatchObject({ code: 1, stdout: expect.stringContaining('ended') })
   })
 
-  test.runIf(hasTerminals())(
-    'keeps the script attached to the terminal and still terminates its subprocesses',
-    async () => {
-      const script = `: </dev/tty && ${SCRIPT}`
-      const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
-      const log = join(temporaryFolder(), 'typescript')
-      const terminal = startProgram('script', ['-qec', line, log], variables())
-      await terminal.printed('runs')
-      await server.client.delete({ prefix: '/x/a/' })
-      expect(await terminal.printed('is lost')).toContain('ended')
-    },
-  )
+  test.runIf(hasTerminals())('terminates descendant processes when run on a terminal', async () => {
+    const script = `: </dev/tty && ${SCRIPT}`
+    const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
+    const log = join(temporaryFolder(), 'typescript')
+    const terminal = startProgram('script', ['-qec', line, log], variables())
+    await terminal.printed('runs')
+    await server.client.delete({ prefix: '/x/a/' })
+    expect(await terminal.printed('is lost')).toContain('ended')
+  })
 
   test('terminates the child if the lock process is killed', async () => {
     const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
@@ -282,7 +279,7 @@ describe('lock', () => {
     expect((await holder.ended).stdout).toContain('ended')
   })
 
-  test('holds the lock until descendants exit if the script traps SIGTERM', async () => {
+  test('holds the lock after SIGTERM until all descendant processes exit', async () => {
     const cleanUp = 'sleep 0.5; kill -0 $0 && echo still held; exit'
     const step = `sh -c 'trap "${cleanUp}" TERM; echo runs; while :; do sleep 0.05; done' $PPID`
     const holder = start('lock /x/a -- sh -c', `trap 'exit 3' TERM; ${step} & wait`)
@@ -349,42 +346,48 @@ describe('snapshot save', () => {
   )
 })
 
-test('manages members, saves snapshots and reports quorum loss', { timeout: 120_000 }, async () => {
-  await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
-  const [first, second] = cluster.members
-  const at = `--endpoints=${first!.address}`
-  // Poll, because one slow disk write during startup makes `status` show a warning for up to a
-  // minute.
-  await expect
-    .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
-    .toMatch(/ leader .*The cluster is healthy/s)
+test(
+  'the member, snapshot and status commands work against a real cluster',
+  { timeout: 120_000 },
+  async () => {
+    await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
+    const [first, second] = cluster.members
+    const at = `--endpoints=${first!.address}`
+    // Poll, because one slow disk write during startup makes `status` show a warning for up to a
+    // minute.
+    await expect
+      .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
+      .toMatch(/ leader .*The cluster is healthy/s)
 
-  const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
-  const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)
-  expect(added).toMatch(new RegExp(`^ETCD_INITIAL_CLUSTER=".*new=${url}`, 'm'))
-  const id = /Member +(\w+) added as learner/.exec(added)![1]
-  expect(await run(`${at} member promote ${id}`)).toMatchObject(failure(1, 'in sync with leader'))
-  expect(await outputOf(`${at} member update ${id} --peer-urls=${moved} -w json`)).toContain(moved)
-  expect(await outputOf(`${at} member remove ${id}`)).toContain(`${id} removed from cluster`)
+    const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+    const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)
+    expect(added).toMatch(new RegExp(`^ETCD_INITIAL_CLUSTER=".*new=${url}`, 'm'))
+    const id = /Member +(\w+) added as learner/.exec(added)![1]
+    expect(await run(`${at} member promote ${id}`)).toMatchObject(failure(1, 'in sync with leader'))
+    expect(await outputOf(`${at} member update ${id} --peer-urls=${moved} -w json`)).toContain(
+      moved,
+    )
+    expect(await outputOf(`${at} member remove ${id}`)).toContain(`${id} removed from cluster`)
 
-  const file = join(cluster.directory, 'backup.db')
-  expect(await outputOf(`${at} snapshot save ${file}`)).toBe(`Snapshot saved at ${file}\n`)
-  expect(await outputOf(`snapshot status ${file} -w json`)).toContain('"totalKey"')
-  expect(statSync(file).mode & 0o777).toBe(0o600)
-  const saved = readFileSync(file)
+    const file = join(cluster.directory, 'backup.db')
+    expect(await outputOf(`${at} snapshot save ${file}`)).toBe(`Snapshot saved at ${file}\n`)
+    expect(await outputOf(`snapshot status ${file} -w json`)).toContain('"totalKey"')
+    expect(statSync(file).mode & 0o777).toBe(0o600)
+    const saved = readFileSync(file)
 
-  await second!.kill()
-  expect(await run(`${at} status`)).toMatchObject({
-    code: 1,
-    stdout: expect.stringMatching(/no answer.*CRITICAL/s),
-  })
-  const again = await run(
-    `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
-  )
-  expect(again).toMatchObject(failure(1, 'was not written'))
-  expect(readFileSync(file).equals(saved)).toBe(true)
-  expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
-})
+    await second!.kill()
+    expect(await run(`${at} status`)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/no answer.*CRITICAL/s),
+    })
+    const again = await run(
+      `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
+    )
+    expect(again).toMatchObject(failure(1, 'was not written'))
+    expect(readFileSync(file).equals(saved)).toBe(true)
+    expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
+  },
+)
 
 test.each([
   ['user add root --interactive=false', 'secret \n'],
@@ -403,7 +406,7 @@ test.each([
   },
 )
 
-test('status shows the leader priority, including 0, if the member reports it', async () => {
+test('status shows a leader priority of 0', async () => {
   const location = mkdtempSync(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rmSync(location, { recursive: true }))
   await using own = await startEmbedded({

@@ -74,7 +74,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
   })
   afterAll(() => onBoth((server) => server.close()))
 
-  test('txn and compaction', async () => {
+  test('the txn and compaction commands', async () => {
     const all = 'put "a \\"b\\xff\\u00e9\\101" "ü  ü"\nput b 1 --prev-kv\ndel c\nget "" --prefix\n'
     await compare([
       { line: 'txn', input: `create("b") = "0"\n\n${all}\nget b\n\n` },
@@ -99,7 +99,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     ])
   })
 
-  test('lease', async () => {
+  test('the lease commands', async () => {
     await compare([
       'lease list -w json',
       'lease grant 600',
@@ -131,7 +131,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     ])
   })
 
-  test('endpoint, defrag and move-leader', async () => {
+  test('the endpoint, defrag and move-leader commands', async () => {
     const status =
       /^ADDRESS, ID, 3\.[\d.]+, [\d.]*, [\d.]+ k?B, [\d.]+ k?B, \d+%, [\d.]+ G?B, true, false, \d+, \d+, \d+, , , false\n$/
     await compare([
@@ -168,7 +168,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     ])
   })
 
-  test('alarm', async () => {
+  test('the alarm commands', async () => {
     const raise = () =>
       onBoth(({ client }) =>
         client.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID: 7, alarm: 1 }),
@@ -190,7 +190,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     await compare(['alarm disarm -w json'])
   })
 
-  test('user, role and auth', async () => {
+  test('the user, role and auth commands', async () => {
     const [root, ann] = ['--user=root:a:b', '--user=ann:two']
     await compare([
       { line: 'auth enable', fails: true },

@@ -98,7 +98,7 @@ test('lease keep-alive renews until the lease is revoked', async () => {
   expect(await ended).toMatchObject({ code: 0, stdout: expect.stringMatching(/or revoked\.\n$/) })
 })
 
-test('elect runs until signalled or leadership is lost, and --listen prints each leader', async () => {
+test('elect --listen prints each new leader', async () => {
   const listener = start('elect -l /x/e')
   const first = start('elect /x/e one')
   const one = await first.printed('one\n')
@@ -118,7 +118,7 @@ test('elect runs until signalled or leadership is lost, and --listen prints each
   expect(one).toMatch(/^\/x\/e\/[\da-f]+\none\n$/)
 })
 
-test('move-leader finds the leader, and an unreachable member does not affect other endpoints', async () => {
+test('move-leader, endpoint and defrag handle multiple endpoints', async () => {
   await using cluster = await startCluster({ listen: ['127.0.0.1:0'] })
   const leader = await cluster.leader()
   const [next, third] = cluster.members.filter((member) => member !== leader)

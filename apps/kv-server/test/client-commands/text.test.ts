@@ -30,6 +30,6 @@ test.each([
   ['-wjson status', 'status'],
   ['--name get', ''],
   ['--force-new-cluster -data-dir member', ''],
-])('parses %s as the command "%s"', (line, word) => {
+])('finds the command name in "%s" (expected: "%s")', (line, word) => {
   expect(splitCommand(line.split(' ')).word).toBe(word)
 })

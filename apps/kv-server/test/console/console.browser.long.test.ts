@@ -43,7 +43,7 @@ for (const target of ['a member', 'etcd'])
       return () => Promise.all([local, etcd, real].map((each) => each[Symbol.asyncDispose]()))
     })
 
-    test('opens read-only, transfers leadership, disarms an alarm and downloads a backup', async () => {
+    test('performs maintenance operations after editing is enabled', async () => {
       const page = await open(url)
       await sees(page, '3 of 3')
       expect(await page.getByRole('button', { name: 'Make leader', disabled: false }).count()).toBe(
@@ -89,7 +89,7 @@ for (const target of ['a member', 'etcd'])
       expect(await etcd.get('shared')).toMatchObject({ text: 'second', lease: lease.id })
     })
 
-    test('escapes HTML and preserves non-UTF-8 bytes in URLs and edits', async () => {
+    test('displays and edits keys that contain HTML or binary data', async () => {
       const markup = '<img src=x onerror=alert(1)>&#?%'
       const binary = Buffer.from('odd/\xff\0\\', 'latin1')
       const page = await openToEdit(`${url}#/keys?search=odd/`)
@@ -161,7 +161,7 @@ for (const target of ['a member', 'etcd'])
       await sees(page, target === 'etcd' ? 'keeps no statistics' : '/registry/events/production/')
     })
 
-    test('shows a restricted user only the permitted prefix and range', async () => {
+    test('shows only the keys that the user is allowed to read', async () => {
       await etcd.put('/ann/mine', 'hers')
       await etcd.put('/secret', 'hidden')
       for (const name of ['root', 'ann']) {
@@ -208,7 +208,7 @@ for (const target of ['a member', 'etcd'])
     })
   })
 
-test('restores individually deleted keys in bulk, and shows an old version in full', async () => {
+test('restores keys from several deletions in one step', async () => {
   await using etcd = connect()
   const lines = Array.from({ length: 20 }, (_, i) => `line ${i}`).join('\n')
   for (const key of ['one/a', 'one/b', 'one/c']) await etcd.put(key, lines)
@@ -329,14 +329,17 @@ describe.runIf(isInstalled('nginx'))('behind nginx with a custom host name and p
     }
   })
 
-  test.each(['plain', 'named'] as const)('shows live updates to a key: %s', async (location) => {
-    await using etcd = connect()
-    await etcd.put('proxied', 'before')
-    const page = await openKeys(location, '?key=proxied')
-    await sees(page, 'before')
-    await etcd.put('proxied', 'afterwards')
-    await sees(page, 'afterwards')
-  })
+  test.each(['plain', 'named'] as const)(
+    'shows live updates to a key (nginx configuration: %s)',
+    async (location) => {
+      await using etcd = connect()
+      await etcd.put('proxied', 'before')
+      const page = await openKeys(location, '?key=proxied')
+      await sees(page, 'before')
+      await etcd.put('proxied', 'afterwards')
+      await sees(page, 'afterwards')
+    },
+  )
 
   test('shows why a request was rejected', async () => {
     await sees(await openKeys('filtering'), 'a proxy removes that header')
@@ -345,7 +348,7 @@ describe.runIf(isInstalled('nginx'))('behind nginx with a custom host name and p
   })
 })
 
-test('consoles on the leader and a follower report a leader crash and then recover', async () => {
+test('the console reports a leader crash and recovers after the restart', async () => {
   const leader = await cluster.leader()
   const survivor = cluster.members.find((member) => member !== leader)!
   const [ofLeader, ofSurvivor] = [await open(consoleOf(leader)), await open(consoleOf(survivor))]

@@ -214,7 +214,7 @@ test('finds databases at any depth, except inside other databases', async () => 
   expect(await ask('enclosingDatabase', { key: 'found/b/row' })).toBe(null)
 })
 
-test('a prefix delete fails if keys changed since the preview, and undoing it does not overwrite keys', async () => {
+test('prefix delete and restore do not discard concurrent writes', async () => {
   await etcd.put('d/1', 'old')
   const shown = await ask('previewDelete', { prefix: 'd/' })
   const { revision } = await etcd.put('d/2', 'old')
@@ -246,7 +246,7 @@ test('reports changes to the displayed keys even when another prefix has heavy w
   })
 })
 
-test('lists each lease with a preview of its keys, and finds locks among many leases', async () => {
+test('lists leases and locks', async () => {
   const leases = await Promise.all(Array.from({ length: 40 }, () => etcd.leases.grant(600)))
   const keys = Array.from({ length: 100 }, (_, i) => `l/${100 + ((37 * i + 50) % 100)}`)
   await etcd.txn({ success: keys.map((put) => ({ put, value: '', lease: leases[0]! })) })
@@ -272,7 +272,7 @@ test('a backup link is single-use and reports the content length', async () => {
   expect((await fetch(link)).status).toBe(404)
 })
 
-test('the activity report includes a writer and a lagging watcher connected to another member', async () => {
+test('the activity report includes clients of other members', async () => {
   await using other = etcdClient({ endpoints: cluster.members[1]!.address, timeoutMs: 30_000 })
   using unread = await other.raw.open('etcdserverpb.Watch/Watch')
   for (let i = 0; i < 20; i++) unread.send({ create_request: { key: Buffer.from('big/key') } })
@@ -354,7 +354,7 @@ test('coracle status distinguishes unreachable members from failed members', asy
   expect(await status(leader)).toMatch(/CRITICAL: .* needs 2 of its 3 voting members/)
 })
 
-test('measures member downtime from the last leader contact, not the first status request', async () => {
+test('measures member downtime from the last contact with the leader', async () => {
   await cluster.members[2]!.kill()
   const sentence = /infra3 has not responded for \d+ s. The cluster works/
   await using local = await startLocalConsole([`--endpoints=${cluster.members[0]!.address}`])

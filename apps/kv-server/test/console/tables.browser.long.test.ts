@@ -61,7 +61,7 @@ test('paginates a table and looks up rows by primary key and index', async () =>
   await sees(page, ofAll(TICKETS / 5))
 })
 
-test('editing a row preserves indexes, markup and precision, and detects duplicates and conflicts', async () => {
+test('editing a row enforces unique indexes and detects concurrent changes', async () => {
   const markup = '<img src=x onerror=alert(1)>'
   await server.client.put('desk/users/eve', `{"${markup}":"${markup}","id":9007199254740993,"x":0}`)
   const page = await openToEdit(`${url}#/tables?name=users`)
@@ -87,7 +87,7 @@ test('editing a row preserves indexes, markup and precision, and detects duplica
   expect(await db.checkIndex('users.byEmail')).toMatchObject({ missing: 0, stale: 0 })
 })
 
-test('the key editor warns about database keys, and the activity view shows in-process writes', async () => {
+test('the key editor links to the table view for keys that belong to a table', async () => {
   const page = await openToEdit(`${url}#/keys?key=desk/users/ada`)
   await press(page, 'Edit')
   await page.getByRole('dialog').getByRole('link', { name: 'Tables' }).click()

@@ -28,7 +28,7 @@ test.each([
   { count: 300, bytes: MIB, largestPage: 16 },
   { count: 5_000, bytes: 10, largestPage: 1_000 },
 ])(
-  'scans $bytes-byte etcd values at a fixed revision, at most $largestPage per page',
+  'reads at most $largestPage keys per page if values are $bytes bytes',
   async ({ count, bytes, largestPage }) => {
     const { etcd, pages, revisions } = etcdWith(count, new Uint8Array(bytes))
     const { total } = await usage({ prefix: 'k/', mayReadValues: true }, { etcd, options: {} })
