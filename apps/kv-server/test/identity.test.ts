@@ -33,7 +33,7 @@ afterEach(() => rm(root, { recursive: true }))
 test('startup syncs every ancestor directory of member.json', async () => {
   const dataDir = join(root, 'link')
   await symlink(config.dataDir, dataDir)
-  // Record `open` calls to detect syncs, because directories are opened for no other reason.
+  // Spy on `open` to see which directories are synced. The code opens a directory only to fsync it.
   vi.mocked(open).mockClear()
   await claimDirectory({ ...config, dataDir }, log)
   expect(vi.mocked(open).mock.calls.flat()).toEqual(

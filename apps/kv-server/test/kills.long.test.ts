@@ -1,4 +1,4 @@
-/** Members killed with SIGKILL during every kind of request. */
+/** Kills members with SIGKILL while different types of requests are in flight. */
 import { setTimeout } from 'node:timers/promises'
 import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -13,8 +13,7 @@ import {
 
 let cluster: TestCluster
 beforeAll(async () => {
-  // Use short timeouts, because these tests trigger many elections and do not depend on their
-  // duration.
+  // Use short Raft timeouts to speed up the many elections in these tests.
   cluster = await startCluster({ flags: ['--heartbeat-interval=50', '--election-timeout=500'] })
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
@@ -73,7 +72,7 @@ interface Load {
   readonly count: number
   /** Resolves after `more` additional operations are acknowledged. */
   acknowledged(more: number): Promise<void>
-  /** Resolves with the writes of the background client. */
+  /** Stops the load and returns the acknowledged writes. */
   stop(): Promise<ReadonlyMap<string, string>>
 }
 

@@ -74,7 +74,8 @@ const transactions: Kind = (cluster) => {
         key: b64('txn/'),
         range_end: b64('txn0'),
       })
-      // Transactions must be atomic even if their outcome is unknown.
+      // Each transaction writes two keys, so an odd key count means that a transaction was
+      // partially applied.
       if ((kvs as object[]).length % 2 !== 0) throw new Error('half a transaction')
     },
   }
@@ -323,7 +324,7 @@ const promotions: Kind = async (cluster) => {
   }
 }
 
-/** Each workload and the role of the member to kill. */
+/** Maps each workload name to the role of the member to kill and the workload's factory. */
 export const KINDS: Readonly<Record<string, readonly ['leader' | 'follower', Kind]>> = {
   put: ['leader', puts],
   transaction: ['follower', transactions],

@@ -43,8 +43,8 @@ function member(place: number): TestMember {
 }
 
 /**
- * Forces a member to catch up with a read, because snapshots and member lists use local state that
- * may be stale.
+ * Waits for a member to catch up by sending it a linearizable read. Snapshots and member lists are
+ * served from local state, which could otherwise be stale.
  */
 async function catchUp(place: number): Promise<void> {
   await member(place).client.get('any')

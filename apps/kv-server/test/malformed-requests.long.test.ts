@@ -1,4 +1,7 @@
-/** Console and peer routes must reject malformed request bodies cheaply. */
+/**
+ * Tests that the console and peer routes reject malformed request bodies without excessive memory
+ * use.
+ */
 import { request } from 'node:http'
 import { Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -20,8 +23,9 @@ const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
 const LENGTH = 900_000
 /**
- * The allocation limit detects whether a body was parsed. Receiving a body allocates up to 10 times
- * its size, and parsing a body with many values would allocate a further 20 times its size.
+ * The allocation limit for rejecting a request. Receiving a body allocates up to 10 times its size,
+ * and parsing it would add another 20 times. A limit of 15 times therefore fails the test if the
+ * body was parsed.
  */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 
@@ -154,8 +158,8 @@ describe('the console', () => {
   const kindOf = (value: unknown): string => (Array.isArray(value) ? 'array' : typeof value)
 
   /**
-   * Generates requests in which a field or the entire body has the wrong type or is expensive to
-   * parse. Expensive values are referenced by name.
+   * Generates malformed requests by replacing one field, or the entire body, with a bad value. The
+   * value is either JSON of the wrong type or the name of an entry in `COSTLY`.
    */
   function malformed(valid: object) {
     const places: [string | null, unknown][] = [[null, valid], ...Object.entries(valid)]

@@ -38,7 +38,7 @@ export class TestMember extends processes.Member {
 }
 
 export interface TestCluster extends processes.Cluster<TestMember> {
-  /** The leader, once all members that respond agree on it. */
+  /** Waits until all reachable members agree on a leader, and returns it. */
   leader(): Promise<TestMember>
 }
 

@@ -165,7 +165,8 @@ describe('membership changes under write load', () => {
     const told = dead.log.map(({ msg }) => msg)
     expect(told).toContain(REMOVED)
     expect(told).toContain('data-dir used by this member must be removed')
-    // The removal is recorded in the data directory now.
+    // Pause the peers, to verify that the member now detects its removal from its own data
+    // directory.
     for (const member of members) member.pause()
     const seen = dead.log.length
     await expect(dead.restart()).rejects.toThrow(StartError)
@@ -192,7 +193,8 @@ describe('membership changes under write load', () => {
     await moved.logged(({ msg }) => msg === 'updated the peer URLs in the membership')
     const urls = (await membersOf(others[0])).map((member) => [member.name, member.peerURLs])
     expect(urls).toContainEqual([moved.plan.name, [url]])
-    // Kill one peer, so that the quorum depends on the relocated member.
+    // Kill another member, so that writes succeed only if the restarted member is reachable at its
+    // new address.
     await others[0].kill()
     await putSomewhere([moved, others[1]], 'key', 'by two of three')
     await expectAllHold([moved, others[1]], 'key', new Map([['key', 'by two of three']]))

@@ -104,7 +104,8 @@ test('the leader sends appends to followers before writing to its own disk', asy
     for (const { data } of batch.entries) {
       blockUntilReplicated(data)
       written.push(Buffer.from(data).toString())
-      // The node sends this proposal in the first loop iteration after the disk write.
+      // Propose the next entry during the disk write. The node replicates it in the next event-loop
+      // iteration.
       if (written.length < 4)
         answers.push(node.propose(Buffer.from(`${written.length + 1}`.repeat(9))))
     }

@@ -33,8 +33,8 @@ function forwardTo(urls: readonly string[], timeoutMs = 50_000): ReturnType<type
 }
 
 /**
- * Simulates packet loss with a port where connections hang: the listener is suspended and its
- * backlog is full.
+ * Returns a port where connection attempts hang, as if packets were dropped. The listening process
+ * is suspended and its accept backlog is filled.
  */
 async function deafPort(): Promise<{ readonly port: number } & Disposable> {
   const listen = `require('node:net').createServer()

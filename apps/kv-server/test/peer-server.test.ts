@@ -27,8 +27,8 @@ test.each([
   socket.write(request)
   let answer = ''
   socket.on('data', (bytes: Buffer) => (answer += bytes.toString()))
-  // If the timeout fires before the server reads the request, the response is followed by a TCP
-  // reset.
+  // Wait for `close` and ignore errors. The server resets the connection if it times out before
+  // reading the request.
   await new Promise((resolve) => socket.once('close', resolve))
   expect(answer).toMatch(/^HTTP\/1.1 (408|503)/)
 })

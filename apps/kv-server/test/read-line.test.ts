@@ -18,7 +18,10 @@ async function linesOf(...chunks: Buffer[]): Promise<Buffer[]> {
   return lines
 }
 
-/** In UTF-16, the last line contains the bytes of a line feed across a character boundary. */
+/**
+ * The last line tests UTF-16 alignment. Bytes from two adjacent characters look like a line feed
+ * but must not end the line.
+ */
 const LINES = ['sécret', '', '\u0100\u0A05\u0100']
 const WINDOWS = LINES.join('\r\n')
 

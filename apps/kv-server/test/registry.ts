@@ -1,6 +1,6 @@
 /**
- * Environment for processes that download packages. Restores the CA certificates that other tests
- * omit.
+ * The environment for child processes that download packages. It includes the package registry's CA
+ * certificates, which the test runner otherwise unsets.
  */
 export const WITH_REGISTRY: NodeJS.ProcessEnv = {
   ...process.env,

@@ -47,10 +47,7 @@ async function listPresent(): Promise<string[]> {
   ]
 }
 
-/**
- * Returns the names from earlier releases that this version no longer recognises, according to the
- * predicate.
- */
+/** Returns the previously released names of the given kind for which `isUnknown` returns true. */
 async function unknown(
   kind: string,
   isUnknown: (name: string) => Promise<boolean>,
@@ -85,7 +82,7 @@ test('every HTTP route exists', async () => {
   expect(await missing(clientPort)('/v3/no/such')).toBe(true)
   expect(await unknown('clients', missing(clientPort))).toEqual([])
   expect(await unknown('peers', missing(peerPort))).toEqual([])
-  // GET has no side effects: an existing route rejects the method, and a missing route returns 404.
+  // Probe the POST routes with GET to avoid side effects. Only a missing route returns 404.
   expect(await unknown('json', missing(clientPort))).toEqual([])
 })
 

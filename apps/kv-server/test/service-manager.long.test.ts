@@ -66,7 +66,7 @@ test.each([
     const path = join(cluster.directory, 'journal')
     const journal = await open(path, 'w')
     const { dev, ino } = await journal.stat({ bigint: true })
-    // The data directory is in use.
+    // Start a second process on the same data directory, so that it logs a fatal error.
     spawnSync(process.execPath, [builtProgram('main'), ...flags], {
       env: { ...process.env, JOURNAL_STREAM: `${dev}:${is === 'is' ? ino : 0}` },
       stdio: ['ignore', 'ignore', journal.fd],

@@ -89,8 +89,8 @@ test.each(['tcp', 'grpc'])(
     )
     for (const { client, plan } of cluster.members) await client.put(plan.name, 'x')
 
-    // Both request forwarding and joining must fall back to another peer URL, because the leader's
-    // first URL is also unreachable.
+    // Add a member through a follower. The leader's first URL is unreachable, so the follower and
+    // the new member must both fall back to its second URL.
     const leader = await cluster.leader()
     const via = cluster.members.find((member) => member !== leader) as TestMember
     using admin = adminOf(via.address)

@@ -71,7 +71,7 @@ describe('a member with a full disk', () => {
     await member.restart({
       through: ['env', `DISK_IS_FULL=${marker}`, `NODE_OPTIONS=--import=${fixture}`],
     })
-    // After these writes, the log uses full-size segments.
+    // Write enough data for the log to reach its maximum segment size before the disk fills up.
     const acknowledged = new Map(await fill(member, 100))
     await writeFile(marker, '')
     const putMore = async (): Promise<void> => {
@@ -114,7 +114,7 @@ test('a background fsync failure stops the member and reports the file, without 
   await member.kill()
   await member.restart({ through: ['env', `NODE_OPTIONS=--import=${fixture}`] })
   const acknowledged = await fill(member, 400)
-  // Fill the first file well before a checkpoint is due.
+  // Fill the first segment file, which triggers a background fsync before the next checkpoint.
   await Promise.allSettled([member.client.put('last', VALUE.repeat(30))])
   const { code, why } = await member.process.exited
   expect(code).toBe(1)

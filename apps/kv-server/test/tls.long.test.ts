@@ -185,7 +185,7 @@ async function startOne(
   return { cluster, member: cluster.members[0] as TestMember }
 }
 
-/** The serial number of the server certificate; null if the connection fails. */
+/** Returns the fingerprint of the server's certificate, or null if the connection fails. */
 async function shownAt({ address }: TestMember): Promise<string | null> {
   const [host = '', port] = address.split(':')
   const socket = connect({ host, port: Number(port), ca: authority.ca, rejectUnauthorized: false })
@@ -490,7 +490,10 @@ test('enables peer TLS with a rolling restart and no downtime', async () => {
   await expectAllHold(members, 'with/', wanted)
 })
 
-/** Retries until the change succeeds: its outcome is unknown if the leader changes. */
+/**
+ * Updates a member's peer URL. Retries until the member list shows it, because a leader change can
+ * interrupt the request.
+ */
 async function moveTo(url: string, { plan }: TestMember, asked: TestMember): Promise<void> {
   using admin = adminOf(asked.address)
   await until(`${plan.name} is to be found at ${url}`, async () => {
@@ -510,7 +513,8 @@ async function expectRefused(
   why: string,
 ): Promise<void> {
   const restarted = member.restart({ flags }).catch(() => {})
-  // Connections reset by the killed process are also logged as rejected, but without an address.
+  // Match on the remote address too. Connections from the previously killed process produce the
+  // same log message, but without an address.
   await by.logged(
     ({ msg, fields: { why: said, remote } }) =>
       msg === 'connection refused' &&

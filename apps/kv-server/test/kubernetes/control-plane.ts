@@ -61,7 +61,10 @@ export class ControlPlane implements AsyncDisposable {
     await waitFor('the controllers run', () => this.call('serviceaccounts/default'))
   }
 
-  /** Never uses the kubeconfig, the cache or the `HELM_*` variables of the current user. */
+  /**
+   * Runs helm or kubectl against the test cluster. The current user's kubeconfig, cache and
+   * `HELM_*` variables are not used.
+   */
   async run(program: 'helm' | 'kubectl', ...args: string[]): Promise<string> {
     const env = { PATH: process.env['PATH'], HOME: this.#authority.directory }
     const all = [`--kubeconfig=${this.#kubeconfig}`, ...args]

@@ -34,8 +34,8 @@ export class Release implements AsyncDisposable {
   }
 
   async createSecrets(): Promise<void> {
-    // The member certificate has no user name. It includes 127.0.0.1, the source address of peer
-    // connections.
+    // Include 127.0.0.1 in the member certificate, because peer connections originate from that
+    // address. The certificate's common name is not an etcd user.
     const member = this.#authority.issue({ hosts: ['127.0.0.1', ...HOSTS] })
     for (const [name, { cert, key }] of Object.entries({ member, root: this.#root })) {
       const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': this.#authority.ca }

@@ -68,7 +68,10 @@ function callsAt({ client: { raw } }: Cluster): readonly { path: string; respons
   return calls
 }
 
-/** Returns the writable servers without advancing their revisions. */
+/**
+ * Returns the servers that accept writes. Probes by deleting a nonexistent key, which does not
+ * change the revision.
+ */
 async function writable(): Promise<string[]> {
   const outcomes = await Promise.allSettled(
     [old, next].map(({ client }) => client.delete('absent')),

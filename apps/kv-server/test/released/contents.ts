@@ -1,6 +1,6 @@
 /**
- * Writes and reads every kind of member data through the JSON gateway. Release fixtures contain
- * this data, so changes must be additive.
+ * Writes and reads the test data for the release compatibility fixtures. Existing fixtures contain
+ * this data, so add new items instead of changing existing ones.
  */
 
 // oxlint-disable-next-line typescript/no-explicit-any -- JSON of whatever was asked for
@@ -35,7 +35,7 @@ async function tokenOf(address: string, user: object): Promise<string> {
   return (await asking(address)('auth/authenticate', user))['token'] as string
 }
 
-/** Leaves authentication on. */
+/** Writes keys, leases, users and roles, and enables authentication. */
 export async function writeContents(address: string): Promise<void> {
   const ask = asking(address)
   const put = (key: string, value: string, more: object = {}): Promise<Answer> =>
