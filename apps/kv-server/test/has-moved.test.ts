@@ -4,11 +4,14 @@ import { hasMoved } from '../src/member/peers/address-change.ts'
 
 test.each([
   ['commits later', 5, new Promise<null>(() => {}), true],
-  ['has not committed when the node stops', 4, Promise.resolve(null), false],
-])('stops waiting for an address update that %s', async (_, commitIndex, stopped, expected) => {
-  const membership = bootstrapMembership([{ id: 'a', address: 'new' }])
-  const status = { membership, membershipIndex: 5, commitIndex: 4 }
-  const moved = hasMoved({ id: 'a', status: () => status as NodeStatus, stopped }, 'new')
-  status.commitIndex = commitIndex
-  expect(await moved).toBe(expected)
-})
+  ['the node stops first', 4, Promise.resolve(null), false],
+])(
+  'reports whether a peer address update was committed: %s',
+  async (_, commitIndex, stopped, expected) => {
+    const membership = bootstrapMembership([{ id: 'a', address: 'new' }])
+    const status = { membership, membershipIndex: 5, commitIndex: 4 }
+    const moved = hasMoved({ id: 'a', status: () => status as NodeStatus, stopped }, 'new')
+    status.commitIndex = commitIndex
+    expect(await moved).toBe(expected)
+  },
+)

@@ -88,7 +88,7 @@ describe('over HTTP', () => {
     }
   })
 
-  test('all members report ready on both ports', async () => {
+  test('all members pass health checks on the client and metrics ports', async () => {
     for (const { address, metricsAddress } of members)
       for (const port of [address, metricsAddress])
         for (const path of ['/health', '/readyz', '/livez'])

@@ -88,7 +88,7 @@ function runBySteps(image: Image): string {
 }
 
 test.runIf(hasEngine || hasNamespaces)(
-  `a container serves as an unprivileged user with private data (${hasEngine ? 'in Docker' : 'without an engine'})`,
+  `the container runs the server as a non-root user (${hasEngine ? 'in Docker' : 'without an engine'})`,
   () => {
     const image = imageOf(readFileSync(join(REPOSITORY, DOCKERFILE), 'utf8'))
     const seen = hasEngine ? runByDocker(image) : runBySteps(image)

@@ -63,7 +63,7 @@ test('accepts an OpenSSL TRUSTED CERTIFICATE as a CA', async () => {
   expect(read).toBe(String(new X509Certificate(authority.ca)))
 })
 
-test('loads private keys in all formats', async () => {
+test('loads a private key in SEC1 format', async () => {
   const key = createPrivateKey(files.key)
   const sec1 = key.export({ type: 'sec1', format: 'pem' }).toString()
   const keyFile = authority.write('sec1.pem', sec1)

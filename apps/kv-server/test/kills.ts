@@ -225,7 +225,7 @@ const snapshots: Kind = (cluster) => ({
     const { text } = await ask(somebody(cluster), 'maintenance/snapshot')
     const last = JSON.parse((text as string).trimEnd().split('\n').at(-1) ?? '{}') as Answer
     if (last['error'] !== undefined || last['result']?.remaining_bytes !== undefined)
-      throw new Error('the snapshot is not whole')
+      throw new Error('the snapshot is incomplete')
   },
   check: async () => {},
 })
@@ -333,10 +333,10 @@ export const KINDS: Readonly<Record<string, readonly ['leader' | 'follower', Kin
   'lease grant': ['follower', grants],
   'lease keep-alive': ['leader', renewals],
   'lease revocation': ['leader', revocations],
-  'change of members': ['leader', memberChanges],
+  'membership change': ['leader', memberChanges],
   promotion: ['follower', promotions],
-  'move of leadership': ['leader', moves],
-  'change of users and roles': ['leader', users],
+  'leadership transfer': ['leader', moves],
+  'user and role changes': ['leader', users],
   alarm: ['follower', alarms],
   defragmentation: ['follower', defragmentations],
   snapshot: ['leader', snapshots],

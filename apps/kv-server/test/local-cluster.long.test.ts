@@ -59,7 +59,7 @@ class Launcher {
 
 const TABLE_ROW = /^ {2}(infra\d) +(leader|follower) +\d+ +\d+ +(http:\S+) +(\d+)$/gm
 
-test('shows three members and the leader, stops on Ctrl-C and keeps the data', async () => {
+test('starts three members and keeps their data across a restart', async () => {
   const first = new Launcher()
   await first.printed(/infra3 +(leader|follower)/)
   const rows = [...first.output.matchAll(TABLE_ROW)]
@@ -83,7 +83,7 @@ test('shows three members and the leader, stops on Ctrl-C and keeps the data', a
   )
 })
 
-test('reports a crashed member and the new leader, and restarts the member', async () => {
+test('restarts a crashed member', async () => {
   const launcher = new Launcher()
   await launcher.printed(/infra3 +(leader|follower)/)
   const rows = [...launcher.output.matchAll(TABLE_ROW)]
@@ -119,7 +119,7 @@ test('exits with code 1 and suggests a fix if the directory is unwritable', asyn
   )
 })
 
-test('exits with code 1 and reports which member failed to start and why', async () => {
+test('reports which member failed to start', async () => {
   const first = new Launcher()
   await first.printed(/infra3 +(leader|follower)/)
   await first.end('SIGINT')
@@ -134,7 +134,7 @@ test('exits with code 1 and reports which member failed to start and why', async
   )
 })
 
-test('the "Run a cluster" guide reads current and historical values', async () => {
+test('the commands in the "Run a cluster" guide work as documented', async () => {
   const [start, ...steps] = blocksOf('start/cluster')
   expect(start).toBe('coracle cluster\n')
   await new Launcher().printed(/Ctrl-C/)
@@ -147,7 +147,7 @@ test.each([
   [[], 403, 421],
   [['--cors=http://page.example', '--browser-hosts=db.example'], 200, 200],
 ])(
-  'with flags %j, returns status %i for a cross-origin request and %i for a custom host name',
+  'applies the CORS and host allowlists (flags: %j, expected statuses: %i and %i)',
   async (flags, foreign, named) => {
     await new Launcher(flags).printed(/Coracle is ready/)
     const statusFor = async (path: string, headers: Record<string, string>): Promise<unknown> => {

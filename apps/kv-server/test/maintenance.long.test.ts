@@ -59,7 +59,7 @@ async function savedSnapshot(): Promise<string> {
 }
 
 describe('a snapshot', () => {
-  test('is restored to a new three-member cluster at a higher revision without data loss', async () => {
+  test('can be restored to a new three-member cluster', async () => {
     const wanted = new Map<string, string>()
     await concurrently(100, 10, async (i) => {
       await member(i % 3).client.put(`kept/${i}`, `value ${i}`)
@@ -103,7 +103,7 @@ describe('a snapshot', () => {
     }
   })
 
-  test('is rejected with a specific error if corrupt, truncated or in the wrong format', async () => {
+  test('is rejected if it is corrupted or truncated', async () => {
     const file = await savedSnapshot()
     const good = await readFile(file)
     const target = `--data-dir=${join(directory, 'target')}`
@@ -137,7 +137,7 @@ describe('a snapshot', () => {
   })
 })
 
-test('exceeding the quota raises a cluster-wide NOSPACE alarm, which can be disarmed after space is freed', async () => {
+test('exceeding the quota raises a NOSPACE alarm that blocks writes', async () => {
   using admin = adminOf(member(0).address)
   const fill = concurrently(1_000, 10, (i) => member(2).client.put(`fill/${i}`, 'x'.repeat(20_000)))
   await expect(fill).rejects.toThrow('etcdserver: mvcc: database space exceeded')
@@ -217,7 +217,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
 describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
   const at = (place: number, ...args: string[]) => etcdctl(member(place).address, args)
 
-  test('member add, list, update, promote and remove', async () => {
+  test('manages a learner with the member commands', async () => {
     const added = await at(
       1,
       'member',
@@ -242,7 +242,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     await expect(at(1, 'member', 'remove', id)).rejects.toThrow('etcdserver: member not found')
   })
 
-  test('snapshot save, defrag, alarm list and disarm', async () => {
+  test('runs the snapshot, defrag and alarm commands', async () => {
     const file = join(directory, 'saved.db')
     await at(2, 'snapshot', 'save', file)
     expect(run('status', file)).toMatchObject({ status: 0 })
@@ -258,7 +258,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
     expect(await at(1, 'put', 'a', 'b')).toBe('OK\n')
   })
 
-  test('move-leader, lock and elect', async () => {
+  test('runs the move-leader and lock commands', async () => {
     const all = cluster.members.map(({ address }) => address).join(',')
     const leader = await cluster.leader()
     const other = cluster.members.find((each) => each !== leader) as TestMember

@@ -191,12 +191,15 @@ describe('the console', () => {
     })
   }
 
-  test.each(ROUTES)('$name rejects a malformed body', async ({ name, valid, seed }) => {
-    const isRefused = fc.asyncProperty(malformed(valid), ({ field, value }) =>
-      expectInvalid(name, valid, field, value),
-    )
-    await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
-  })
+  test.each(ROUTES)(
+    'the $name operation rejects a malformed body',
+    async ({ name, valid, seed }) => {
+      const isRefused = fc.asyncProperty(malformed(valid), ({ field, value }) =>
+        expectInvalid(name, valid, field, value),
+      )
+      await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
+    },
+  )
 
   test.each([...COSTLY.keys()])('put rejects %s as a value', (what) =>
     expectInvalid('put', VALID.put, 'value', what),
@@ -208,7 +211,7 @@ describe('the console', () => {
   })
 
   test.each(ROUTES.filter(({ name }) => name !== 'signIn'))(
-    '$name rejects an unauthorised request before reading the body',
+    'the $name operation rejects an unauthenticated request before reading the body',
     async ({ name }) => {
       for (const as of ['', 'guessed.1'])
         expect(await askConsole(name, undefined, as)).toEqual({
@@ -260,7 +263,7 @@ describe('the peer port', () => {
     expect((await askPeer('/hashkv', body)).body).toContain('not a number')
   })
 
-  test('rejects an oversized body, with an etcd error for forwarded requests', async () => {
+  test('rejects an oversized request body', async () => {
     const body = '1'.repeat(64 * 1024 + 1)
     expect(await askPeer('/hashkv', body)).toMatchObject({ status: 413 })
     expect(await askPeer(FORWARDED[0]!, body)).toEqual({

@@ -36,7 +36,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-test('a member runs with environment variables only, logs JSON, and stops on SIGTERM', async () => {
+test('a member can be configured with environment variables only', async () => {
   const lines: LogLine[] = []
   await using member = startMember({
     program: builtProgram('main'),
@@ -76,8 +76,8 @@ test('a blocked log output does not block the member', async () => {
   }
 })
 
-test.each(['before it runs', 'while it runs'])(
-  'a member stops when its parent process exits %s',
+test.each(['before startup', 'after startup'])(
+  'a member stops if its parent process exits (%s)',
   async (when) => {
     const member = spawn(process.execPath, [builtProgram('main')], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
@@ -86,7 +86,7 @@ test.each(['before it runs', 'while it runs'])(
     const exited = new Promise((resolve) => {
       member.once('exit', resolve)
     })
-    if (when === 'while it runs')
+    if (when === 'after startup')
       await new Promise((resolve) => member.stderr?.once('data', resolve))
     member.stderr?.resume()
     member.disconnect()
@@ -112,7 +112,7 @@ test('logs in console format and filters by level', async () => {
   expect(text).toMatch(/^\S+Z WARN {2}unrecognized environment variable ETCD_SOMETHING_NEW\n$/)
 })
 
-test('a member responds to its first client request without a quorum', async () => {
+test('a member serves a serializable request without a quorum', async () => {
   await using cluster = await startCluster({ size: 2 })
   const [first, second] = cluster.members
   await second!.kill()

@@ -126,7 +126,7 @@ function loggedRemoval(member: TestMember): boolean {
 }
 
 describe('membership changes under write load', () => {
-  test('a cluster grows from one to five members and shrinks to three new ones, without losing acknowledged writes', async () => {
+  test('scaling from one to five to three members loses no acknowledged writes', async () => {
     await using cluster = await growing(1)
     const { members } = cluster
     const load = startLoad(members)
@@ -146,7 +146,7 @@ describe('membership changes under write load', () => {
     expect(names.sort()).toEqual(['infra3', 'infra4', 'infra5'])
   })
 
-  test('a failed member is removed and replaced, and cannot rejoin', async () => {
+  test('a failed member cannot rejoin after it is replaced', async () => {
     await using cluster = await growing(3)
     const { members } = cluster
     const load = startLoad(members)
@@ -200,7 +200,7 @@ describe('membership changes under write load', () => {
     await expectAllHold([moved, others[1]], 'key', new Map([['key', 'by two of three']]))
   })
 
-  test('the leader removes itself, and the others continue', async () => {
+  test('the cluster stays available after the leader removes itself', async () => {
     await using cluster = await growing(3)
     const { members } = cluster
     const leader = await leaderOf(members)
@@ -215,7 +215,7 @@ describe('membership changes under write load', () => {
 })
 
 describe('a learner', () => {
-  test('does not vote, can be promoted once caught up, and is limited to one per cluster', async () => {
+  test('can be promoted after it catches up', async () => {
     await using cluster = await growing(3, ['--snapshot-count=50', '--snapshot-catchup-entries=5'])
     const { members } = cluster
     const [first, second] = members as [TestMember, TestMember]
@@ -242,7 +242,7 @@ describe('a learner', () => {
     await expectAllHold(members, 'a', new Map([['a', 'b']]))
   })
 
-  test('can be removed but not promoted before it starts', async () => {
+  test('cannot be promoted before it has started', async () => {
     await using cluster = await growing(1)
     const [first] = cluster.members as [TestMember]
     await concurrently(50, 10, (i) => first.client.put(`old/${i}`, 'x'))
@@ -329,7 +329,7 @@ describe('startup checks for a member without data', () => {
     )
   })
 
-  test('a joined member keeps its identity after a restart, regardless of its flags', async () => {
+  test('a member that joined the cluster ignores --initial-cluster-state on restart', async () => {
     await using cluster = await growing(1)
     const member = await cluster.grow()
     await member.client.put('a', '1')
@@ -371,7 +371,7 @@ test('a member keeps its data, ID and attributes when its address changes', asyn
   await expectAllHold(members, 'moved', new Map([['moved', 'yes']]))
 })
 
-test("a member's address is updated while another member is down, without blocking writes", async () => {
+test('updating a peer URL does not block writes while another member is down', async () => {
   await using cluster = await growing(3)
   const { members } = cluster
   const leader = await leaderOf(members)

@@ -11,7 +11,7 @@ import { commandsOf, shell } from './guides/guide.ts'
 import { builtProgram } from './members.ts'
 
 test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
-  'every command works as documented',
+  'the commands in the migration guide work as documented',
   async () => {
     const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
     const ports = await freePorts(8)

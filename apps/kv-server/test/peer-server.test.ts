@@ -20,7 +20,7 @@ async function listen(peers: PeerServer): Promise<number> {
 test.each([
   ['header', 'POST /forward/x HTTP/1.1\r\nContent-Le'],
   ['body', 'POST /hash HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n1'],
-])('an incomplete %s times out', async (_half, request) => {
+])('times out a request with an incomplete %s', async (_half, request) => {
   const limits = { headersTimeout: 50, requestTimeout: 60, connectionsCheckingInterval: 10 }
   const socket = connect(await listen(peerServer(limits)), '127.0.0.1')
   socket.on('error', () => {})
@@ -33,7 +33,7 @@ test.each([
   expect(answer).toMatch(/^HTTP\/1.1 (408|503)/)
 })
 
-test('limits concurrent hash computations and skips requests from disconnected members', async () => {
+test('limits the number of concurrent hash requests', async () => {
   const running: { readonly cancelled: boolean }[] = []
   const hashKv = (_revision: number, call: { readonly cancelled: boolean }) =>
     new Promise(() => running.push(call))

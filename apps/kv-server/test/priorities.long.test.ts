@@ -3,7 +3,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { SHORT_TIMEOUTS, startCluster } from './members.ts'
 
-test('leadership avoids the priority-0 member and returns to the highest-priority member, with no failed writes', async () => {
+test('leadership moves to the available member with the highest priority', async () => {
   const priorities = [0, 1, 2]
   await using cluster = await startCluster({
     flags: SHORT_TIMEOUTS,

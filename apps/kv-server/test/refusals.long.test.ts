@@ -139,7 +139,7 @@ describe('startup errors', () => {
     )
   })
 
-  test('a member with a missing or empty log does not start, and must be replaced', async () => {
+  test('fails if the Raft log is missing', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
     const id = await fetchMemberId(member.client)

@@ -50,7 +50,7 @@ test('generates compatibility fixtures for future versions', async () => {
 })
 
 describe.each(ofMembers.releases())('data written by %s', (release) => {
-  test('opens intact and accepts writes', async () => {
+  test('can be opened without data loss', async () => {
     const written = await ofMembers.unpack(release, { into: directory })
     const plan = await planOne()
     await using member = await start(plan)
@@ -60,7 +60,7 @@ describe.each(ofMembers.releases())('data written by %s', (release) => {
     expect(await inventory(member.address)).toEqual(written)
   })
 
-  test('is restored from the backup', async () => {
+  test('can be restored from a snapshot file', async () => {
     const written = await ofMembers.unpack(release, { into: directory })
     await rm(join(directory, 'infra1'), { recursive: true })
     const plan = await planOne()
@@ -74,7 +74,7 @@ describe.each(ofMembers.releases())('data written by %s', (release) => {
   })
 })
 
-describe('the target of an unfinished migration', () => {
+describe('upgrading during an unfinished migration', () => {
   const migrate = (...args: string[]) =>
     promisify(execFile)(process.execPath, [builtProgram('main'), 'migrate', ...args])
 
@@ -87,7 +87,7 @@ describe('the target of an unfinished migration', () => {
     )
   }
 
-  test('is saved as a fixture by this version', async () => {
+  test('generates a compatibility fixture for future versions', async () => {
     await using old = await startServer({ listen: ['127.0.0.1:0'] })
     const from = `--from=${old.addresses[0]}`
     for (const key of ['copied', 'deleted']) await old.client.put(key, '1')
@@ -104,7 +104,7 @@ describe('the target of an unfinished migration', () => {
   })
 
   test.each(ofMoves.releases())(
-    'keeps its keys and still requires --finish after an upgrade from %s',
+    'preserves the migration state written by release %s',
     async (release) => {
       const written = await ofMoves.unpack(release, { into: directory })
       await using member = await start(await planOne())

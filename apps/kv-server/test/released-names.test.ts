@@ -58,7 +58,7 @@ async function unknown(
   return all.filter((_, i) => answers[i])
 }
 
-test('every flag and its environment variable are accepted', async () => {
+test('all released flags and environment variables are still accepted', async () => {
   const messageOf = (flag: string): string => {
     try {
       const line = parseCommandLine([flag], { [toVariableName(flag.slice('--'.length))]: '' })
@@ -72,7 +72,7 @@ test('every flag and its environment variable are accepted', async () => {
   expect(await unknown('flag', (flag) => Promise.resolve(isUnknown(flag)))).toEqual([])
 })
 
-test('every HTTP route exists', async () => {
+test('all released HTTP routes still exist', async () => {
   const { clientPort, peerPort } = member.plan
   const missing = (port: number) => async (path: string) => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`)
@@ -86,7 +86,7 @@ test('every HTTP route exists', async () => {
   expect(await unknown('json', missing(clientPort))).toEqual([])
 })
 
-test('every gRPC method exists', async () => {
+test('all released gRPC methods still exist', async () => {
   const client = new Client(member.address, credentials.createInsecure())
   const same = (bytes: Buffer): Buffer => bytes
   const isMissing = (path: string): Promise<boolean> =>
@@ -105,11 +105,11 @@ test('every gRPC method exists', async () => {
   }
 })
 
-test('every metric exists', async () => {
+test('all released metrics still exist', async () => {
   const present = await metrics()
   expect(await unknown('metric', async (name) => !present.includes(name))).toEqual([])
 })
 
-test('every command exists', async () => {
+test('all released commands still exist', async () => {
   expect(await unknown('command', async (name) => !COMMANDS.has(name))).toEqual([])
 })

@@ -4,7 +4,7 @@ import { type ConnectionFlags, readClientOptions } from '../src/client/connectio
 import { loadAccess } from '../src/tools/migrate/operator/access.ts'
 import { Authority } from './authority.ts'
 
-test('client commands and both sides of a migration connect with a renewed certificate', async () => {
+test('the client and migrate commands reload a renewed certificate', async () => {
   using authority = new Authority()
   const { certFile: cert, keyFile: key } = authority.issue({ commonName: 'client' })
   const url = 'https://127.0.0.1:1'

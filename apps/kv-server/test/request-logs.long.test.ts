@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { startCluster } from './members.ts'
 
-test('API and console requests are logged only by the member that receives them, and flushed on exit', async () => {
+test('only the member that receives a request writes it to the audit log', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const pathOf = (place: number): string => join(directory, `${place}.log`)

@@ -70,7 +70,7 @@ function restoredOf({ plan }: TestMember): string {
 }
 
 describe('restore with only --data-dir', () => {
-  test('a member starts with its previous flags, and restarts', async () => {
+  test('a restored member starts with its original flags', async () => {
     await using cluster = await planned(1)
     const [member] = cluster.members as [TestMember]
     const { stderr } = coracle('--data-dir', restoredOf(member), 'snapshot', 'restore', file)
@@ -155,7 +155,7 @@ describe('restore with member names and URLs', () => {
     await start(cluster)
   })
 
-  test('a restored member cannot rejoin a running cluster, because it lost its votes', async () => {
+  test('a restored member cannot rejoin its original cluster', async () => {
     await using cluster = await startCluster()
     const [member] = cluster.members as [TestMember]
     await member.kill()
@@ -169,10 +169,10 @@ describe('restore with member names and URLs', () => {
 
 test.each([
   ['an older snapshot', 'tcp', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
-  ['an older snapshot, and no names', 'tcp', /^--name=/],
+  ['an older snapshot and no --initial-cluster', 'tcp', /^--name=/],
   ['no snapshot', 'grpc', /^--(?:name|initial-cluster|initial-advertise-peer-urls)=/],
 ])(
-  'a three-member cluster rejects a member restored with %s (%s transport)',
+  'a restored cluster rejects a member that has %s (%s transport)',
   async (what, transport, given) => {
     await using cluster = await planned(3)
     const [odd, ...others] = cluster.members as [TestMember, TestMember, TestMember]

@@ -10,7 +10,7 @@ import { builtProgram, createCluster, startCluster, type TestMember } from './me
 import { type Notice, NotifySocket } from './notify-socket.ts'
 
 test.runIf(process.platform === 'linux').each(['in the file system', 'with an abstract name'])(
-  'systemd is notified of readiness and shutdown by the main process: %s',
+  'notifies systemd of readiness and shutdown through a socket %s',
   async (kind) => {
     await using cluster = await createCluster({ size: 1 })
     const [{ flags, process: first }] = cluster.members as [TestMember]
@@ -58,23 +58,20 @@ test.runIf(process.platform === 'linux')(
 test.each([
   ['is', /^<2>\{"level":"fatal"/m],
   ['is not', /^\{"level":"fatal"/m],
-])(
-  'adds syslog priority prefixes only when logging to journald (stderr %s the journal)',
-  async (is, line) => {
-    await using cluster = await startCluster({ size: 1 })
-    const [{ flags }] = cluster.members as [TestMember]
-    const path = join(cluster.directory, 'journal')
-    const journal = await open(path, 'w')
-    const { dev, ino } = await journal.stat({ bigint: true })
-    // Start a second process on the same data directory, so that it logs a fatal error.
-    spawnSync(process.execPath, [builtProgram('main'), ...flags], {
-      env: { ...process.env, JOURNAL_STREAM: `${dev}:${is === 'is' ? ino : 0}` },
-      stdio: ['ignore', 'ignore', journal.fd],
-    })
-    await journal.close()
-    expect(await readFile(path, 'utf8')).toMatch(line)
-  },
-)
+])('adds syslog prefixes only for journald (case: stderr %s the journal)', async (is, line) => {
+  await using cluster = await startCluster({ size: 1 })
+  const [{ flags }] = cluster.members as [TestMember]
+  const path = join(cluster.directory, 'journal')
+  const journal = await open(path, 'w')
+  const { dev, ino } = await journal.stat({ bigint: true })
+  // Start a second process on the same data directory, so that it logs a fatal error.
+  spawnSync(process.execPath, [builtProgram('main'), ...flags], {
+    env: { ...process.env, JOURNAL_STREAM: `${dev}:${is === 'is' ? ino : 0}` },
+    stdio: ['ignore', 'ignore', journal.fd],
+  })
+  await journal.close()
+  expect(await readFile(path, 'utf8')).toMatch(line)
+})
 
 test('a member logs a warning and keeps serving if notification fails', async () => {
   await using cluster = await createCluster({ size: 1 })
@@ -106,7 +103,7 @@ test.runIf(isInstalled('systemd-analyze')).for(['coracle.service', 'coracle-back
   },
 )
 
-test('the unit allows V8 memory protection keys and does not kill the member on a blocked system call', async () => {
+test('the systemd unit has a system call filter that is compatible with V8', async () => {
   const unit = await readFile(join(import.meta.dirname, '../deploy/coracle.service'), 'utf8')
   expect(unit).toMatch(/^SystemCallFilter=.* @pkey$/m)
   expect(unit).toMatch(/^SystemCallErrorNumber=EPERM$/m)

@@ -84,7 +84,7 @@ describe('a member with a full disk', () => {
     return { member, acknowledged, makeSpace: () => rm(marker) }
   }
 
-  test('reports the error, serves reads and recovers when space is freed', async () => {
+  test('keeps serving reads and recovers when space is freed', async () => {
     await using cluster = await startCluster({ size: 1 })
     const { member, acknowledged, makeSpace } = await fillDisk(cluster)
     await member.logged(({ level, msg }) => level === 'error' && msg.includes('the disk is full'))
@@ -107,7 +107,7 @@ describe('a member with a full disk', () => {
   })
 })
 
-test('a background fsync failure stops the member and reports the file, without data loss', async () => {
+test('a background fsync failure stops the member without data loss', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   const fixture = new URL('failing-sync.fixture.js', import.meta.url).href
@@ -123,7 +123,7 @@ test('a background fsync failure stops the member and reports the file, without 
   await expectAllHold([member], 'key/', acknowledged)
 })
 
-test('a member stops and reports a corrupt file, and `repair` fixes it', async () => {
+test('`coracle repair` fixes a member with a corrupted state file', async () => {
   await using cluster = await startCluster({ flags: ['--snapshot-catchup-entries=5'] })
   const [damaged, other] = cluster.members as [TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)
@@ -155,7 +155,7 @@ test('a member stops and reports a corrupt file, and `repair` fixes it', async (
   await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
 })
 
-test('repair reports a corrupt source member, and supports a state directory on a separate volume', async () => {
+test('`coracle repair` fails if the source member is also corrupted', async () => {
   await using cluster = await startCluster()
   const [member, damaged, sound] = cluster.members as [TestMember, TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)
@@ -181,7 +181,7 @@ test('repair reports a corrupt source member, and supports a state directory on 
   await expectAllHold([member, sound], 'key/', acknowledged)
 })
 
-test('with auth enabled and no peer certificates, repair requires the root password but no quorum', async () => {
+test('`coracle repair` requires the root password if authentication is enabled', async () => {
   await using cluster = await startCluster({ size: 2, flags: ['--bcrypt-cost=4'] })
   const [member, source] = cluster.members as [TestMember, TestMember]
   for (const name of ['root', 'guest'])

@@ -17,7 +17,7 @@ test.each([
   { load: 0.05, share: 0.5 },
   { load: 0, share: 0.8 },
 ])(
-  'background work runs for $share of the time when event loop utilisation is $load',
+  'background work gets a time share of $share at a client load of $load',
   async ({ load, share }) => {
     const { times, throttle } = loopUnder(load)
     const workMs = 50_000

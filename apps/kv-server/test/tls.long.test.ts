@@ -243,7 +243,7 @@ describe('certificates on disk', () => {
   test.each([
     ['missing', '/nowhere.pem', /^\/nowhere\.pem cannot be read: ENOENT/],
     ['no certificates', null, /contains no certificate; see --cert-file/],
-  ])('fail startup with a one-line error and exit code 1 if they are %s', async (_, path, why) => {
+  ])('cause a startup error if they are invalid (%s)', async (_, path, why) => {
     const { keyFile } = authority.issue({ as: 'bad' })
     const certFile = path ?? authority.write('empty.pem', 'nothing')
     await using cluster = await createCluster({
@@ -257,7 +257,7 @@ describe('certificates on disk', () => {
 })
 
 describe('TLS clients', () => {
-  test('can use separate listeners from plaintext clients, and separate HTTP and gRPC ports', async () => {
+  test('can connect while another port serves plaintext', async () => {
     const { certFile, keyFile } = authority.issue({ as: 'mixed' })
     const [plain = 0, http = 0] = await freePorts(2)
     await using cluster = await startCluster({
@@ -324,7 +324,7 @@ describe('TLS clients', () => {
   })
 })
 
-test('rejects only revoked client certificates, even if the CRL has expired', async () => {
+test('keeps using a CRL after it expires', async () => {
   const lost = authority.issue({ commonName: 'lost', hosts: [] })
   const kept = authority.issue({ commonName: 'kept', hosts: [] })
   const old = { nextUpdate: new Date(Date.now() - 3_600_000) }

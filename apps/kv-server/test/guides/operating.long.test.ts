@@ -66,13 +66,13 @@ describe.runIf(hasTools)('operations guides', () => {
     await own.run(connect)
   })
 
-  test('deployment: restricts a user to a prefix', async () => {
+  test('the deployment guide creates a user who is restricted to a prefix', async () => {
     await own.run(addUsers)
     expect(await own.run(putAsApp)).toBe('OK\n')
     await expect(own.run(putAsApp?.replace('app/', 'other/'))).rejects.toThrow('permission denied')
   })
 
-  test('deployment: renews certificates without a restart', async () => {
+  test('the deployment guide renews certificates without a restart', async () => {
     const served = (host: number): Promise<string> =>
       own.run(`openssl s_client -connect 10.0.0.${host}:2379 -cert root.crt -key root.key |
         openssl x509 | cmp - ${'abc'[host - 1]}/server.crt`)
@@ -83,7 +83,7 @@ describe.runIf(hasTools)('operations guides', () => {
     expect(await greetingAt(1)).toBe('hello\n')
   })
 
-  test('monitoring and troubleshooting: all documented metrics exist', async () => {
+  test('all metrics in the monitoring and troubleshooting guides exist', async () => {
     await a.run(`echo ETCD_AUDIT_LOG_PATH=/var/lib/coracle/audit.log >> /etc/coracle.env
 systemctl restart coracle
 `)
@@ -93,7 +93,7 @@ systemctl restart coracle
       expect(metrics).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
   })
 
-  test('disks: compacts history and repairs lost state', async () => {
+  test('the disk guide compacts the history and repairs a member', async () => {
     const [usage, makeRoom, repair, compare] = blocksOf('operate/disk')
     expect(await own.run(usage)).toContain('app/')
     expect(await own.run(makeRoom)).toContain('compacted revision 2')
@@ -104,14 +104,14 @@ systemctl restart coracle
     expect(await own.run(compare)).toMatch(/, (\d+)\b.*\n.*, \1\b.*\n.*, \1\b/)
   })
 
-  test('upgrade: preserves the data', async () => {
+  test('the upgrade guide preserves the data', async () => {
     const [prepare, restart] = blocksOf('operate/upgrade')
     await own.run(prepare)
     await c.run(restart)
     expect(await greetingAt(3)).toBe('hello\n')
   })
 
-  test('Kubernetes: raises the quota', async () => {
+  test('the Kubernetes guide raises the storage quota', async () => {
     const [configure, usage] = blocksOf('operate/kubernetes').slice(-2)
     await c.run(configure)
     const metrics = await (await fetch(own.here('http://10.0.0.3:2381/metrics'))).text()
@@ -119,14 +119,14 @@ systemctl restart coracle
     expect(await own.run(`coracle put /registry/pods/a b\n${usage}`)).toContain('/registry/pods/')
   })
 
-  test('member replacement: results in three voters', async () => {
+  test('the member replacement guide replaces a failed voter', async () => {
     await c.kill()
     await repeat(remove)
     await addC()
     expect((await own.run('coracle member list')).match(/, started, .*, false$/gm)).toHaveLength(3)
   })
 
-  test('quorum loss: saves a backup and rebuilds the cluster from the surviving member', async () => {
+  test('the quorum loss guide rebuilds the cluster from one member', async () => {
     await Promise.all([b.kill(), c.kill()])
     await own.run(save)
     await a.run(blocksOf('operate/lost-quorum')[0])
@@ -136,7 +136,7 @@ systemctl restart coracle
     expect(await greetingAt(3)).toBe('again\n')
   })
 
-  test('backup: restores the old value at a higher revision', async () => {
+  test('the backup guide restores the cluster from a snapshot', async () => {
     await onEach(stop)
     for (const [, member] of members) await copy('backup.db', member)
     await onEach(restore)
@@ -144,7 +144,7 @@ systemctl restart coracle
     expect(await own.run('coracle get any -w fields')).toMatch(/"Revision" : 10{8}\d/)
   })
 
-  test('recovery: rebuilds a cluster from a corrupt data directory', async () => {
+  test('the recovery guide rebuilds the cluster from a corrupted data directory', async () => {
     const [examine, salvage] = blocksOf('operate/recovery')
     await onEach(stop)
     await a.run('rm /var/lib/coracle/data/state/index-*')
@@ -159,7 +159,7 @@ test('the monitoring guide documents every alert', () => {
   expect(pageOf('operate/monitoring').match(/Coracle[A-Z]\w+/g)).toEqual(rules.match(/Coracle\w+/g))
 })
 
-test.runIf(isInstalled('promtool'))('promtool accepts the rules, and each one fires', async () => {
+test.runIf(isInstalled('promtool'))('the alerting rules pass their promtool tests', async () => {
   await cp(ALERTS, join(directory, 'alerts.yml'))
   await writeFile(join(directory, 'prometheus.yml'), blocksOf('operate/monitoring', 'yaml'))
   expect(await shell(blocksOf('operate/monitoring')[0]!, directory)).toContain('16 rules found')

@@ -95,7 +95,7 @@ async function move(old: Side, next: Side): Promise<string[]> {
   return both
 }
 
-test('a migration with authentication cannot finish until the source is stopped', async () => {
+test('--finish fails until the source cluster is stopped', async () => {
   await using old = await coracle()
   await old.client.users.add({ name: 'root', password: 'secret' })
   await old.client.users.grantRole({ user: 'root', role: 'root' })
@@ -116,7 +116,7 @@ test('a migration with authentication cannot finish until the source is stopped'
   await clone.client.put('without --follow', 'a copy accepts writes')
 })
 
-test('a failed copy leaves no directory behind', async () => {
+test('removes the new data directory if copying the cluster fails', async () => {
   const [port] = await freePorts(1)
   await expect(
     migrate(`--from=127.0.0.1:${port}`, `--data-dir=${directory}/new`),

@@ -10,7 +10,7 @@ import { say } from '../../src/tools/migrate/operator/say.ts'
 
 vi.mock('../../src/tools/migrate/operator/say.ts')
 
-test('a copy locks its data directory against concurrent restores', async () => {
+test('locks the data directory while copying a cluster', async () => {
   const parent = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(parent, { recursive: true, force: true }))
   const copy = (from: string): Promise<number> =>

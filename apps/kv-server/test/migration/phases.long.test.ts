@@ -128,7 +128,7 @@ test('rerunning the command does not recreate a lease removed on the target', as
 })
 
 describe('impact on client latency', () => {
-  test('avoids hashing the source or requesting large responses', async () => {
+  test('compares the clusters in small pages instead of using HashKV', async () => {
     for (const { client } of [old, next]) {
       if (client === next.client) await client.put('key', 'value')
       await putMany(client, 600, (i) => ({ put: `a small/${i}` }))
@@ -143,7 +143,7 @@ describe('impact on client latency', () => {
     expect(Math.max(...sizes)).toBeLessThan(5 << 20)
   })
 
-  test('listing leases does not block clients after switchover', async () => {
+  test('prints the new endpoints before the final lease sync', async () => {
     const lists = [clusters.source, clusters.target].map(({ client }) =>
       vi.spyOn(client.leases, 'list'),
     )
@@ -163,7 +163,7 @@ describe('impact on client latency', () => {
     expect(invocationCallOrder[0]).toBeLessThan(listedAt)
   })
 
-  test('does not renew all copied leases in a single log entry', async () => {
+  test('splits the renewal of many leases across several log entries', async () => {
     await move()
     const granted = Array.from({ length: 3_000 }, (_, i) => ({ id: BigInt(i + 1), ttl: 600 }))
     await clusters.target.apply({ granted }, signal)
@@ -180,7 +180,7 @@ describe('switchover', () => {
     expect(await writable()).toEqual(['new'])
   })
 
-  test('rolls back if the switchover request is delayed, and rejects the request when it arrives', async () => {
+  test('rejects a delayed switchover request after a rollback', async () => {
     let late!: () => Promise<unknown>
     await expect(move(atSwitch((send) => Promise.resolve((late = send))))).rejects.toThrow(
       'clients continue at the old',
@@ -189,7 +189,7 @@ describe('switchover', () => {
     expect(await writable()).toEqual(['old'])
   })
 
-  test('rolls back if the request to block writes on the source gets no response', async () => {
+  test('rolls back if making the source read-only times out', async () => {
     const { raw } = clusters.source.client
     const call = raw.call.bind(raw)
     raw.call = async (path, request, options) => {
@@ -204,16 +204,13 @@ describe('switchover', () => {
   test.each([
     ['completed', () => move(), 'new'],
     ['aborted', () => abort(clusters), 'old'],
-  ])(
-    'is %s by the next run if interrupted while the source is read-only',
-    async (_, command, side) => {
-      await expect(move(atSwitch(() => clusters.target.client.close()))).rejects.toThrow('--abort')
-      expect(await writable()).toEqual([])
-      clusters = { ...clusters, target: await connectTarget(accessOf(next)) }
-      await command()
-      expect(await writable()).toEqual([side])
-    },
-  )
+  ])('can be %s after an interruption', async (_, command, side) => {
+    await expect(move(atSwitch(() => clusters.target.client.close()))).rejects.toThrow('--abort')
+    expect(await writable()).toEqual([])
+    clusters = { ...clusters, target: await connectTarget(accessOf(next)) }
+    await command()
+    expect(await writable()).toEqual([side])
+  })
 
   test('can be aborted until a client writes to the new cluster', async () => {
     await move()
@@ -225,13 +222,13 @@ describe('switchover', () => {
     expect(await writable()).toEqual(['new'])
   })
 
-  test('reports a manually cleared alarm', async () => {
+  test("reports split brain if the source cluster's alarm was disarmed manually", async () => {
     await move()
     for (const alarm of await old.client.alarms.list()) await old.client.alarms.disarm(alarm)
     await expect(move()).rejects.toThrow('both clusters accept writes')
   })
 
-  test('can proceed if the source is lost', async () => {
+  test('can be forced if the source cluster is down', async () => {
     await follow(clusters, await clusters.target.state())
     await expect(finish(clusters.target, null)).rejects.toThrow('has not switched')
     await expect(release(clusters.target, accessOf(next))).rejects.toThrow('is not lost')
@@ -242,8 +239,8 @@ describe('switchover', () => {
   })
 })
 
-describe('fails without making changes', () => {
-  test('if the target has different data', async () => {
+describe('migration preflight checks', () => {
+  test('reject a target with different data', async () => {
     await next.client.put('key', 'other')
     await expect(move()).rejects.toThrow("'key' has another value")
     await next.client.put('key', 'more')
@@ -251,7 +248,7 @@ describe('fails without making changes', () => {
     expect(await writable()).toEqual(['old', 'new'])
   })
 
-  test('if the source and target are swapped or identical', async () => {
+  test('reject swapped or identical clusters', async () => {
     await using target = await connectTarget(accessOf(old))
     await expect(fetchMigrationStatus({ ...clusters, target })).rejects.toThrow('the same cluster')
     await follow(clusters, await clusters.target.state())
@@ -265,13 +262,13 @@ describe('fails without making changes', () => {
   })
 })
 
-test('comparing the clusters long after switchover does not advise discarding the target cluster', async () => {
+test('the comparison error warns that clients may already use the new cluster', async () => {
   await move()
   await next.client.compact((await next.client.put('key', 'new')).revision)
   await expect(compareKeys(clusters, signal)).rejects.toThrow('Unless clients have moved')
 })
 
-test('a comparison ignores compactions, and names the first key that differs', async () => {
+test('the comparison reports the first key that differs', async () => {
   await next.client.put('key', 'another history')
   for (const { client } of [old, next]) {
     await client.delete('key')

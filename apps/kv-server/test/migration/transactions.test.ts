@@ -17,7 +17,7 @@ test.each([
   ['-x -y +x +a', 4],
   ['-x +x -x +a', 3],
 ])(
-  'revisions %s are pipelined as %i transactions, which apply in order even if they arrive out of order',
+  'pipelined transactions never apply out of order (history: %s, transactions: %i)',
   async (history, length) => {
     await using server = await startServer()
     const { client } = server
