@@ -12,11 +12,13 @@ const MAX_KEY_LENGTH = 65_536
 const MAX_NAME_LENGTH = 4_096
 
 const text = (maxLength: number) =>
-  z.string('must be text').check(z.maxLength(maxLength, `has more than ${maxLength} characters`))
+  z
+    .string('must be a string')
+    .check(z.maxLength(maxLength, `has more than ${maxLength} characters`))
 const object = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
   z.object(shape, 'must be an object')
 
-const WHOLE = 'must be a whole number that is not negative'
+const WHOLE = 'must be a non-negative integer'
 const whole = z.int(WHOLE).check(z.nonnegative(WHOLE))
 const HEX = 'must be up to 16 hexadecimal digits'
 const id = z.string(HEX).check(z.regex(/^[\da-f]{1,16}$/i, HEX))
@@ -41,7 +43,10 @@ export const REQUESTS = {
 
   cluster: nothing,
   moveLeader: object({ id }),
-  disarm: object({ memberId: id, type: z.enum(['NOSPACE', 'CORRUPT'], 'must name an alarm') }),
+  disarm: object({
+    memberId: id,
+    type: z.enum(['NOSPACE', 'CORRUPT'], 'must be NOSPACE or CORRUPT'),
+  }),
   /**
    * Starts a backup and returns a relative, single-use download URL that expires within seconds.
    */
@@ -91,7 +96,7 @@ export const REQUESTS = {
   jobs: object({
     database,
     queue: word,
-    state: z.enum(['waiting', 'running', 'dead'], 'must be the state of a job'),
+    state: z.enum(['waiting', 'running', 'dead'], 'must be waiting, running or dead'),
     after,
   }),
   changeDeadJob: object({ database, queue: word, verb: deadVerb, id: name }),

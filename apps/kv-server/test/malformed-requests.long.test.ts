@@ -207,7 +207,7 @@ describe('the console', () => {
 
   test('the error lists every invalid field', async () => {
     const { body } = await askConsole('children', '{"prefix":"","range":{"to":1}}', token)
-    expect(body).toContain('from must be text; range.to must be text.')
+    expect(body).toContain('from must be a string; range.to must be a string.')
   })
 
   test.each(ROUTES.filter(({ name }) => name !== 'signIn'))(

@@ -26,7 +26,7 @@ export function ClusterView({ cluster: query }: { cluster: Query<Cluster> }) {
           Backup
         </button>
       </Heading>
-      <Loaded query={query} denied="This server tells its status only to the role root.">
+      <Loaded query={query} denied="Viewing the cluster status requires the root role.">
         {(cluster) => (
           <>
             {!query.error && <Findings cluster={cluster} />}
@@ -124,10 +124,10 @@ function Alarms({ cluster }: { cluster: Cluster }) {
 
 function Requests() {
   return (
-    <Card title="Requests per second" aside={<a href={hrefOf('activity')}>Who sends them</a>}>
+    <Card title="Requests per second" aside={<a href={hrefOf('activity')}>View by client</a>}>
       <Loaded
         query={useQuery('activity', {}, { everyMs: 5_000 })}
-        denied="Statistics need the role root."
+        denied="Viewing statistics requires the root role."
       >
         {(activity) => <RatesChart activity={activity} />}
       </Loaded>

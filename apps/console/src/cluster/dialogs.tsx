@@ -6,10 +6,10 @@ export function MoveLeaderDialog({ member: { id, name } }: { member: Member }) {
   return (
     <Dialog
       title={`Make ${name} the leader?`}
-      confirm="Move the leader"
+      confirm="Transfer leadership"
       action={() => request('moveLeader', { id })}
     >
-      <p>The leader brings {name} up to date and hands over. Writes pause for a moment.</p>
+      <p>Leadership is transferred once {name} has caught up. Writes pause briefly.</p>
     </Dialog>
   )
 }
@@ -17,22 +17,22 @@ export function MoveLeaderDialog({ member: { id, name } }: { member: Member }) {
 export function DisarmDialog({ alarm, name }: { alarm: Alarm; name: string }) {
   return (
     <Dialog
-      title={`Disarm ${alarm.type} of ${name}?`}
+      title={`Disarm the ${alarm.type} alarm raised by ${name}?`}
       confirm="Disarm"
       isDestructive={alarm.type === 'CORRUPT'}
       action={() => request('disarm', alarm)}
     >
-      <p>Without alarms, the cluster accepts writes again. {riskOf(alarm, name)}</p>
+      <p>The cluster accepts writes again once all alarms are cleared. {riskOf(alarm, name)}</p>
     </Dialog>
   )
 }
 
 function riskOf({ type, isFreeze }: Alarm, name: string): string {
   if (isFreeze)
-    return 'If the move has switched already, both clusters then accept writes, and their data diverges.'
+    return 'If the migration has already switched over, both clusters then accept writes, and their data diverges.'
   return type === 'CORRUPT'
-    ? `Unless ${name} was replaced, it may serve wrong data.`
-    : 'Unless space was freed, the alarm returns.'
+    ? `Unless ${name} was replaced, it may serve corrupted data.`
+    : 'Unless space was freed, the alarm is raised again.'
 }
 
 export function BackupDialog() {
@@ -43,7 +43,7 @@ export function BackupDialog() {
   return (
     <Dialog title="Download a backup" confirm="Download" action={download}>
       <p>
-        The file holds all keys, values and users, unencrypted. It is an etcd snapshot, for{' '}
+        The file contains all keys, values and users, unencrypted. It is an etcd snapshot, for{' '}
         <code>coracle snapshot restore</code> or <code>etcdutl</code>.
       </p>
     </Dialog>

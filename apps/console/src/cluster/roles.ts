@@ -9,7 +9,7 @@ export function leaderOf({ members, leaderId }: Cluster): Member | undefined {
 }
 
 export function roleOf({ leaderId }: Cluster, { id, status, isLearner }: Member) {
-  if (status === null) return { role: 'No answer', tone: 'critical' } as const
+  if (status === null) return { role: 'Unreachable', tone: 'critical' } as const
   if (status.leaderId === null) return { role: 'No leader', tone: 'warning' } as const
   if (id === leaderId) return { role: 'Leader', tone: 'accent' } as const
   return { role: isLearner ? 'Learner' : 'Follower', tone: 'ok' } as const

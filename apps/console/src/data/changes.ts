@@ -47,7 +47,7 @@ async function follow(request: RequestOf<'changes'>, abort: AbortSignal): Promis
   reportChanges(null)
   for (let rest = ''; ;) {
     const text = (await reader?.read())?.value
-    if (text === undefined) throw new RequestError('unavailable', 'The watch has ended.')
+    if (text === undefined) throw new RequestError('unavailable', 'The watch was closed.')
     const lines = (rest + text).split('\n')
     rest = lines.pop() ?? ''
     for (const line of lines) {

@@ -31,5 +31,5 @@ export function ago(ms: number): string {
 }
 
 export function keyRange({ from = '', to }: KeyRange): string {
-  return to === undefined ? `from ${from} on` : `from ${from} to before ${to}`
+  return to === undefined ? `from ${from} onwards` : `from ${from} to ${to} (exclusive)`
 }

@@ -14,7 +14,7 @@ export class RequestError extends Error {
   static of(error: unknown): RequestError {
     return error instanceof RequestError
       ? error
-      : new RequestError('disconnected', 'The server does not answer.')
+      : new RequestError('disconnected', 'The server is not responding.')
   }
 
   /**
@@ -34,10 +34,10 @@ export class RequestError extends Error {
       .slice(0, MAX_CAUSE_LENGTH)
     const answer = `HTTP ${status}${cause ? `: ${cause}` : ''}`
     return status >= 500
-      ? new RequestError('disconnected', `The server does not answer (${answer}).`)
+      ? new RequestError('disconnected', `The server is not responding (${answer}).`)
       : new RequestError(
           'refused',
-          `A proxy or the server refused the request before it reached the cluster (${answer}).`,
+          `A proxy or the server rejected the request before it reached the cluster (${answer}).`,
         )
   }
 

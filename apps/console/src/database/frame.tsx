@@ -69,8 +69,9 @@ export function Frame<Item extends { name: string }>(props: FrameProps<Item>) {
               <p>
                 {isComplete
                   ? 'A database without indexes is found only while it is in use.'
-                  : 'The search has not covered all keys.'}{' '}
-                Enter the <code>prefix</code> that the service gives to <code>database()</code>.
+                  : 'The search did not cover all keys.'}{' '}
+                Enter the <code>prefix</code> that your application passes to{' '}
+                <code>database()</code>.
               </p>
               <PrefixForm choose={choose} />
             </Empty>
@@ -114,7 +115,7 @@ function Database<Item extends { name: string }>(props: FrameProps<Item> & { dat
         const { name = items[0]?.name } = route.value
         const chosen = items.find((item) => item.name === name)
         const missing = (
-          <Empty icon={view} title={name ? `Nothing is stored as ${name}` : `No ${view}`}>
+          <Empty icon={view} title={name ? `${name} was not found` : `No ${view}`}>
             {props.none}
           </Empty>
         )
@@ -122,7 +123,9 @@ function Database<Item extends { name: string }>(props: FrameProps<Item> & { dat
         return (
           <>
             {!contents.isComplete && (
-              <Notice tone="warning">This prefix has more than can be listed.</Notice>
+              <Notice tone="warning">
+                The list is truncated, because this prefix has too many entries.
+              </Notice>
             )}
             <div class="database">
               <nav class="card names" aria-label={title}>
@@ -152,7 +155,7 @@ export function Obstacle({ reason }: { reason: string | null }) {
   if (reason === null) return null
   return (
     <Notice tone="warning">
-      <strong>Nothing can be changed here,</strong> because {reason}.
+      <strong>Editing is disabled,</strong> because {reason}.
     </Notice>
   )
 }

@@ -26,7 +26,7 @@ export function useConflict(key: Key, pair: Pair | undefined) {
   return {
     guarded,
     confirmation: {
-      confirm: hasConflict ? 'Save mine anyway' : 'Save',
+      confirm: hasConflict ? 'Overwrite' : 'Save',
       isDestructive: hasConflict,
     },
     conflict: pair && hasConflict && <Theirs before={pair} theirs={theirs} />,
@@ -34,10 +34,11 @@ export function useConflict(key: Key, pair: Pair | undefined) {
 }
 
 function Theirs({ before, theirs }: { before: Pair; theirs: Pair | null }) {
-  if (theirs === null) return <Notice tone="warning">The key was deleted meanwhile.</Notice>
+  if (theirs === null)
+    return <Notice tone="warning">The key was deleted while you were editing.</Notice>
   return (
     <>
-      <h3>Changed meanwhile, at revision {theirs.modRevision}</h3>
+      <h3>Changed while you were editing, at revision {theirs.modRevision}</h3>
       <Difference before={before.value} after={theirs.value} />
     </>
   )

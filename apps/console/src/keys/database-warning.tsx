@@ -20,10 +20,10 @@ export function DatabaseWarning({ name }: { name: Key }) {
     <Notice tone="warning">
       <p>
         <strong>
-          <span class="key">{database}</span> is a database of tables.
+          <span class="key">{database}</span> is managed by @coracle/tables.
         </strong>{' '}
-        A change here goes past its indexes and queues: a row may no longer be found, or a unique
-        value be taken twice. Use {link('tables', 'Tables')} or {link('queues', 'Queues')} instead.
+        Editing keys directly bypasses indexes and queues, which can break lookups and unique
+        constraints. Use {link('tables', 'Tables')} or {link('queues', 'Queues')} instead.
       </p>
     </Notice>
   )

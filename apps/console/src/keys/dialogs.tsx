@@ -37,8 +37,8 @@ export function PutBackDialog({
   const put = { key: name, value: version.value, modRevision: current?.modRevision ?? 0 }
   return (
     <Dialog
-      title={`Put back the value of revision ${version.modRevision}?`}
-      confirm="Put back"
+      title={`Restore the value from revision ${version.modRevision}?`}
+      confirm="Restore"
       action={() => request('put', put)}
     >
       <p class="key">{name}</p>
@@ -65,7 +65,7 @@ export function DeletePrefixDialog({ prefix }: { prefix: Key }) {
           <>
             <Touched {...preview} />
             <p class="muted">
-              They can be put back from revision {revision} until it is compacted.
+              They can be restored from revision {revision} until it is compacted.
             </p>
           </>
         )}
@@ -81,8 +81,8 @@ export function RestoreDialog(props: { prefix: Key; revision: number }) {
   const count = query.data?.count ?? 0
   return (
     <Dialog
-      title="Put back deleted keys?"
-      confirm={`Put back ${counted(count, 'key')}`}
+      title="Restore deleted keys?"
+      confirm={`Restore ${counted(count, 'key')}`}
       action={count > 0 ? () => request('restore', { prefix, revision }) : null}
     >
       <p class="key">{prefix || 'All keys'}</p>
@@ -99,7 +99,7 @@ export function RestoreDialog(props: { prefix: Key; revision: number }) {
       </label>
       <Loaded query={query}>{(preview) => <Touched {...preview} />}</Loaded>
       <p class="muted">
-        Keys that exist now stay as they are. The others return without their leases.
+        Existing keys are not changed. Deleted keys are restored without their leases.
       </p>
     </Dialog>
   )

@@ -18,14 +18,14 @@ export function Difference({ before, after }: { before: Base64; after: Base64 })
   if (hunks === undefined)
     return (
       <>
-        <Notice>Too much differs to compare. This is the new value.</Notice>
+        <Notice>The diff is too large to display. Showing the new value instead.</Notice>
         <Value value={after} />
       </>
     )
   if (hunks.length === 0)
     return (
       <Notice>
-        {before === after ? 'The value is the same.' : 'Only white space or the encoding differs.'}
+        {before === after ? 'The value is the same.' : 'Only whitespace or the encoding differs.'}
       </Notice>
     )
   return (

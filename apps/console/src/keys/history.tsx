@@ -95,7 +95,7 @@ function Selected({ revision, ...props }: Props & { revision: number }) {
     if (version.readAt === null)
       return (
         <Empty icon="value" title={`Deleted at revision ${version.revision}`}>
-          Choose an earlier version to put it back.
+          Choose an earlier version to restore the key.
         </Empty>
       )
     return <Change {...props} readAt={version.readAt} previous={previous} />
@@ -137,7 +137,7 @@ function Change({
                     kind="small"
                     dialog={<PutBackDialog name={name} version={pair} current={current} />}
                   >
-                    Put back
+                    Restore
                   </WriteButton>
                 )}
               </div>

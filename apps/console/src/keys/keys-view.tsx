@@ -17,7 +17,7 @@ export function KeysView() {
   useChanges({ prefix: search, range: shownRange(), listed: prefix })
   return (
     <>
-      <Heading title="Keys" about="Values, their history, and changes as they happen">
+      <Heading title="Keys" about="Values, history and live changes">
         {isLive.value && <span class="badge ok">Live</span>}
         <button onClick={() => (isPaused.value = !isPaused.value)}>
           {isPaused.value ? 'Resume' : 'Pause'}

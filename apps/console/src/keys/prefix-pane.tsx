@@ -72,8 +72,8 @@ function Changes() {
 function Deletions({ prefix }: { prefix: Key }) {
   const unsupported = (
     <Empty icon="note" title="etcd does not list deleted keys">
-      <p>If you know a revision at which they existed, they can be put back.</p>
-      <WriteButton dialog={<RestoreDialog prefix={prefix} revision={0} />}>Put back</WriteButton>
+      <p>If you know a revision at which they existed, they can be restored.</p>
+      <WriteButton dialog={<RestoreDialog prefix={prefix} revision={0} />}>Restore</WriteButton>
     </Empty>
   )
   return (
@@ -108,7 +108,7 @@ function PutBackAll({ prefix, deletions }: { prefix: Key; deletions: readonly De
     <div class="row spread padded">
       <p class="muted">The last {deletions.length} deletions</p>
       <WriteButton kind="small" dialog={<RestoreDialog prefix={prefix} revision={oldest - 1} />}>
-        Put back all
+        Restore all
       </WriteButton>
     </div>
   )
@@ -133,7 +133,7 @@ function DeletionRow({ prefix, count, revision }: Deletion) {
             kind="small"
             dialog={<RestoreDialog prefix={prefix} revision={revision - 1} />}
           >
-            Put back
+            Restore
           </WriteButton>
         )}
       </td>

@@ -112,7 +112,7 @@ function NoKeys({ prefix }: { prefix: Key }) {
   if (prefix !== '')
     return (
       <Empty icon="keys" title="No key has this prefix">
-        The search covers all keys, from their first character.
+        The search matches only the start of a key.
       </Empty>
     )
   return (

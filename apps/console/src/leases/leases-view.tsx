@@ -11,7 +11,7 @@ export function LeasesView() {
   const { id, offset } = route.value
   return (
     <>
-      <Heading title="Leases" about="Keys that disappear unless a client keeps them alive" />
+      <Heading title="Leases" about="Active leases and their attached keys" />
       {id ? <OneLease id={id} /> : <AllLeases offset={Number(offset) || 0} />}
     </>
   )
@@ -36,14 +36,14 @@ function AllLeases({ offset }: { offset: number }) {
   )
   return (
     <Card title={query.data ? counted(query.data.total, 'lease') : 'Leases'} aside={pages}>
-      <Loaded query={query} denied="The list needs permission to read the keys of all leases.">
+      <Loaded query={query} denied="Listing leases requires read permission for all leased keys.">
         {({ leases }) =>
           leases.length > 0 ? (
             <LeaseTable leases={leases} />
           ) : (
             <Empty icon="leases" title="No leases">
               <p>
-                <code>coracle lease grant 60</code> makes one.
+                Create a lease with <code>coracle lease grant 60</code>.
               </p>
             </Empty>
           )

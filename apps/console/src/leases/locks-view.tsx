@@ -8,23 +8,22 @@ import { Empty, Loaded } from '../parts/states.tsx'
 export function LocksView() {
   return (
     <>
-      <Heading title="Locks" about="Who holds each lock or leads each election, and who waits" />
+      <Heading title="Locks" about="Lock holders, election leaders and waiting clients" />
       <Loaded
         query={useQuery('locks', {}, { everyMs: 5_000 })}
-        denied="Finding locks needs permission to read the keys of all leases."
+        denied="Listing locks requires read permission for all leased keys."
       >
         {({ locks, isComplete }) => (
           <>
             {!isComplete && (
               <Notice>
-                There are too many leases or locks to look at all of them, so some locks may be
-                missing.
+                There are too many leases or locks to scan, so some locks may be missing.
               </Notice>
             )}
             {locks.length === 0 && (
               <Empty icon="locks" title="No lock is held">
                 <p>
-                  <code>coracle lock my-lock</code> takes one.
+                  Acquire a lock with <code>coracle lock my-lock</code>.
                 </p>
               </Empty>
             )}
@@ -42,9 +41,9 @@ function Queue({ name, count, queue }: Lock) {
   return (
     <Card
       title={<span class="key">{name}</span>}
-      aside={count > 1 ? `${number(count - 1)} waiting` : 'nobody waiting'}
+      aside={count > 1 ? `${number(count - 1)} waiting` : 'no waiters'}
     >
-      <Table texts={['Place, and value or key']} numbers={['Lease', 'Queued at revision']}>
+      <Table texts={['Position and value']} numbers={['Lease', 'Queued at revision']}>
         {queue.map(({ key, lease, revision, value }, at) => (
           <tr key={key}>
             <td class="grows">

@@ -55,7 +55,7 @@ export function Dialog({ title, confirm, isDestructive, action, children }: Dial
           <Notice tone="critical">
             <p>{error.message}</p>
             {error.isTemporary && (
-              <p>It may have happened, or may still: repeat it only if it does no harm twice.</p>
+              <p>The outcome is unknown. Retry only if the change is safe to apply twice.</p>
             )}
           </Notice>
         )}

@@ -55,7 +55,7 @@ export function Loaded<Data>({
   if (error.reason === 'denied')
     return (
       <Empty icon="locks" title="Permission denied">
-        {denied ?? 'Your roles do not include these keys.'}
+        {denied ?? 'You do not have access to these keys.'}
       </Empty>
     )
   if (error.reason === 'unsupported' && unsupported) return <>{unsupported}</>
@@ -67,8 +67,8 @@ export function Loaded<Data>({
 }
 
 function formatTitle({ isTemporary, reason }: RequestError): string {
-  if (isTemporary) return 'No answer, trying again'
-  return reason === 'refused' ? 'The request was refused' : 'The request failed'
+  if (isTemporary) return 'No response, retrying'
+  return reason === 'refused' ? 'The request was rejected' : 'The request failed'
 }
 
 /** Lists links to the keys and ranges that the user can read. */
@@ -76,7 +76,7 @@ export function Grants({ hrefOfPrefix }: { hrefOfPrefix: (prefix: Key) => string
   const { data = [] } = useQuery('grants', { user: login.value?.user ?? null })
   return (
     <>
-      <p>Your roles do not include all of these keys. {data.length > 0 && 'You may read:'}</p>
+      <p>You do not have access to all of these keys. {data.length > 0 && 'You may read:'}</p>
       {data.map((grant) => (
         <a
           class="button key"

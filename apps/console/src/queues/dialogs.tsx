@@ -9,7 +9,10 @@ import { Dialog } from '../parts/dialog.tsx'
 export type Target = Pick<RequestOf<'jobs'>, 'database' | 'queue'>
 type DeadVerb = RequestOf<'changeDeadJob'>['verb']
 
-const RETRY = { confirm: 'Retry', effect: 'is due at once, and has all its attempts again' }
+const RETRY = {
+  confirm: 'Retry',
+  effect: 'is requeued immediately, and its attempt count is reset',
+}
 const DISCARD = { confirm: 'Discard', effect: 'is deleted, and no worker will run it' }
 
 export function JobDialog({
@@ -57,14 +60,15 @@ export function AllDeadDialog({
   }
   return (
     <Dialog
-      title={`${confirm} all dead jobs of ${change.queue}?`}
+      title={`${confirm} all dead jobs in ${change.queue}?`}
       confirm={`${confirm} ${counted(count, 'job')}`}
       isDestructive={change.verb !== 'retry'}
       action={action}
     >
-      <p>Each job {effect}. Those that die from now on are left as they are.</p>
+      <p>Each job {effect}. Jobs that fail from now on are not affected.</p>
       <p class="muted">
-        This goes in steps. If you close the dialog or a step fails, the earlier ones stay done.
+        Jobs are processed in batches. If you close the dialog or a batch fails, completed batches
+        are not rolled back.
       </p>
     </Dialog>
   )

@@ -69,7 +69,7 @@ function Facts({
   const failedMs = failure?.ageMs ?? null
   return (
     <p class="row muted">
-      {id === null && <span class="badge critical">damaged</span>}
+      {id === null && <span class="badge critical">malformed</span>}
       {due && due.ageMs < 0 && <span class="badge accent">due in {duration(-due.ageMs)}</span>}
       {due && due.ageMs >= 0 && <span>due {ago(due.ageMs)}</span>}
       {failedMs !== null && <span>failed {ago(failedMs)}</span>}

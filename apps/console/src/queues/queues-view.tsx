@@ -22,7 +22,7 @@ export function QueuesView() {
     <Frame
       view="queues"
       title="Queues"
-      about="Jobs that wait, run or have failed"
+      about="Waiting, running and failed jobs"
       list={({ queues }) => queues}
       summarize={({ waiting, running, dead }) => (
         <>
@@ -30,7 +30,7 @@ export function QueuesView() {
           <span class="muted number">{number(waiting + running)}</span>
         </>
       )}
-      none="A queue is stored once it has had a job."
+      none="A queue appears here after its first job is added."
     >
       {(queue, database, { obstacle }) => (
         <QueuePane database={database} queue={queue} state={state} obstacle={obstacle} />
@@ -104,13 +104,16 @@ function Oldest({ oldest }: { oldest: Jobs['oldest'] | undefined }) {
     return (
       <Fact
         label="Oldest waiting"
-        note={oldest ? `the next is due in ${duration(-oldest.ageMs)}` : ''}
+        note={oldest ? `next job due in ${duration(-oldest.ageMs)}` : ''}
       >
         –
       </Fact>
     )
   return (
-    <Fact label="Oldest waiting" note={oldest.isExact ? 'since it was due' : 'of the first groups'}>
+    <Fact
+      label="Oldest waiting"
+      note={oldest.isExact ? 'since it was due' : 'not all groups were checked'}
+    >
       {duration(oldest.ageMs)}
     </Fact>
   )

@@ -118,8 +118,8 @@ function Disconnected({ cluster }: { cluster: Cluster | undefined }) {
       <Notice tone="critical">
         <div class="row">
           <p>
-            <strong>Disconnected from {location.host}.</strong> This is the last known state; the
-            page keeps trying.
+            <strong>Disconnected from {location.host}.</strong> Showing the last known state while
+            reconnecting.
           </p>
           {others}
         </div>

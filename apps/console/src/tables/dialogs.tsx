@@ -32,7 +32,7 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
   }
   return (
     <Dialog
-      title={`${row ? 'Edit a row of' : 'New row in'} ${table.name}`}
+      title={`${row ? 'Edit row in' : 'New row in'} ${table.name}`}
       {...confirmation}
       action={fault === null ? save : null}
     >
@@ -51,8 +51,8 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
       />
       {fault !== null && <p class="fault">{fault}</p>}
       <p class="muted">
-        The indexes are kept right. <strong>The schema is not checked</strong>, because only the
-        service has it.
+        Indexes are updated automatically. <strong>The schema is not checked</strong>, because it is
+        defined in your application.
       </p>
       {conflict}
     </Dialog>
@@ -63,7 +63,7 @@ export function DeleteRowDialog({ database, table, row: { key, pair } }: RowProp
   const deletion = { database, table: table.name, key, value: null, modRevision: pair.modRevision }
   return (
     <Dialog
-      title={`Delete this row of ${table.name}?`}
+      title={`Delete this row from ${table.name}?`}
       confirm="Delete"
       isDestructive
       action={() => request('putRow', deletion)}

@@ -8,7 +8,7 @@ export function Indexes({ database, table }: { database: Key; table: TableSummar
   if (table.indexes.length === 0)
     return (
       <Empty icon="tables" title="No indexes">
-        The rows of this table are found by their keys.
+        Rows in this table can be looked up only by primary key.
       </Empty>
     )
   return (
@@ -36,7 +36,7 @@ function State({ filledRows, rows }: { filledRows: number | null; rows: number }
   if (filledRows === null) return <span class="badge ok">Ready</span>
   return (
     <>
-      <span class="badge warning">Filling</span> {number(filledRows)} of {number(rows)} rows
+      <span class="badge warning">Backfilling</span> {number(filledRows)} of {number(rows)} rows
       <Meter share={filledRows / rows} tone="warning" />
       <small>If it stalls, see the service’s log.</small>{' '}
     </>

@@ -17,12 +17,13 @@ const MAX_COLUMNS = 100
 const FLAWS = {
   damaged: {
     tone: 'critical',
-    about: 'Its key or value was written by another tool, and the service cannot read it',
+    about:
+      'The application cannot read this row, because another tool wrote an invalid key or value',
   },
-  expired: { tone: '', about: 'The service no longer sees it, and will delete it' },
+  expired: { tone: '', about: 'This row has expired and will be deleted' },
   stale: {
     tone: 'warning',
-    about: 'This entry of the index does not match its row: repair it with checkIndex',
+    about: 'This index entry does not match its row: repair it with checkIndex',
   },
 }
 
@@ -33,13 +34,15 @@ export function RowList({ database, table, query }: QueryProps) {
   return (
     <>
       {typeof index?.filledRows === 'number' && (
-        <p class="stale">This index is not filled yet, so rows are missing.</p>
+        <p class="stale">This index is still being backfilled, so some rows are missing.</p>
       )}
       <Loaded query={pages.query}>
         {({ rows, count, isByBeginning }) => (
           <>
             {isByBeginning && count > 0 && (
-              <p class="hint">Nothing equals “{query.values.at(-1)}”. These begin with it.</p>
+              <p class="hint">
+                No exact match for “{query.values.at(-1)}”. Showing prefix matches.
+              </p>
             )}
             {rows.length > 0 ? (
               <Grid key={pages.trail.length} rows={rows} chosen={chosen} choose={choose} />
@@ -100,7 +103,7 @@ function Grid(props: { rows: readonly Row[]; chosen: Row | null; choose: (row: R
                   <button class="opener">{formatRowKey(row)}</button>
                   {row.flaw && (
                     <span class={`badge ${FLAWS[row.flaw].tone}`} title={FLAWS[row.flaw].about}>
-                      {row.flaw}
+                      {row.flaw === 'damaged' ? 'malformed' : row.flaw}
                     </span>
                   )}
                 </th>

@@ -18,7 +18,7 @@ export function TablesView() {
       about="The rows and indexes of a service"
       list={({ tables }) => tables}
       summarize={({ rows }) => <span class="muted number">{number(rows)}</span>}
-      none="A table is stored once it has a row or an index."
+      none="A table appears here once it has a row or an index."
     >
       {(table, database) => <TablePane database={database} table={table} />}
     </Frame>

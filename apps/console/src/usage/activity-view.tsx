@@ -14,15 +14,15 @@ export function ActivityView() {
   const [span, setSpan] = useState<keyof typeof SPANS_MS>('1 hour')
   const query = useQuery('activity', {}, { everyMs: 5_000 })
   const unsupported = (
-    <Empty icon="activity" title="This cluster keeps no statistics">
+    <Empty icon="activity" title="This cluster does not collect statistics">
       <p>
-        etcd has none, and Coracle has none with <code>--enable-console=false</code>.
+        Statistics are unavailable on etcd, and on Coracle with <code>--enable-console=false</code>.
       </p>
     </Empty>
   )
   return (
     <>
-      <Heading title="Activity" about="Who reads and writes what, on all members">
+      <Heading title="Activity" about="Requests by client and prefix, across all members">
         {query.data && (
           <Choice
             label="Time span"
@@ -35,14 +35,14 @@ export function ActivityView() {
       <Loaded
         query={query}
         unsupported={unsupported}
-        denied="Statistics name the keys and clients of all users, so they need the role root."
+        denied="Statistics require the root role, because they show the keys and clients of all users."
       >
         {(activity) => (
           <>
             {activity.missing.length > 0 && (
               <Notice tone="warning">
-                The requests to {activity.missing.join(', ')} are missing: no statistics were
-                received.
+                No statistics were received from {activity.missing.join(', ')}, so the totals are
+                incomplete.
               </Notice>
             )}
             <Card title="Requests per second">
@@ -71,7 +71,7 @@ export function ActivityView() {
             <Card title="Slowest requests" aside={WINDOW}>
               <SlowRequests {...activity} />
             </Card>
-            <Card title="Watchers that lag" aside="now">
+            <Card title="Lagging watchers" aside="now">
               <LaggingWatchers {...activity} />
             </Card>
           </>
@@ -108,7 +108,7 @@ function Loads({ by, loads }: { by: 'Prefix' | 'Client'; loads: readonly Load[] 
   const most = Math.max(...loads.map(({ reads, writes }) => reads + writes))
   return (
     <Table
-      texts={[by, by === 'Prefix' ? 'Mostly by' : 'Mostly below']}
+      texts={[by, by === 'Prefix' ? 'Top client' : 'Top prefix']}
       numbers={['Reads/s', 'Writes/s', 'Written/s']}
     >
       {loads.map(({ prefix, client, reads, writes, writtenBytes }) => {
@@ -134,7 +134,7 @@ function Loads({ by, loads }: { by: 'Prefix' | 'Client'; loads: readonly Load[] 
 function SlowRequests({ slowRequests }: Activity) {
   if (slowRequests.length === 0) return <Empty icon="activity" title="No requests" />
   return (
-    <Table texts={['Request', 'Client']} numbers={['Member', 'When', 'Took']}>
+    <Table texts={['Request', 'Client']} numbers={['Member', 'When', 'Duration']}>
       {slowRequests.map(({ method, key, client, member, ms, ageMs }) => (
         <tr>
           <td class="grows">
@@ -151,7 +151,7 @@ function SlowRequests({ slowRequests }: Activity) {
 }
 
 function LaggingWatchers({ laggingWatchers }: Activity) {
-  if (laggingWatchers.length === 0) return <Empty icon="ok" title="All watchers keep up" />
+  if (laggingWatchers.length === 0) return <Empty icon="ok" title="No lagging watchers" />
   return (
     <Table texts={['Watch', 'Client']} numbers={['Member', 'Revisions behind']}>
       {laggingWatchers.map(({ key, client, member, revisions }) => (

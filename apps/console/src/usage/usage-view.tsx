@@ -18,7 +18,7 @@ export function UsageView() {
   const grants = <Grants hrefOfPrefix={(granted) => hrefOf('usage', { prefix: granted })} />
   const unsupported = (
     <Empty icon="usage" title="etcd does not report sizes">
-      <p>They can be counted by reading every value, which puts load on a large cluster.</p>
+      <p>Sizes can be computed by reading every value, which puts load on a large cluster.</p>
       <button class="primary" onClick={() => setMayReadValues(true)}>
         Read the values
       </button>
@@ -26,7 +26,7 @@ export function UsageView() {
   )
   return (
     <>
-      <Heading title="Usage" about="What fills the database, by prefix">
+      <Heading title="Usage" about="Storage usage by prefix">
         <a class="button" href={hrefOf('keys', { search: prefix })}>
           Browse these keys
         </a>
@@ -159,7 +159,7 @@ function tilesOf(
     named.push({
       ...rest,
       key: null,
-      label: 'all smaller ones',
+      label: 'other keys',
       href: hrefOf('keys', { search: prefix }),
       color: 'var(--muted)',
     })

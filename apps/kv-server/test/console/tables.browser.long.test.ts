@@ -74,7 +74,7 @@ test('editing a row enforces unique indexes and detects concurrent changes', asy
   await db.transaction(({ users }) => users.put('eve', { theirs: true }))
   await press(page, 'Save')
   await sees(page, '+ "theirs": true')
-  await confirm(page, 'Save mine anyway')
+  await confirm(page, 'Overwrite')
   expect((await server.client.get('desk/users/eve'))?.text).toBe(
     `{"${markup}":"${markup}","id":9007199254740993,"email":"Eve@example.com"}`,
   )
