@@ -99,7 +99,7 @@ export function openClient(options: EtcdClientOptions): EtcdClient {
 function addEndpoints(text: string, before: readonly string[]): readonly string[] {
   // Ignore empty items, because script-generated lists often have a trailing comma.
   const endpoints = text.split(',').filter((endpoint) => endpoint.trim() !== '')
-  if (endpoints.length === 0) throw new InvalidArgumentError('It must name a member.')
+  if (endpoints.length === 0) throw new InvalidArgumentError('At least one endpoint is required.')
   return [...(before === LOCAL ? [] : before), ...endpoints]
 }
 

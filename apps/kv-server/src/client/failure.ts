@@ -30,8 +30,7 @@ function adviceFor({
 }: ClientError): string | null {
   if (outcome === 'unknown')
     return 'The request may have been applied, or may still be: retry it only if it is idempotent.'
-  if (compactRevision !== undefined)
-    return `The oldest revision that is left is ${compactRevision}.`
+  if (compactRevision !== undefined) return `The oldest available revision is ${compactRevision}.`
   if (message === userEmpty.message) return 'The cluster requires --user.'
   if (message === noLeader.message)
     return `Nothing was changed. \`${invocation()} status\` shows which members are missing.`

@@ -33,7 +33,7 @@ export function duration(name: string, description: string, initial: string): Op
     .argParser((text) => {
       const ms = parseDuration(text)
       if (ms !== null && ms > 0) return ms
-      throw new InvalidArgumentError('It must be a time above 0, such as 5s or 500ms.')
+      throw new InvalidArgumentError('It must be a positive duration, such as 5s or 500ms.')
     })
 }
 

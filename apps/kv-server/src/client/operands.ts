@@ -22,7 +22,7 @@ export function parseKeys(
   { prefix, fromKey }: RangeFlags,
 ): Keys {
   if ([prefix, fromKey, end !== undefined].filter(Boolean).length > 1)
-    throw new UsageError('--prefix, --from-key and a second key exclude each other')
+    throw new UsageError('--prefix, --from-key and a second key are mutually exclusive')
   if (prefix) return { prefix: key }
   if (fromKey) return { from: key }
   // Reject an empty start key. If `$KEY` is unset, `del "$KEY" z` would otherwise delete every key
@@ -33,7 +33,7 @@ export function parseKeys(
 
 export function parseId(what: 'lease' | 'member', text = ''): Int64 {
   if (/^[\da-f]{1,16}$/i.test(text)) return fromBigInt(BigInt(`0x${text}`))
-  throw new UsageError(`"${text}" is no ${what} ID, which has up to 16 hexadecimal digits`)
+  throw new UsageError(`"${text}" is not a valid ${what} ID (up to 16 hexadecimal digits)`)
 }
 
 export function parseWhole(what: string, text = ''): number {

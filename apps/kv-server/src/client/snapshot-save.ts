@@ -23,7 +23,10 @@ const save: ClientCommand = {
       const output = target.type === 'stream' ? createWriteStream(path) : process.stdout
       await pipeline(withProgress(etcd.snapshot()), output).catch((cause: unknown) => {
         // Wrap the error, because the caller would treat a bare EPIPE as success.
-        throw new Error(`${path} got no whole snapshot: ${describeFailure(cause)}`, { cause })
+        throw new Error(
+          `the snapshot written to ${path} is incomplete: ${describeFailure(cause)}`,
+          { cause },
+        )
       })
     } else {
       const signal = stopSignal()

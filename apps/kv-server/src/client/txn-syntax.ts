@@ -54,13 +54,13 @@ function parseInt64(operand: Buffer): Int64 {
   const text = operand.toString()
   if (/^[+-]?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text))
     return fromBigInt(BigInt(text))
-  throw new UsageError(`"${text}" is no whole number`)
+  throw new UsageError(`"${text}" is not an integer`)
 }
 
 function unquote(word: string): Buffer {
   const isClosed = word.length > 1 && word.at(-1) === word[0]
   if (!isClosed) throw new UsageError('a quote is not closed')
   const bytes = word[0] === '"' ? parseGoQuoted(word) : Buffer.from(word.slice(1, -1), 'latin1')
-  if (bytes === null) throw new UsageError('a backslash begins no escape that Go knows')
+  if (bytes === null) throw new UsageError('invalid escape sequence')
   return bytes
 }

@@ -90,7 +90,7 @@ async function parseOperation(line: string): Promise<Operation> {
   const [word = '', ...args] = splitWords(line)
   const name = expand(word, Object.keys(COMMANDS))
   const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined
-  if (command === undefined) throw new UsageError('a request begins with get, put or del')
+  if (command === undefined) throw new UsageError('a request must begin with get, put or del')
   const parser = new Command().helpOption(false).arguments(command.operands ?? '')
   for (const option of command.options ?? []) parser.addOption(option)
   parseFlags(parser, args)

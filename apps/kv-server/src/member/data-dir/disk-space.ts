@@ -13,7 +13,9 @@ export function loggedDiskSpace(dataDir: string, log: Log, stop: AbortSignal): D
   const space = diskSpace(
     {
       began(warning, error) {
-        const effect = space.isFull() ? 'rejects puts until there is space' : 'waits for one'
+        const effect = space.isFull()
+          ? 'rejects puts until there is space'
+          : 'waits for a free file descriptor'
         log.error(
           { 'data-dir': dataDir, error: String(error) },
           `${warning}; this member ${effect}`,

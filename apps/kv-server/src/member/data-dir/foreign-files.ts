@@ -33,7 +33,7 @@ export async function findDirectoryConflict(
   if (known !== undefined) {
     const remedy =
       known === ETCD_MEMBER
-        ? `\`coracle migrate --data-dir ${quoted(dataDir)}\` takes it over`
+        ? `run \`coracle migrate --data-dir ${quoted(dataDir)}\` to migrate it`
         : 'use another directory'
     return `contains data of ${PROGRAMS[known]}: ${known}; ${remedy}`
   }

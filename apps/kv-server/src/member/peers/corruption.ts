@@ -77,7 +77,7 @@ export function formatFindings(findings: Findings): string {
   const compacted = compactRevision > 0 ? ` (compacted at ${compactRevision})` : ''
   return [
     `at revision ${revision}${compacted}, ${holdings.map(({ id, hash }) => `${id} has hash ${hash}`).join(', ')}`,
-    ...(silent.length > 0 ? [`no answer from ${silent.join(', ')}`] : []),
+    ...(silent.length > 0 ? [`no response from ${silent.join(', ')}`] : []),
     ...(incomparable.length > 0 ? [`no comparable hash from ${incomparable.join(', ')}`] : []),
   ].join('; ')
 }

@@ -58,7 +58,7 @@ export function receiveState(response: IncomingMessage, source: string): StoredS
     const damage = response.trailers[DAMAGE]
     if (damage !== undefined)
       throw new Error(
-        `the source ${source} is damaged itself, so copy from another member: its ${decodeURIComponent(damage)}`,
+        `the source ${source} is also corrupted, so copy from another member: its ${decodeURIComponent(damage)}`,
       )
     if (checksum !== response.trailers[CHECKSUM])
       throw new Error('checksum mismatch: the received state is corrupted')
@@ -72,7 +72,7 @@ async function* streamBody(response: IncomingMessage, source: string): AsyncGene
     yield* response
   } catch (cause) {
     throw new Error(
-      `the source ${source} ended the transfer; if its log says that it is damaged itself, copy from another member`,
+      `the source ${source} aborted the transfer; if its log reports corruption, copy from another member`,
       { cause },
     )
   }

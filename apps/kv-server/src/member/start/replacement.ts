@@ -61,7 +61,7 @@ function isStateMissing(error: Error): boolean {
 function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
-    return '; put its own log back, or replace this member of the cluster by a new one'
+    return '; restore its original log, or replace this member of the cluster by a new one'
   // An invariant violation means that the log no longer matches the entries that this member
   // acknowledged, for example because an old copy of the log was restored.
   const isBroken = error instanceof InvariantError

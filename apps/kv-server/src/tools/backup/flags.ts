@@ -86,7 +86,7 @@ export function toMomentOptions(flags: MomentFlags, bar: ProgressBar): MomentOpt
 /** Prints the selected recovery point and any warnings. */
 export function reportMoment({ moment, warnings }: Pick<BackupState, 'moment' | 'warnings'>): void {
   for (const warning of warnings) printError(`warning: ${warning}`)
-  printError(`the state is that of ${formatMoment(moment)}, in timeline ${moment.timeline}`)
+  printError(`recovery point: ${formatMoment(moment)}, in timeline ${moment.timeline}`)
 }
 
 export function formatMoment({ revision, time }: Moment): string {

@@ -40,7 +40,7 @@ export const verify: BackupCommand<Flags & { readonly maxAge?: number }> = {
     bar[Symbol.dispose]()
     await printReport(report, flags)
     if (report.problems.length > 0) return 1
-    printError('all files are whole')
+    printError('all files are intact')
     return 0
   },
 }

@@ -10,6 +10,6 @@ export function period(name: string, description: string): Option {
     const [, days = 0, rest] = /^(?:(\d+(?:\.\d+)?)d)?(.*)$/s.exec(text) ?? []
     const ms = Math.round(Number(days) * DAY_MS + (parseDuration(rest || '0') ?? Number.NaN))
     if (ms > 0) return ms
-    throw new InvalidArgumentError('It must be a time above 0, such as 14d, 12h or 5s.')
+    throw new InvalidArgumentError('It must be a positive duration, such as 14d, 12h or 5s.')
   })
 }

@@ -48,6 +48,7 @@ function findOffsetMs(time: number): number {
 
 function parseOffsetMs(zone: string): number {
   const [, sign = '+', hours = 0, minutes = 0] = /([+-])(\d\d):?(\d\d)?/.exec(zone) ?? []
-  if (Number(hours) > 14 || Number(minutes) > 59) throw new UsageError(`--at has no zone ${zone}`)
+  if (Number(hours) > 14 || Number(minutes) > 59)
+    throw new UsageError(`--at has an invalid UTC offset: ${zone}`)
   return (sign === '-' ? -1 : 1) * (60 * Number(hours) + Number(minutes)) * MINUTE_MS
 }

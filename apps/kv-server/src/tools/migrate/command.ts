@@ -48,7 +48,7 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
     if (error instanceof UsageError) throw error
     const { aborted } = interruption.signal
     const isExpected = aborted && !(error instanceof MigrationError)
-    say(`coracle: ${isExpected ? 'interrupted; repeat the command to continue' : explain(error)}`)
+    say(`coracle: ${isExpected ? 'interrupted; rerun the command to continue' : explain(error)}`)
     return aborted ? INTERRUPTED : FAILED
   }
 }
@@ -70,7 +70,7 @@ async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void
 function chooseStep(flags: Flags): Step | 'finish' {
   const [step = 'ask', other] = STEPS.filter((name) => flags[name] === true)
   const { from, to, dataDir } = flags
-  if (other !== undefined) throw new UsageError(`--${step} and --${other} exclude each other`)
+  if (other !== undefined) throw new UsageError(`--${step} and --${other} are mutually exclusive`)
   if (to === undefined && (step === 'finish' || step === 'abort' || step === 'compare'))
     throw new UsageError(`--${step} needs --from and --to, the endpoints of both clusters`)
   if (from === undefined && to !== undefined && step !== 'switch' && step !== 'finish')

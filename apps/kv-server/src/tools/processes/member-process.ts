@@ -126,7 +126,7 @@ class Member implements MemberProcess {
 
 export function describeExit({ code, signal, why }: Exit): string {
   if (why !== null) return why
-  return signal === null ? `it ended with exit code ${code}` : `it was killed by ${signal}`
+  return signal === null ? `it exited with code ${code}` : `it was killed by ${signal}`
 }
 
 function parseLine(text: string): LogLine {

@@ -163,7 +163,7 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
   for (const each of damage) warn(each)
   if (damage.length > 0)
     throw new OperatorError(
-      `${path} is damaged; \`coracle snapshot restore\` restores what is intact`,
+      `${path} is corrupted; \`coracle snapshot restore\` restores the intact data`,
     )
 }
 

@@ -49,7 +49,7 @@ export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
   await copyOwnership(database, dataDir)
   if (etcd.hasV2Keys)
     say(
-      'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not taken over',
+      'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not migrated',
     )
   say(`took over the data of etcd: data-dir ${dataDir}, ${text}, revision ${revision}
 ${howToStart(dataDir)}. etcd's own files are in ${join(dataDir, ETCD_MEMBER)}.`)

@@ -131,7 +131,7 @@ function describeDifference(
     return `${formatKey(old)} has the ${field} ${toBigInt(old[field])} in the old cluster and ${toBigInt(copied[field])} in the new`
   return Buffer.compare(old.value, copied.value) === 0
     ? null
-    : `${formatKey(old)} has another value in the new cluster`
+    : `${formatKey(old)} has a different value in the new cluster`
 }
 
 function formatKey(pair: KeyValue | undefined): string {

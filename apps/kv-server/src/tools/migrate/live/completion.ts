@@ -9,7 +9,7 @@ import { fetchMigrationStatus, follow } from './migration-status.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
 export const FINISHED =
-  'The move is finished: the new cluster accepts writes, and its leases expire as usual.'
+  'The migration is finished: the new cluster accepts writes, and its leases expire as usual.'
 
 export const HOW_TO_FINISH =
   'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
@@ -57,7 +57,7 @@ export async function abort(clusters: Clusters): Promise<void> {
     const writes = (await fetchRevision(target)) - switchedAt
     if (writes > 0 || state.phase === 'finished')
       throw new MigrationError(
-        `nothing was changed: ${state.phase === 'finished' ? 'the move is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, move back to a cluster made from its snapshot. To lose them, stop it, and run \`etcdctl alarm disarm\` at the old one`,
+        `nothing was changed: ${state.phase === 'finished' ? 'the migration is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, migrate back to a cluster restored from its snapshot. To discard them, stop the new cluster and run \`etcdctl alarm disarm\` on the old one`,
       )
     // Make the target read-only again. The request is conditional on the revision, so it fails if a
     // client wrote to the target after the check above.

@@ -91,7 +91,7 @@ async function send(stream: ReplayStream, batch: Batch): Promise<void> {
       if ((await stream.next()) === null)
         throw new ClientError({
           code: Code.UNAVAILABLE,
-          message: 'the stream to the new cluster has ended',
+          message: 'the stream to the new cluster was closed',
         })
   }
 }

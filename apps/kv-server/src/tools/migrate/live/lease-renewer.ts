@@ -53,7 +53,7 @@ export class LeaseRenewer {
         if (response === null)
           throw new ClientError({
             code: Code.UNAVAILABLE,
-            message: 'the new cluster has ended the keep-alives',
+            message: 'the new cluster closed the keep-alive stream',
           })
         const ttlMs = 1_000 * toSafeInteger(response.TTL)
         if (ttlMs > 0) this.#due.set(id, sentAt + ttlMs / RENEWALS_PER_TTL)

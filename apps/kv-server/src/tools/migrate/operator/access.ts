@@ -53,7 +53,7 @@ async function loadTls(flags: AccessFlags, side: Side): Promise<Access['tls']> {
   const prefix = side === 'from' ? '' : 'dest-'
   if ((certFile === undefined) !== (keyFile === undefined))
     throw new UsageError(
-      `a client certificate needs its key, and a key its certificate: set both --${prefix}cert and --${prefix}key`,
+      `a client certificate and its key must be given together: set both --${prefix}cert and --${prefix}key`,
     )
   const pair = certFile === undefined || keyFile === undefined ? null : { certFile, keyFile }
   if (caFile === undefined && pair === null) return undefined
