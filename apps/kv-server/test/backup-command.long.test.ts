@@ -90,7 +90,7 @@ test('the backup commands recover accidentally deleted keys', async () => {
     `--embedded-dir=${path('embedded')}`,
   )
   expect(restored.stderr).toMatch(
-    new RegExp(`^the state is that of 2\\d{3}-.*, revision ${revision}, in timeline`),
+    new RegExp(`^recovery point: 2\\d{3}-.*, revision ${revision}, in timeline`),
   )
   await using embedded = await startEmbedded({ location: path('embedded'), log() {} })
   await expect(embedded.client.get('a/0')).rejects.toThrow('user name is empty')
@@ -101,7 +101,7 @@ test('the backup commands recover accidentally deleted keys', async () => {
   ])
     expect((await backup('restore', taken)).code).toBe(1)
 
-  expect(await backup('verify')).toMatchObject({ code: 0, stderr: 'all files are whole\n' })
+  expect(await backup('verify')).toMatchObject({ code: 0, stderr: 'all files are intact\n' })
   const names = (await readdir(path('archive'), { recursive: true })).filter((name) =>
     name.endsWith('.changes'),
   )

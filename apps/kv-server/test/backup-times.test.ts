@@ -29,7 +29,7 @@ test.for([
   ['UTC', '2026-12-24', /must be a time like/],
   ['UTC', '01/02/2026 10:00', /must be a time like/],
   ['UTC', '2026-12-24 5:59 PM', /must be a time like/],
-  ['UTC', '2026-12-24 17:59 +25', /no zone/],
+  ['UTC', '2026-12-24 17:59 +25', /invalid UTC offset/],
 ] as const)('in time zone %s, %s is rejected', ([zone, text, message]) => {
   vi.stubEnv('TZ', zone)
   expect(() => parseTime(text)).toThrow(message)

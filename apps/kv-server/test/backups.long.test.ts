@@ -152,7 +152,7 @@ describe("restoring from a crashed member's data directory", () => {
   }
 
   test.each<[string, string, (dataDir: string) => unknown, RegExp, string]>([
-    ['no damage', 'level', () => {}, /^restored/, 'abcd'],
+    ['no corruption', 'level', () => {}, /^restored/, 'abcd'],
     [
       'no log',
       'file',
@@ -199,7 +199,7 @@ describe("restoring from a crashed member's data directory", () => {
       await damage(dataDir)
       const before = await timesIn(dataDir)
       const { status, stdout } = snapshot(['status', dataDir, '-w', 'json'])
-      expect(status).toBe(what === 'no damage' ? 0 : 1)
+      expect(status).toBe(what === 'no corruption' ? 0 : 1)
       expect(JSON.parse(stdout)).toMatchObject({ totalKey: left.length })
       expect(restore(dataDir)).toMatchObject({ status: 0, stderr: expect.stringMatching(said) })
       expect(await timesIn(dataDir)).toEqual(before)

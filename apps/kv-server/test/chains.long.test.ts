@@ -163,7 +163,7 @@ test('requires a SAN if the CA file contains only an intermediate CA', async () 
 })
 
 test('warns about a CA certificate without basic constraints', async () => {
-  using ignoring = await openChain(REFUSED['a signer that is no CA, but fit to sign']!)
+  using ignoring = await openChain(REFUSED['a signer with keyCertSign but no basic constraints']!)
   expect(ignoring.material.remarks).toEqual([expect.stringContaining('no basic constraints')])
 })
 

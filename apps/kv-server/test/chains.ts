@@ -91,8 +91,10 @@ export const ACCEPTED: Readonly<Record<string, Chain>> = {
   'an intermediate CA whose root has expired': below(issue(issue(null, [CA], -1), [CA])),
   'the certificate itself, which a CA has signed': itself(issue(middle, [HOST])),
   'the certificate itself, self-signed': itself(issue(null, [HOST])),
-  'the certificate itself, self-signed and fit to sign': itself(issue(null, [HOST, MAY_SIGN])),
-  'the certificate itself, no CA but fit to sign': itself(issue(middle, [HOST, NO_CA, MAY_SIGN])),
+  'the certificate itself, self-signed with keyCertSign': itself(issue(null, [HOST, MAY_SIGN])),
+  'the certificate itself, with keyCertSign and CA:FALSE': itself(
+    issue(middle, [HOST, NO_CA, MAY_SIGN]),
+  ),
 }
 
 export const REFUSED: Readonly<Record<string, Chain>> = {
@@ -102,14 +104,14 @@ export const REFUSED: Readonly<Record<string, Chain>> = {
   'an intermediate CA that has expired': below(issue(root, [CA], -1)),
   'an intermediate CA for signing code': below(issue(root, [CA, FOR_CODE])),
   'an intermediate CA for other names': below(issue(root, [CA, FOR_OTHER_NAMES])),
-  'an intermediate CA that allows no further one': through(last, issue(last, [CA])),
+  'an intermediate CA with a path length of 0': through(last, issue(last, [CA])),
   'another certificate of the same CA': chain(issue(root, [HOST]), issue(root, [HOST]), root),
   'the certificate itself, expired': itself(issue(middle, [HOST], -1)),
   'the certificate itself, for signing code': itself(issue(middle, [HOST, FOR_CODE])),
-  'a signer that is no CA': below(issue(root, [HOST])),
-  'a signer that is no CA, but fit to sign': below(issue(root, [MAY_SIGN])),
-  'a signer that says it is no CA, but is fit to sign': below(issue(null, [NO_CA, MAY_SIGN])),
-  'a signer that only Netscape takes for a CA': below(issue(root, [NETSCAPE_CA])),
+  'a signer that is not a CA': below(issue(root, [HOST])),
+  'a signer with keyCertSign but no basic constraints': below(issue(root, [MAY_SIGN])),
+  'a signer with keyCertSign and CA:FALSE': below(issue(null, [NO_CA, MAY_SIGN])),
+  'a signer marked as a CA only by the Netscape extension': below(issue(root, [NETSCAPE_CA])),
 }
 
 /** Chains that Go rejects but version 0.2.0 accepted. */

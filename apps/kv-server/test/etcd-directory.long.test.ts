@@ -47,7 +47,7 @@ function migrate(dataDir: string, ...flags: string[]): { status: number | null; 
 test('rejects a directory without etcd data', async () => {
   expect(migrate(directory)).toMatchObject({
     status: 1,
-    stderr: expect.stringContaining('contains no data of etcd'),
+    stderr: expect.stringContaining('contains no etcd data'),
   })
   expect(await readdir(directory)).toEqual([])
 })

@@ -29,6 +29,6 @@ test('reports the revision, each hash and the peers that returned no hash', asyn
     tls: null,
   })
   expect(formatFindings(findings!)).toMatch(
-    /^at revision 1, a has hash \d+, b has hash 7; no answer from c; no comparable hash from d$/,
+    /^at revision 1, a has hash \d+, b has hash 7; no response from c; no comparable hash from d$/,
   )
 })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { hasMoved } from '../src/member/peers/address-change.ts'
 
 test.each([
-  ['commits later', 5, new Promise<null>(() => {}), true],
+  ['the update commits later', 5, new Promise<null>(() => {}), true],
   ['the node stops first', 4, Promise.resolve(null), false],
 ])(
   'reports whether a peer address update was committed: %s',

@@ -104,7 +104,7 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       expect((await listTexts(newClient, 'key')).get('key')).toBe('after the snapshot')
       await newClient.put('key', 'of the new cluster')
       await etcd.stop()
-      expect(await shell(here(finish), directory)).toContain('The move is finished')
+      expect(await shell(here(finish), directory)).toContain('The migration is finished')
 
       await shell(here(saveBack), directory)
       await shell(here(restoreBack).replace(/^etcdctl/, findSnapshotTool()), directory)

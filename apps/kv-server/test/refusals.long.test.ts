@@ -166,7 +166,7 @@ describe('startup errors', () => {
     await rm(join(dataDir, 'raft'), { recursive: true })
     await rename(join(other.plan.dataDir, 'raft'), join(dataDir, 'raft'))
     expect(await refusalOf(member)).toMatch(
-      new RegExp(`belongs to node ${id}, .*; put its own log back, or replace this member`),
+      new RegExp(`belongs to node ${id}, .*; restore its original log, or replace this member`),
     )
     await rm(join(dataDir, 'member.json'))
     await cluster.members[2]?.kill()
@@ -240,7 +240,7 @@ describe('startup errors', () => {
   test.each([
     [
       'member/wal/0.wal',
-      'contains data of etcd: member; `coracle migrate --data-dir DIR` takes it over',
+      'contains data of etcd: member; run `coracle migrate --data-dir DIR` to migrate it',
     ],
     ['PG_VERSION', 'contains data of PostgreSQL: PG_VERSION; use another directory'],
     ['thesis/chapter-1.tex', 'contains other data: thesis; use another directory'],

@@ -171,7 +171,7 @@ test('`coracle repair` fails if the source member is also corrupted', async () =
   await mkdir(join(disk, 'lost+found'))
 
   await expect(repair(member, damaged)).rejects.toThrow(
-    new RegExp(`the source \\S+:${damaged.plan.peerPort} .*is damaged itself`),
+    new RegExp(`the source \\S+:${damaged.plan.peerPort} .*is also corrupted`),
   )
   expect((await damaged.process.exited).why).toContain(name)
   await repair(member, sound)

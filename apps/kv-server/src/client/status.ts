@@ -75,7 +75,7 @@ function formatCells(member: SurveyedMember): readonly string[] {
 }
 
 function describeRole(member: SurveyedMember): string {
-  if (member.status === null) return member.name === '' ? 'unstarted' : 'no answer'
+  if (member.status === null) return member.name === '' ? 'unstarted' : 'no response'
   if (member.status.leaderId === null) return 'no leader'
   if (member.status.leaderId === member.id) return 'leader'
   return member.isLearner ? 'learner' : 'follower'

@@ -118,9 +118,9 @@ test
 
 test.each([
   ['get a --prefx', 'did you mean --prefix?'],
-  ['del a b --prefix', 'exclude each other'],
+  ['del a b --prefix', 'mutually exclusive'],
   ['put a', 'put needs a value'],
-  ['member remove infra1', 'is no member ID'],
+  ['member remove infra1', 'is not a valid member ID'],
   ['get a --endpoints=ftp://127.0.0.1', 'is none of host:port'],
 ])('"%s" fails with a usage error', async (line, text) => {
   expect(await run(line)).toMatchObject(failure(2, text))
@@ -175,7 +175,7 @@ test('watch prints each event and runs the given program for it', async () => {
   expect(await watch.printed('""\n')).toBe('PUT\na\n1\n"1"\nDELETE\na\n1\na\n\n""\n')
   await server.client.compact(revision + 1)
   expect(await run(`watch a --rev ${revision}`)).toMatchObject(
-    failure(1, `is left is ${revision + 1}`),
+    failure(1, `oldest available revision is ${revision + 1}`),
   )
 })
 
@@ -341,7 +341,7 @@ describe('snapshot save', () => {
       expect(isWhole(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
       const { child, ended } = start(`snapshot save ${link}`)
       child.stdout.destroy()
-      expect(await ended).toMatchObject(failure(1, 'got no whole snapshot'))
+      expect(await ended).toMatchObject(failure(1, 'is incomplete'))
     },
   )
 })
@@ -378,7 +378,7 @@ test(
     await second!.kill()
     expect(await run(`${at} status`)).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/no answer.*CRITICAL/s),
+      stdout: expect.stringMatching(/no response.*CRITICAL/s),
     })
     const again = await run(
       `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,

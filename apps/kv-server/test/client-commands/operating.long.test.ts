@@ -34,9 +34,9 @@ function start(line: string): Program {
 test.each([
   ['txn', '\nput half done\n', 'the transaction is incomplete'],
   ['txn', 'mod("k") >= "1"\n\n\n\n', 'mod("k") >= "1": the operator must be'],
-  ['txn', 'mod("k") = "9223372036854775808"\n\n\n\n', 'is no whole number'],
+  ['txn', 'mod("k") = "9223372036854775808"\n\n\n\n', 'is not an integer'],
   ['txn', '\nput half "done\n\n\n', 'a quote is not closed'],
-  ['txn', '\nput half "\\q"\n\n\n', 'begins no escape'],
+  ['txn', '\nput half "\\q"\n\n\n', 'invalid escape sequence'],
   ['txn', '\nput half\n\n\n', 'put needs a value'],
   ['txn', '\nget k --prefx\n\n\n', 'did you mean --prefix?'],
   ['user add half', 'one\ntwo\n', 'given passwords are different'],
@@ -48,7 +48,7 @@ test.each([
   ['user g', '', 'choose one of user add, user delete'],
   ['elect e', '', 'either a proposal or --listen'],
   ['elect -l e me', '', 'either a proposal or --listen'],
-  ['get k --endpoints=,', '', 'must name a member'],
+  ['get k --endpoints=,', '', 'At least one endpoint'],
 ])(
   'command "%s" with input %j fails with a usage error and changes nothing',
   async (line, input, text) => {

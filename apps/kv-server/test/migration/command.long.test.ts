@@ -107,7 +107,7 @@ test('--finish fails until the source cluster is stopped', async () => {
   await expect(migrate(...both, '--finish')).rejects.toThrow('may still renew leases')
   expect((await next.client.status()).errors).toEqual([expect.stringContaining('--finish')])
   await old.member.kill()
-  expect((await migrate(...both, '--finish')).stderr).toContain('The move is finished')
+  expect((await migrate(...both, '--finish')).stderr).toContain('The migration is finished')
   expect((await next.client.status()).errors).toEqual([])
 
   await next.member.logged(({ msg }) => msg === 'auto-compaction enabled')

@@ -51,7 +51,7 @@ function atSwitch(intercept: (send: () => Promise<unknown>) => Promise<unknown>)
       const send = () => clusters.target.enter(phase, from)
       if (phase !== 'switched') return send()
       await intercept(send)
-      throw new Error('no answer')
+      throw new Error('no response')
     },
   }
 }
@@ -194,10 +194,10 @@ describe('switchover', () => {
     const call = raw.call.bind(raw)
     raw.call = async (path, request, options) => {
       const response = await call(path, request, options)
-      if (path.endsWith('/Alarm')) throw new Error('no answer')
+      if (path.endsWith('/Alarm')) throw new Error('no response')
       return response
     }
-    await expect(move()).rejects.toThrow(/clients continue at the old.* had no answer.*--abort/)
+    await expect(move()).rejects.toThrow(/clients continue at the old.* had no response.*--abort/)
     expect(await writable()).toEqual(['old'])
   })
 
@@ -242,7 +242,7 @@ describe('switchover', () => {
 describe('migration preflight checks', () => {
   test('reject a target with different data', async () => {
     await next.client.put('key', 'other')
-    await expect(move()).rejects.toThrow("'key' has another value")
+    await expect(move()).rejects.toThrow("'key' has a different value")
     await next.client.put('key', 'more')
     await expect(move()).rejects.toThrow('another client has written')
     expect(await writable()).toEqual(['old', 'new'])

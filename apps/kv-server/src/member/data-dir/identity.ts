@@ -155,7 +155,7 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
     if (reason !== null) throw new DirectoryError(`data directory ${dataDir} ${reason}`)
     if (await hasNewEtcdData(dataDir, log))
       throw new DirectoryError(
-        `data directory ${dataDir} contains data of etcd that was written after Coracle's data was created. ${howToChooseData(dataDir, names)}`,
+        `data directory ${dataDir} contains etcd data that was written after Coracle's data was created. ${howToChooseData(dataDir, names)}`,
       )
     if (foreign.length > 0)
       log.warn({ 'data-dir': dataDir, files: foreign }, 'found other files in the data directory')

@@ -70,7 +70,7 @@ export function warnOfOpenPort(
     clearInterval(timer)
     log.warn(
       { 'listen-peer': open.map(formatEndpoint) },
-      'authentication is enabled, but the peer port is open: whoever can connect to it can act as a member; ' +
+      'authentication is enabled, but the peer port is open: anyone who can connect to it can act as a member; ' +
         'use https peer URLs with --peer-client-cert-auth, or a firewall',
     )
   }, WARNING_INTERVAL_MS)

@@ -72,7 +72,7 @@ async function* streamBody(response: IncomingMessage, source: string): AsyncGene
     yield* response
   } catch (cause) {
     throw new Error(
-      `the source ${source} aborted the transfer; if its log reports corruption, copy from another member`,
+      `the source ${source} aborted the transfer; if its log shows that it is also corrupted, copy from another member`,
       { cause },
     )
   }

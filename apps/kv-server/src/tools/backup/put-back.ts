@@ -75,7 +75,7 @@ export const putBack: BackupCommand<Flags> = {
     if (!(flags.yes ?? (await confirm())))
       return printError('nothing was changed; --yes makes these changes')
     printError(`if interrupted, rerun this command; the cluster was at revision ${plan.revision}`)
-    const count = bar.begin('putting back', plan.changes.length)
+    const count = bar.begin('restoring', plan.changes.length)
     const { revisionBefore } = await plan.apply({ count, signal: stopSignal() })
     bar[Symbol.dispose]()
     printError('the keys were restored')

@@ -27,10 +27,12 @@ export function parseTime(text: string): Date {
     .filter((time) => time + findOffsetMs(time) === wall)
     .map((time) => new Date(time))
   if (first === undefined)
-    throw new UsageError(`--at '${text}' did not exist here, since the clocks were put forward`)
+    throw new UsageError(
+      `--at '${text}' did not exist in this time zone, because of a daylight saving change`,
+    )
   if (other === undefined) return first
   throw new UsageError(
-    `--at '${text}' occurred twice here, since the clocks were put back: choose '${formatTime(first)}' or '${formatTime(other)}'`,
+    `--at '${text}' occurred twice in this time zone, because of a daylight saving change: choose '${formatTime(first)}' or '${formatTime(other)}'`,
   )
 }
 

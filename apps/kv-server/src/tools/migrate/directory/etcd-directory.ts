@@ -31,7 +31,7 @@ export interface EtcdDirectory {
 /** Rejects with a {@link MigrationError} if there is no database, or if etcd is running. */
 export async function inspectDirectory(dataDir: string, walDir?: string): Promise<EtcdDirectory> {
   const path = etcdDatabaseLocation(dataDir)
-  if (!existsSync(path)) throw new MigrationError(`${dataDir} contains no data of etcd: no ${path}`)
+  if (!existsSync(path)) throw new MigrationError(`${dataDir} contains no etcd data: no ${path}`)
   await using source = await open(path)
   const lock = await probeLock(source)
   if (lock === 'held')

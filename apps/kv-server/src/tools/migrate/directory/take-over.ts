@@ -51,7 +51,7 @@ export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
     say(
       'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not migrated',
     )
-  say(`took over the data of etcd: data-dir ${dataDir}, ${text}, revision ${revision}
+  say(`migrated the etcd data: data-dir ${dataDir}, ${text}, revision ${revision}
 ${howToStart(dataDir)}. etcd's own files are in ${join(dataDir, ETCD_MEMBER)}.`)
 }
 
@@ -64,11 +64,11 @@ function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: Et
     'If etcd was killed, start it again and stop it with SIGTERM. --skip-log-check takes the database as it is'
   if (!hasLog)
     throw new MigrationError(
-      `the log of etcd is not in ${log}. If etcd ran with --wal-dir, give the same flag here; if it stopped gracefully, --skip-log-check does without the log`,
+      `the etcd WAL is not in ${log}. If etcd ran with --wal-dir, give the same flag here; if it stopped gracefully, use --skip-log-check`,
     )
   if (missingWrites > 0)
     throw new MigrationError(
-      `the database of etcd in ${dataDir} may lack the last ${missingWrites} writes of the log. ${remedy}`,
+      `the etcd database in ${dataDir} may lack the last ${missingWrites} writes of the log. ${remedy}`,
     )
   if (!isStopped)
     throw new MigrationError(
@@ -101,7 +101,7 @@ async function listOtherFiles(dataDir: string): Promise<readonly string[]> {
       ? `Nothing was changed, and etcd has not run there since. ${howToStart(dataDir)}`
       : howToChooseData(dataDir, names)
     throw new MigrationError(
-      `data-dir "${dataDir}" not empty: it has data of Coracle already. ${advice}`,
+      `data-dir "${dataDir}" not empty: it already contains Coracle data. ${advice}`,
     )
   }
   const reason = await findDirectoryConflict(

@@ -12,7 +12,7 @@ export const FINISHED =
   'The migration is finished: the new cluster accepts writes, and its leases expire as usual.'
 
 export const HOW_TO_FINISH =
-  'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
+  'When all clients have moved, stop the old cluster, and rerun the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
 
 /**
  * Finishes the migration, which re-enables lease expiry on the target. First checks that the source
@@ -73,7 +73,7 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
   const doubts = found.filter((doubt) => doubt !== null)
   if (doubts.length > 0)
     throw new MigrationError(
-      `nothing was changed: the old cluster may still renew leases: ${doubts.join('; ')}. Stop its members, and repeat the command. If you know that they are stopped, leave out --from`,
+      `nothing was changed: the old cluster may still renew leases: ${doubts.join('; ')}. Stop its members, and rerun the command. If you know that they are stopped, leave out --from`,
     )
 }
 

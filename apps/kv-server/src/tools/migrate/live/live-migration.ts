@@ -36,7 +36,7 @@ export async function migrateLive(clusters: Clusters, options: MigrationOptions)
   // The clusters may have diverged, so the operator must decide which to keep.
   if (status.phase === 'split')
     throw new MigrationError(
-      'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, repeat the command with --abort. To continue at the new one, stop the old one, and use --finish',
+      'both clusters accept writes: the alarm of the old one was cleared after the switch. To continue at the old cluster, rerun the command with --abort. To continue at the new one, stop the old one, and use --finish',
     )
   const warning = await fetchFreezeWarning(clusters.source)
   if (warning !== null) say(warning)
@@ -55,7 +55,7 @@ The old cluster serves reads only, until \`etcdctl alarm disarm\`; they are stal
 ${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(status)}`)
   } catch (cause) {
     throw new MigrationError(
-      `the switch is done, and clients use ${target.urls.join(',')}. Repeat the command to copy the last leases without keys: ${explain(cause)}`,
+      `the switch is done, and clients use ${target.urls.join(',')}. Rerun the command to copy the last leases without keys: ${explain(cause)}`,
       { cause },
     )
   }

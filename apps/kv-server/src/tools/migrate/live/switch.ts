@@ -17,14 +17,14 @@ import type { Clusters } from './target.ts'
 const LONGEST_PAUSE_MS = 5_000
 
 const WHILE_FROZEN =
-  'Repeat the command to complete the switch, or add --abort to continue at the old cluster'
+  'Rerun the command to complete the switch, or add --abort to continue at the old cluster'
 
 /**
  * Advice to print if the request that makes the source read-only timed out. The request may still
  * be applied after the rollback, and etcd offers no way to cancel it.
  */
 const LATE_FREEZE =
-  '. The request to stop its writes had no answer: if it takes effect after all, add --abort'
+  '. The request to stop its writes had no response: if it takes effect after all, add --abort'
 
 export interface SwitchOptions {
   readonly follower: Pick<TargetFollower, 'reached'>
@@ -91,7 +91,7 @@ export async function switchOver(
     // taken effect.
     await unfreeze(source, alarm).catch(inDoubt)
     throw new MigrationError(
-      `${reason}; clients continue at the old cluster. Repeat the command to try again${isFrozen ? '' : LATE_FREEZE}`,
+      `${reason}; clients continue at the old cluster. Rerun the command to try again${isFrozen ? '' : LATE_FREEZE}`,
       { cause },
     )
   }
