@@ -18,8 +18,8 @@ const text = (maxLength: number) =>
 const object = <Shape extends z.core.$ZodLooseShape>(shape: Shape) =>
   z.object(shape, 'must be an object')
 
-const WHOLE = 'must be a non-negative integer'
-const whole = z.int(WHOLE).check(z.nonnegative(WHOLE))
+const INTEGER = 'must be a non-negative integer'
+const integer = z.int(INTEGER).check(z.nonnegative(INTEGER))
 const HEX = 'must be up to 16 hexadecimal digits'
 const id = z.string(HEX).check(z.regex(/^[\da-f]{1,16}$/i, HEX))
 const BASE64 = 'must be base64'
@@ -59,20 +59,20 @@ export const REQUESTS = {
    */
   changes: object({ prefix: key, range, listed: key }),
   /** A `revision` of 0 reads the latest value. */
-  get: object({ key, revision: whole }),
+  get: object({ key, revision: integer }),
   /** Fails with `conflict` unless the key is still at `modRevision`, which is 0 for a new key. */
-  put: object({ key, value: base64, modRevision: whole }),
-  delete: object({ key, modRevision: whole }),
+  put: object({ key, value: base64, modRevision: integer }),
+  delete: object({ key, modRevision: integer }),
   previewDelete: object({ prefix: key }),
   /** Fails with `conflict` if a key under the prefix was modified after `revision`. */
-  deletePrefix: object({ prefix: key, revision: whole }),
+  deletePrefix: object({ prefix: key, revision: integer }),
 
   /** Lists versions up to `revision`, where 0 means the latest revision. */
-  history: object({ key, revision: whole }),
+  history: object({ key, revision: integer }),
   deletions: object({ prefix: key }),
-  previewRestore: object({ prefix: key, revision: whole }),
+  previewRestore: object({ prefix: key, revision: integer }),
   /** Restores keys that existed at `revision` and have since been deleted. */
-  restore: object({ prefix: key, revision: whole }),
+  restore: object({ prefix: key, revision: integer }),
 
   /** Finds `@coracle/tables` databases under the prefix. */
   databases: object({ prefix: key }),
@@ -92,7 +92,7 @@ export const REQUESTS = {
     after,
   }),
   /** `key` is JSON-encoded. A null `value` deletes the row. See `put` for `modRevision`. */
-  putRow: object({ database, table: word, key, value: z.nullable(base64), modRevision: whole }),
+  putRow: object({ database, table: word, key, value: z.nullable(base64), modRevision: integer }),
   jobs: object({
     database,
     queue: word,
@@ -103,7 +103,7 @@ export const REQUESTS = {
   /**
    * Retries or discards the next batch of jobs that were in the dead-letter queue at `revision`.
    */
-  changeDeadJobs: object({ database, queue: word, verb: deadVerb, revision: whole, after }),
+  changeDeadJobs: object({ database, queue: word, verb: deadVerb, revision: integer, after }),
   cancelJob: object({
     database,
     queue: word,
@@ -112,7 +112,7 @@ export const REQUESTS = {
     group: z.optional(key),
   }),
 
-  leases: object({ offset: whole }),
+  leases: object({ offset: integer }),
   lease: object({ id }),
   locks: nothing,
 

@@ -95,10 +95,10 @@ export function memberClient(
   })
   // Make requests wait for a leader instead of failing immediately.
   const metadata: Record<string, string> = { hasleader: 'false' }
-  const call = <Answer>(
+  const call = <Result>(
     { timeoutMs = 5_000, signal, failsFast = true }: CallOptions = {},
-    request: (options: EtcdCallOptions) => Promise<Answer>,
-  ): Promise<Answer> =>
+    request: (options: EtcdCallOptions) => Promise<Result>,
+  ): Promise<Result> =>
     request({ timeoutMs, signal, metadata, retry: false, waitForReady: !failsFast }).catch(
       throwAsGrpc,
     )

@@ -19,8 +19,8 @@ test('resolves port 0 in listen and advertise URLs for clients and peers', async
     '--initial-advertise-peer-urls=http://127.0.0.1:0',
     '--initial-cluster=a=http://127.0.0.1:0,b=http://127.0.0.1:1',
   )
-  const portOf = ([place]: typeof listenPeers): number =>
-    place !== undefined && 'port' in place ? place.port : 0
+  const portOf = ([endpoint]: typeof listenPeers): number =>
+    endpoint !== undefined && 'port' in endpoint ? endpoint.port : 0
   expect(portOf(listenClients)).toBeGreaterThan(0)
   expect(portOf(listenPeers)).toBeGreaterThan(0)
   expect(portOf(listenPeers)).not.toBe(portOf(listenClients))
@@ -31,7 +31,7 @@ test('resolves port 0 in listen and advertise URLs for clients and peers', async
 test('assigns the same port to the http and https URLs of a host', async () => {
   const both = 'http://127.0.0.1:0,https://127.0.0.1:0,http://127.0.0.2:0'
   const { listenClients } = await configOf(`--listen-client-urls=${both}`, '--auto-tls')
-  const ports = listenClients.map((place) => ('port' in place ? place.port : 0))
+  const ports = listenClients.map((endpoint) => ('port' in endpoint ? endpoint.port : 0))
   expect(ports[1]).toBe(ports[0])
   expect(ports[2]).not.toBe(ports[0])
 })

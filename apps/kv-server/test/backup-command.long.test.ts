@@ -57,7 +57,7 @@ test('the backup commands recover accidentally deleted keys', async () => {
     code: 1,
     stderr: expect.stringMatching(/permission denied|user name not found/),
   })
-  const runner = start('run', `--to=${path('archive')}`, '--interval=50ms', '--keep=1d12h')
+  const agent = start('run', `--to=${path('archive')}`, '--interval=50ms', '--keep=1d12h')
   await untilUpToDate()
   let revision = 0
   for (let at = 0; at < KEYS; at += 100) {
@@ -65,8 +65,8 @@ test('the backup commands recover accidentally deleted keys', async () => {
     ;({ revision } = await etcd.txn({ success }))
   }
   await etcd.delete({ prefix: 'a/' })
-  runner.child.kill('SIGTERM')
-  expect((await runner.ended).code).toBe(0)
+  agent.child.kill('SIGTERM')
+  expect((await agent.ended).code).toBe(0)
   expect((await runInProcess(['status', ...as(root)])).stdout).toContain(
     'No backup agent is running',
   )

@@ -7,7 +7,7 @@ import { checkAllowedNames, checkSourceAddress } from '../src/member/tls/admissi
 import { openCertificates } from '../src/member/tls/certificates.ts'
 import { openSslName } from '../src/member/config/ciphers.ts'
 import { resolveClientTls, resolvePeerTls } from '../src/member/config/tls.ts'
-import { remarksOn, explainVerifyError } from '../src/member/tls/diagnostics.ts'
+import { certificateWarnings, explainVerifyError } from '../src/member/tls/diagnostics.ts'
 import { issueCertificate } from '../src/member/tls/x509.ts'
 import { Authority } from './authority.ts'
 
@@ -93,16 +93,16 @@ describe('host names and addresses', () => {
       lookUpAddresses: async (name: string) => (name === 'a.example' ? ['10.0.0.9'] : []),
       lookUpNames: async (address: string) => (address === '10.0.0.8' ? ['x.b.example'] : []),
     }
-    const objection = (hosts: readonly string[], from: string): Promise<string | null> =>
+    const rejection = (hosts: readonly string[], from: string): Promise<string | null> =>
       checkSourceAddress(issue(hosts), from, resolver)
-    expect(await objection([], '10.0.0.1')).toBeNull()
-    expect(await objection(['10.0.0.1'], '10.0.0.1')).toBeNull()
-    expect(await objection(['10.0.0.1'], '::ffff:10.0.0.1')).toBeNull()
-    expect(await objection(['10.0.0.1'], '10.0.0.2')).toContain('not valid for 10.0.0.2')
-    expect(await objection(['10.0.0.1', 'a.example'], '10.0.0.9')).toBeNull()
-    expect(await objection(['a.example'], '10.0.0.1')).toContain('not valid for 10.0.0.1')
-    expect(await objection(['*.b.example'], '10.0.0.8')).toBeNull()
-    expect(await objection(['*.example'], '10.0.0.8')).not.toBeNull()
+    expect(await rejection([], '10.0.0.1')).toBeNull()
+    expect(await rejection(['10.0.0.1'], '10.0.0.1')).toBeNull()
+    expect(await rejection(['10.0.0.1'], '::ffff:10.0.0.1')).toBeNull()
+    expect(await rejection(['10.0.0.1'], '10.0.0.2')).toContain('not valid for 10.0.0.2')
+    expect(await rejection(['10.0.0.1', 'a.example'], '10.0.0.9')).toBeNull()
+    expect(await rejection(['a.example'], '10.0.0.1')).toContain('not valid for 10.0.0.1')
+    expect(await rejection(['*.b.example'], '10.0.0.8')).toBeNull()
+    expect(await rejection(['*.example'], '10.0.0.8')).not.toBeNull()
   })
 })
 
@@ -148,7 +148,7 @@ describe('certificate validation errors', () => {
       ])
     }
     const purposes = ['serverAuth', 'clientAuth'] as const
-    expect(remarksOn(new X509Certificate(good.cert), { file: 'x', purposes })).toEqual([])
+    expect(certificateWarnings(new X509Certificate(good.cert), { file: 'x', purposes })).toEqual([])
   })
 })
 

@@ -19,7 +19,7 @@ import { type Certificates, openCertificates } from '../src/member/tls/certifica
 import { clientSecurity, peerSecurity } from '../src/member/tls/connections.ts'
 import { resolvePeerTls } from '../src/member/config/tls.ts'
 import { Authority } from './authority.ts'
-import { ACCEPTED, type Chain, chainForNames, REFUSED, TOLERATED } from './chains.ts'
+import { ACCEPTED, type Chain, chainForNames, REJECTED, TOLERATED } from './chains.ts'
 import { etcdctl } from './etcdctl.ts'
 import { builtProgram } from './members.ts'
 
@@ -29,7 +29,7 @@ afterAll(() => folder[Symbol.dispose]())
 const CHAINS = [
   ...Object.entries(ACCEPTED).map(([name, chain]) => ({ name, chain, isAccepted: true })),
   ...Object.entries(TOLERATED).map(([name, chain]) => ({ name, chain, isAccepted: true })),
-  ...Object.entries(REFUSED).map(([name, chain]) => ({ name, chain, isAccepted: false })),
+  ...Object.entries(REJECTED).map(([name, chain]) => ({ name, chain, isAccepted: false })),
 ]
 
 /** Loads certificates for a member that presents the chain and trusts its CA file. */
@@ -163,8 +163,8 @@ test('requires a SAN if the CA file contains only an intermediate CA', async () 
 })
 
 test('warns about a CA certificate without basic constraints', async () => {
-  using ignoring = await openChain(REFUSED['a signer with keyCertSign but no basic constraints']!)
-  expect(ignoring.material.remarks).toEqual([expect.stringContaining('no basic constraints')])
+  using ignoring = await openChain(REJECTED['a signer with keyCertSign but no basic constraints']!)
+  expect(ignoring.material.warnings).toEqual([expect.stringContaining('no basic constraints')])
 })
 
 test('honours NODE_EXTRA_CA_CERTS if no CA file is set', async () => {

@@ -97,7 +97,7 @@ export const ACCEPTED: Readonly<Record<string, Chain>> = {
   ),
 }
 
-export const REFUSED: Readonly<Record<string, Chain>> = {
+export const REJECTED: Readonly<Record<string, Chain>> = {
   'a root, without the intermediate CA': chain(root, issue(middle, [HOST])),
   'an intermediate CA, for its sibling': chain(middle, issue(last, [HOST]), last, root),
   'an intermediate CA, for a certificate of its root': chain(middle, issue(root, [HOST]), root),

@@ -168,8 +168,8 @@ test.runIf(isInstalled('helm'))(
 test('the committed manifests match the chart checksum', compareChecksum)
 
 /** The environment of a pod. */
-function variablesOf({ env }: Container, place: number): Variables {
-  const name = `coracle-${place}`
+function variablesOf({ env }: Container, memberIndex: number): Variables {
+  const name = `coracle-${memberIndex}`
   // The only variable without a `value` is the pod name.
   return Object.fromEntries(
     env.map((each) => [each.name, each.value?.replace('$(ETCD_NAME)', name) ?? name]),
@@ -200,18 +200,18 @@ class Pods implements AsyncDisposable {
   }
 
   /** Maps a pod's container port to its local address. */
-  address(place: number, port: string): string {
-    return `127.0.0.1:${this.#ports[place * 3 + Number(port) - 2379]}`
+  address(memberIndex: number, port: string): string {
+    return `127.0.0.1:${this.#ports[memberIndex * 3 + Number(port) - 2379]}`
   }
 
-  start(place: number, variables: Variables): MemberProcess {
+  start(memberIndex: number, variables: Variables): MemberProcess {
     const here = (value: string): string =>
       value
         .replaceAll(/coracle-(\d)\.coracle-members\.default\.svc:(\d+)/g, (_, pod, port) =>
           this.address(Number(pod), port as string),
         )
-        .replaceAll(/0\.0\.0\.0:(\d+)/g, (_, port) => this.address(place, port as string))
-        .replace('/var/lib/etcd', join(this.#volumes, String(place)))
+        .replaceAll(/0\.0\.0\.0:(\d+)/g, (_, port) => this.address(memberIndex, port as string))
+        .replace('/var/lib/etcd', join(this.#volumes, String(memberIndex)))
     const env = Object.entries(variables).map(([name, value]) => [name, here(value)] as const)
     const pod = startMember({
       program: builtProgram('main'),
@@ -233,15 +233,17 @@ test('the pods form a healthy cluster that a fourth pod can join', async () => {
   const container = containerIn(readFileSync(MANIFESTS, 'utf8'))
   const volumes = await mkdtemp(join(tmpdir(), 'coracle-pods-'))
   await using pods = new Pods(await freePorts(3 * (stateful.replicas + 1)), volumes)
-  const probe = async (place: number, { path }: { readonly path: string }): Promise<number> =>
-    (await fetch(`http://${pods.address(place, '2381')}${path}`)).status
+  const probe = async (memberIndex: number, { path }: { readonly path: string }): Promise<number> =>
+    (await fetch(`http://${pods.address(memberIndex, '2381')}${path}`)).status
 
   const first = pods.start(0, variablesOf(container, 0))
   // Liveness must not require a quorum, or Kubernetes would keep restarting the pod.
   await until('a member without a quorum is alive', async () =>
     (await probe(0, container.livenessProbe.httpGet).catch(() => null)) === 200 ? true : null,
   )
-  const others = [1, 2].map((place) => pods.start(place, variablesOf(container, place)))
+  const others = [1, 2].map((memberIndex) =>
+    pods.start(memberIndex, variablesOf(container, memberIndex)),
+  )
   await Promise.all([first, ...others].map(({ ready }) => ready))
   expect(await probe(0, container.readinessProbe.httpGet)).toBe(200)
   await using client = directClient(pods.address(0, '2379'))
@@ -254,6 +256,6 @@ test('the pods form a healthy cluster that a fourth pod can join', async () => {
   await using another = directClient(pods.address(3, '2379'))
   expect((await listTexts(another, 'greeting')).get('greeting')).toBe('hello')
   expect((await admin.members()).map(({ name }) => name).toSorted()).toEqual(
-    [0, 1, 2, 3].map((place) => `coracle-${place}`),
+    [0, 1, 2, 3].map((memberIndex) => `coracle-${memberIndex}`),
   )
 })

@@ -15,14 +15,14 @@ describe.runIf(isInstalled('etcdctl'))('with etcdctl', () => {
   etcdctlTests(() => cluster)
 })
 
-describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
+describe.each([0, 1, 2])('the etcd3 npm client on member %i', (memberIndex) => {
   let client: Etcd3
   const connect = (): Etcd3 =>
-    (client = new Etcd3({ hosts: `http://${cluster.members[place]?.address}` }))
+    (client = new Etcd3({ hosts: `http://${cluster.members[memberIndex]?.address}` }))
   afterEach(() => client.close())
 
   test('puts, gets, deletes and lists', async () => {
-    const space = connect().namespace(`etcd3/${place}/`)
+    const space = connect().namespace(`etcd3/${memberIndex}/`)
     await space.put('a').value('1')
     await space.put('b').value(JSON.stringify({ deep: [1, 2] }))
     expect(await space.get('a').string()).toBe('1')
@@ -38,7 +38,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
   })
 
   test('runs transactions', async () => {
-    const space = connect().namespace(`txn/${place}/`)
+    const space = connect().namespace(`txn/${memberIndex}/`)
     await space.put('lock').value('free')
     const take = () =>
       space

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { COMMAND_WORDS } from '../src/commands.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 
-function refusalOf(...args: readonly string[]): string {
+function errorMessageOf(...args: readonly string[]): string {
   try {
     parseCommandLine(args, {}, { commands: COMMAND_WORDS })
   } catch (error) {
@@ -30,13 +30,13 @@ describe('suggests the closest match for an unknown flag', () => {
     ['--ca-file', '--trusted-ca-file or --peer-trusted-ca-file'],
     ['--etcd-data-dir', '--data-dir'],
   ])('for the unknown flag %s, suggests %s', (given, meant) => {
-    expect(refusalOf(given)).toBe(
+    expect(errorMessageOf(given)).toBe(
       `unknown option '${given.replace(/^-n/, '--n')}': did you mean ${meant}?`,
     )
   })
 
   test('suggests nothing if no flag is similar', () => {
-    expect(refusalOf('--port=2379')).toBe("unknown option '--port=2379', see --help")
+    expect(errorMessageOf('--port=2379')).toBe("unknown option '--port=2379', see --help")
   })
 })
 
@@ -60,7 +60,7 @@ describe('suggests a correction for an unknown command', () => {
     [['\u2013name', 'm1'], '\u2013name is not a flag: did you mean --name?'],
     [['--name=m1', ' '], expect.stringContaining('must end the line')],
   ])('prints a hint for the invalid arguments %j', (args, answer) => {
-    expect(refusalOf(...args)).toEqual(answer)
+    expect(errorMessageOf(...args)).toEqual(answer)
   })
 })
 

@@ -80,19 +80,19 @@ describe('flag combinations', () => {
   })
 
   test('warns about TLS flags without an https URL', () => {
-    expect(configOf('--trusted-ca-file=ca', '--client-crl-file=crl').remarks).toEqual([
+    expect(configOf('--trusted-ca-file=ca', '--client-crl-file=crl').warnings).toEqual([
       'TLS for clients is disabled: no listen URL is https; ignored: --trusted-ca-file, --client-crl-file',
     ])
-    expect(configOf('--peer-cert-allowed-cn=member').remarks).toEqual([
+    expect(configOf('--peer-cert-allowed-cn=member').warnings).toEqual([
       'TLS for members is disabled: no listen URL is https; for outgoing connections only: --peer-cert-allowed-cn',
     ])
-    expect(configOf('--cert-file=/c').remarks).toEqual([
+    expect(configOf('--cert-file=/c').warnings).toEqual([
       'TLS for clients is disabled: no listen URL is https; ignored: --cert-file',
     ])
     expect(
-      configOf('--cipher-suites=TLS_AES_128_GCM_SHA256,TLS_RSA_WITH_RC4_128_SHA').remarks,
+      configOf('--cipher-suites=TLS_AES_128_GCM_SHA256,TLS_RSA_WITH_RC4_128_SHA').warnings,
     ).toEqual(['--cipher-suites: TLS_RSA_WITH_RC4_128_SHA is too weak and is disabled'])
-    expect(configOf().remarks).toEqual([])
+    expect(configOf().warnings).toEqual([])
   })
 
   test('accepts and deduplicates multiple listen URLs, including Unix sockets', () => {
@@ -304,7 +304,7 @@ describe('--auth-token', () => {
   test.each([
     ['simple,ttl=5m', '--auth-token: ttl has no effect with simple'],
     ['jwt,sign-method=RS256,pub-key=k,key=k', '--auth-token: key has no effect with jwt'],
-  ])('warns about ignored options in %s', (text, remark) => {
-    expect(configOf(`--auth-token=${text}`).remarks).toEqual([remark])
+  ])('warns about ignored options in %s', (text, warning) => {
+    expect(configOf(`--auth-token=${text}`).warnings).toEqual([warning])
   })
 })

@@ -16,7 +16,7 @@ describe('divergent members', () => {
       ['b'],
     ],
     ['reports no member if all peers are unreachable', holding(1), 3, []],
-  ])('%s', (_who, holdings, members, named) => {
-    expect(differing(holdings, members)).toEqual(named)
+  ])('%s', (_who, memberHashes, members, named) => {
+    expect(differing(memberHashes, members)).toEqual(named)
   })
 })

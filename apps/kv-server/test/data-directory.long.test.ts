@@ -79,11 +79,11 @@ test('a data directory may have any name, and may be a symbolic link', async () 
 
 test('a joining member can restart before it receives the cluster configuration', async () => {
   await using cluster = await startCluster({ size: 1 })
-  const [founder] = cluster.members as [TestMember]
+  const [initialMember] = cluster.members as [TestMember]
   const plan = await planMember(cluster.directory, { name: 'joined' })
-  using admin = adminOf(founder.address)
+  using admin = adminOf(initialMember.address)
   await admin.add(`http://127.0.0.1:${plan.peerPort}`, { isLearner: true })
-  const both = { members: [founder.plan, plan], flags: ['--initial-cluster-state=existing'] }
+  const both = { members: [initialMember.plan, plan], flags: ['--initial-cluster-state=existing'] }
   const line = parseCommandLine(flagsOf(both, plan), {})
   if (line.type !== 'run') throw new Error(line.type)
   // Simulate a crash after the data directory is initialized but before the Raft node starts.
@@ -92,7 +92,7 @@ test('a joining member can restart before it receives the cluster configuration'
   await mkdir(plan.dataDir)
   await startFirst(resolveConfig(line.settings), { log, signal, tls: () => null })
   await using member = new TestMember(both, plan)
-  await founder.client.put('a', 'b')
+  await initialMember.client.put('a', 'b')
   await until('it has what the others have', async () => {
     const found = await listTexts(member.client, 'a', { serializable: true }).catch(() => null)
     return found?.get('a') === 'b' ? true : null

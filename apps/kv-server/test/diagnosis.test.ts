@@ -6,7 +6,7 @@ import {
   type MemberFacts,
   type StatusFacts,
 } from '../src/console/health/diagnosis.ts'
-import { toReport } from '../src/console/health/survey.ts'
+import { toReport } from '../src/console/health/poll.ts'
 
 const WELL: StatusFacts = {
   leaderId: '1',

@@ -101,7 +101,7 @@ class DiscoveringMember {
   }
 }
 
-function founder(
+function startDiscovery(
   name: string,
   port: number,
   endpoints: string,
@@ -118,13 +118,13 @@ function founder(
 describe('v3 discovery', () => {
   test('bootstraps a three-member cluster and rejects a fourth member', async () => {
     const registry = await startRegistry('3')
-    const [place = ''] = registry.addresses
+    const [endpoint = ''] = registry.addresses
     const ports = await freePorts(6)
-    const first = founder('a', ports[0] as number, `http://${place}`)
+    const first = startDiscovery('a', ports[0] as number, `http://${endpoint}`)
     await first.logged('found 1 of 3 members')
-    const second = founder('b', ports[1] as number, place)
+    const second = startDiscovery('b', ports[1] as number, endpoint)
     await first.logged('found 2 of 3 members')
-    const third = founder('c', ports[2] as number, `http://${place}/`)
+    const third = startDiscovery('c', ports[2] as number, `http://${endpoint}/`)
     const found = await Promise.all([first, second, third].map(({ settled }) => settled))
     expect(first.messages).toEqual([
       'found 1 of 3 members',
@@ -174,7 +174,7 @@ describe('v3 discovery', () => {
     await using client = directClient(`127.0.0.1:${ports[5]}`)
     await client.put('found', 'by discovery')
 
-    await expect(founder('d', 1, place).settled).rejects.toThrow(
+    await expect(startDiscovery('d', 1, endpoint).settled).rejects.toThrow(
       /^failed to join discovery cluster \(discovery: cluster is full\): 3 members had registered at /,
     )
     expect(await registered(registry)).toEqual(members)
@@ -182,30 +182,30 @@ describe('v3 discovery', () => {
 
   test('admits members in registration order, not ID order', async () => {
     const registry = await startRegistry('2')
-    const [place = ''] = registry.addresses
+    const [endpoint = ''] = registry.addresses
     // This key is registered first but sorts last.
     await registry.client.put(`${DIRECTORY}/members/zzz`, 'first=http://10.0.0.1:2380')
-    const second = founder('second', 2380, place)
+    const second = startDiscovery('second', 2380, endpoint)
     const { initialMembers } = await second.settled
     expect(initialMembers.map(({ name }) => name)).toEqual(['first', 'second'])
     await registry.client.put(`${DIRECTORY}/members/000`, 'late=http://10.0.0.3:2380')
-    const again = founder('second', 2380, place)
+    const again = startDiscovery('second', 2380, endpoint)
     expect((await again.settled).initialMembers).toEqual(initialMembers)
   })
 
   test('allows a restarted member to register again, but only with the same name', async () => {
     const registry = await startRegistry('2')
-    const [place = ''] = registry.addresses
-    const stopped = founder('a', 2380, place)
+    const [endpoint = ''] = registry.addresses
+    const stopped = startDiscovery('a', 2380, endpoint)
     await stopped.logged('found 1 of 2 members')
     const reason = new Error('told to stop')
     stopped.stop(reason)
     await expect(stopped.settled).rejects.toBe(reason)
-    await expect(founder('other', 2380, place).settled).rejects.toThrow(
+    await expect(startDiscovery('other', 2380, endpoint).settled).rejects.toThrow(
       /\(discovery: duplicate member\): .* is a=http:\/\/127\.0\.0\.1:2380, and this member is other=/,
     )
-    const again = founder('a', 2380, place)
-    const { settled } = founder('b', 2381, place)
+    const again = startDiscovery('a', 2380, endpoint)
+    const { settled } = startDiscovery('b', 2381, endpoint)
     expect((await again.settled).clusterId).toBe((await settled).clusterId)
   })
 
@@ -215,7 +215,9 @@ describe('v3 discovery', () => {
     ['0', /\(discovery: size key is bad\)/],
   ])('fails on the invalid cluster size %j', async (size, why) => {
     const registry = await startRegistry(size)
-    await expect(founder('a', 2380, registry.addresses[0] as string).settled).rejects.toThrow(why)
+    await expect(
+      startDiscovery('a', 2380, registry.addresses[0] as string).settled,
+    ).rejects.toThrow(why)
     expect(await registered(registry)).toEqual({})
   })
 
@@ -226,19 +228,22 @@ describe('v3 discovery', () => {
   ])('fails on the invalid registration %j', async (value, why) => {
     const registry = await startRegistry('2')
     await registry.client.put(`${DIRECTORY}/members/1`, value)
-    await expect(founder('a', 2380, registry.addresses[0] as string).settled).rejects.toThrow(why)
+    await expect(
+      startDiscovery('a', 2380, registry.addresses[0] as string).settled,
+    ).rejects.toThrow(why)
   })
 
   test('ignores invalid registrations', async () => {
     const registry = await startRegistry('1')
     await registry.client.put(`${DIRECTORY}/members/1`, 'nonsense')
-    const { initialMembers } = await founder('a', 2380, registry.addresses[0] as string).settled
+    const { initialMembers } = await startDiscovery('a', 2380, registry.addresses[0] as string)
+      .settled
     expect(initialMembers.map(({ name }) => name)).toEqual(['a'])
   })
 
   test('retries indefinitely until the member stops', async () => {
     const [port = 0] = await freePorts(1)
-    const waiting = founder('a', 2380, `127.0.0.1:${port}`)
+    const waiting = startDiscovery('a', 2380, `127.0.0.1:${port}`)
     const line = await waiting.logged('retry connecting to discovery service')
     expect(line).toMatchObject({
       endpoint: `127.0.0.1:${port}`,
@@ -253,15 +258,15 @@ describe('v3 discovery', () => {
   test('fails over to the next endpoint without backoff', async () => {
     const [port = 0] = await freePorts(1)
     const registry = await startRegistry('1')
-    const looking = founder('a', 2380, `127.0.0.1:${port},${registry.addresses[0]}`)
+    const looking = startDiscovery('a', 2380, `127.0.0.1:${port},${registry.addresses[0]}`)
     await looking.settled
     expect(looking.lines[0]).toMatchObject({ endpoint: `127.0.0.1:${port}`, 'backoff-ms': 0 })
   })
 
   test('rejects a wrong password or an unauthorised user when authentication is enabled', async () => {
     const registry = await startRegistry('1')
-    const [place = ''] = registry.addresses
-    const etcd = new Etcd3({ hosts: `http://${place}` })
+    const [endpoint = ''] = registry.addresses
+    const etcd = new Etcd3({ hosts: `http://${endpoint}` })
     onTestFinished(() => etcd.close())
     await etcd.role('root').create()
     await etcd.user('root').create('secret')
@@ -273,18 +278,29 @@ describe('v3 discovery', () => {
     await etcd.user('reader').addRole('reader')
     await etcd.auth.authEnable()
     const as = (name: string, password: string): Promise<ServerConfig> =>
-      founder('a', 2380, place, `--discovery-user=${name}`, `--discovery-password=${password}`)
-        .settled
+      startDiscovery(
+        'a',
+        2380,
+        endpoint,
+        `--discovery-user=${name}`,
+        `--discovery-password=${password}`,
+      ).settled
     await expect(as('root', 'wrong')).rejects.toThrow(/authentication failed/)
     await expect(as('reader', 'readme')).rejects.toThrow(/permission denied/)
-    await expect(founder('a', 2380, place).settled).rejects.toThrow(/user name is empty/)
+    await expect(startDiscovery('a', 2380, endpoint).settled).rejects.toThrow(/user name is empty/)
     expect((await as('root', 'secret')).initialMembers).toHaveLength(1)
   })
 
   test('accepts any user when authentication is disabled', async () => {
     const registry = await startRegistry('1')
-    const place = registry.addresses[0] as string
-    const asUser = founder('a', 2380, place, '--discovery-user=u', '--discovery-password=p')
+    const endpoint = registry.addresses[0] as string
+    const asUser = startDiscovery(
+      'a',
+      2380,
+      endpoint,
+      '--discovery-user=u',
+      '--discovery-password=p',
+    )
     expect((await asUser.settled).initialMembers).toHaveLength(1)
   })
 
@@ -306,13 +322,13 @@ describe('v3 discovery', () => {
     await registry.client.put(`${DIRECTORY}/_config/size`, '1')
     const pair = [`--discovery-cert=${client.certFile}`, `--discovery-key=${client.keyFile}`]
     const trusting = [...pair, `--discovery-cacert=${authority.caFile}`]
-    const { settled } = founder('a', 2380, registry.address, ...trusting)
+    const { settled } = startDiscovery('a', 2380, registry.address, ...trusting)
     expect((await settled).initialMembers).toHaveLength(1)
     const any = [...pair, '--discovery-insecure-skip-tls-verify']
-    await founder('a', 2380, `https://${registry.address}`, ...any).settled
-    const distrusting = founder('a', 2380, `https://${registry.address}`, ...pair)
+    await startDiscovery('a', 2380, `https://${registry.address}`, ...any).settled
+    const distrusting = startDiscovery('a', 2380, `https://${registry.address}`, ...pair)
     await distrusting.logged('retry connecting to discovery service')
-    const missing = founder('a', 2380, registry.address, '--discovery-cacert=/nowhere.pem')
+    const missing = startDiscovery('a', 2380, registry.address, '--discovery-cacert=/nowhere.pem')
     await expect(missing.settled).rejects.toThrow('/nowhere.pem cannot be read')
   })
 })
@@ -403,14 +419,14 @@ describe('discovery flags', () => {
   })
 
   test('produce a warning if they have no effect', () => {
-    expect(configOf(['--discovery-user=u', '--discovery-cacert=ca']).remarks).toEqual([
+    expect(configOf(['--discovery-user=u', '--discovery-cacert=ca']).warnings).toEqual([
       '--discovery-cacert has no effect without --discovery-endpoints',
       '--discovery-user has no effect without --discovery-endpoints',
     ])
-    expect(configOf([...SERVICE, '--discovery-user=u']).remarks).toEqual([
+    expect(configOf([...SERVICE, '--discovery-user=u']).warnings).toEqual([
       '--discovery-user and --discovery-password have no effect without each other',
     ])
-    expect(configOf([...SERVICE, '--initial-cluster-state=existing'], true).remarks).toEqual([
+    expect(configOf([...SERVICE, '--initial-cluster-state=existing'], true).warnings).toEqual([
       expect.stringContaining('discovery token is ignored since cluster already initialized'),
     ])
   })

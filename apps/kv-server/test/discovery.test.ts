@@ -39,8 +39,8 @@ function dnsOf({ services = {}, addresses = {} }: Zone): Dns {
     async lookUpServices(name) {
       const found = services[name] ?? []
       if (found instanceof Error) throw found
-      return found.map((place) => {
-        const [host = '', port] = place.split(':')
+      return found.map((endpoint) => {
+        const [host = '', port] = endpoint.split(':')
         return { host, port: Number(port) }
       })
     },
@@ -79,7 +79,7 @@ describe('--discovery-srv', () => {
     )
     expect(found.clusterId).toBe(named.clusterId)
     expect(found.member).toEqual(named.member)
-    expect(urlsIn(found)).toEqual(THREE.map((place) => `http://${place}`))
+    expect(urlsIn(found)).toEqual(THREE.map((endpoint) => `http://${endpoint}`))
     // DNS servers return records in arbitrary order.
     const shuffled = { services: { [PLAIN]: THREE.toReversed() } }
     const other = await settle(
@@ -108,10 +108,10 @@ describe('--discovery-srv', () => {
     const secure = '--initial-advertise-peer-urls=https://i0.example.com:2380'
     expect(urlsIn(await settle([secure, ...pair], zone))).toEqual([
       'http://i3.example.com:2380',
-      ...THREE.map((place) => `https://${place}`),
+      ...THREE.map((endpoint) => `https://${endpoint}`),
     ])
     expect(urlsIn(await settle([AT_I0], zone))).toEqual(
-      [...THREE, 'i3.example.com:2380'].map((place) => `http://${place}`),
+      [...THREE, 'i3.example.com:2380'].map((endpoint) => `http://${endpoint}`),
     )
   })
 
@@ -122,7 +122,7 @@ describe('--discovery-srv', () => {
         '_etcd-server-blue._tcp.example.com': THREE,
       },
     })
-    expect(urlsIn(found)).toEqual(THREE.map((place) => `http://${place}`))
+    expect(urlsIn(found)).toEqual(THREE.map((endpoint) => `http://${endpoint}`))
   })
 
   test.each<[string, Zone, RegExp]>([
@@ -177,7 +177,7 @@ describe('--discovery-srv', () => {
   })
 
   test('warns about --discovery-srv-name without a domain', () => {
-    expect(configOf('--discovery-srv-name=blue').remarks).toEqual([
+    expect(configOf('--discovery-srv-name=blue').warnings).toEqual([
       '--discovery-srv-name has no effect without --discovery-srv',
     ])
   })

@@ -28,14 +28,18 @@ export function etcdctl(endpoints: string, args: readonly string[], input = ''):
 }
 
 export function etcdctlTests(cluster: Cluster): void {
-  describe.each([0, 1, 2])('etcdctl against member %i', (place) => {
-    atEveryMember((...args) => etcdctl(cluster().members[place]?.address ?? '', args), {
-      prefix: `m${place}`,
-      withInput: (input, ...args) => etcdctl(cluster().members[place]?.address ?? '', args, input),
+  describe.each([0, 1, 2])('etcdctl against member %i', (memberIndex) => {
+    atEveryMember((...args) => etcdctl(cluster().members[memberIndex]?.address ?? '', args), {
+      prefix: `m${memberIndex}`,
+      withInput: (input, ...args) =>
+        etcdctl(cluster().members[memberIndex]?.address ?? '', args, input),
     })
   })
-  describe.each([0, 1, 2])('cluster-wide etcdctl commands through member %i', (place) => {
-    overTheCluster((...args) => etcdctl(cluster().members[place]?.address ?? '', args), cluster)
+  describe.each([0, 1, 2])('cluster-wide etcdctl commands through member %i', (memberIndex) => {
+    overTheCluster(
+      (...args) => etcdctl(cluster().members[memberIndex]?.address ?? '', args),
+      cluster,
+    )
   })
 }
 
@@ -127,8 +131,8 @@ function overTheCluster(run: Run, cluster: Cluster): void {
 
   test('member list shows all members', async () => {
     const lines = (await run('member', 'list')).trimEnd().split('\n')
-    const column = (place: number): Set<unknown> =>
-      new Set(lines.map((line) => line.split(', ')[place]))
+    const column = (index: number): Set<unknown> =>
+      new Set(lines.map((line) => line.split(', ')[index]))
     expect(column(2)).toEqual(new Set(['infra1', 'infra2', 'infra3']))
     expect(column(4)).toEqual(urls())
     for (const line of lines) expect(line).toMatch(/^[0-9a-f]+, started, .*, false$/)

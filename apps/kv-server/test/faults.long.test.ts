@@ -69,7 +69,9 @@ test('rejects an invalid protocol on the client port without affecting other con
 })
 
 test('rejects a member with a different cluster token without affecting the cluster', async () => {
-  const token = (place: number) => ({ flags: place === 2 ? ['--initial-cluster-token=wrong'] : [] })
+  const token = (memberIndex: number) => ({
+    flags: memberIndex === 2 ? ['--initial-cluster-token=wrong'] : [],
+  })
   await using cluster = await createCluster({ options: token })
   const [one, two, outsider] = cluster.members as [TestMember, TestMember, TestMember]
   await Promise.all([one.ready(), two.ready()])

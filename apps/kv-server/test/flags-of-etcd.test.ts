@@ -244,7 +244,7 @@ describe('common etcd configurations work unchanged', () => {
       initialCorruptCheck: true,
       api: { auth: { clientCertificates: true }, limits: { watchProgressIntervalMs: 5_000 } },
       snapshotEntries: 10_000,
-      remarks: [],
+      warnings: [],
     })
   })
 

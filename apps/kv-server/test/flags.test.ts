@@ -96,13 +96,13 @@ describe('rejects an invalid command line with a one-line error', () => {
     [['--initial-cluster-state', 'old'], 'must be new or existing'],
     [['--peer-transport', 'pigeon'], 'must be tcp or grpc'],
   ])('rejects the arguments %j', (args, message) => {
-    const refusal = refusalOf(() => parse(args))
+    const refusal = errorMessageOf(() => parse(args))
     expect(refusal).toContain(message)
     expect(refusal).not.toContain('\n')
   })
 
   test('the error names an invalid environment variable', () => {
-    expect(refusalOf(() => parse([], { ETCD_ELECTION_TIMEOUT: 'x' }))).toBe(
+    expect(errorMessageOf(() => parse([], { ETCD_ELECTION_TIMEOUT: 'x' }))).toBe(
       "ETCD_ELECTION_TIMEOUT: must be a whole number from 5 to 50000, not 'x'",
     )
   })
@@ -161,7 +161,7 @@ test('--version prints the version', () => {
   expect(parseCommandLine(['--version'], {})).toEqual({ type: 'version' })
 })
 
-function refusalOf(work: () => unknown): string {
+function errorMessageOf(work: () => unknown): string {
   try {
     work()
   } catch (error) {

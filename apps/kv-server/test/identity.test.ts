@@ -9,7 +9,7 @@ import {
   claimDirectory,
   readIdentity,
   recordIdentity,
-  sealIdentity,
+  addIdentityChecksum,
 } from '../src/member/data-dir/identity.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
@@ -56,6 +56,6 @@ test('a bit flip in member.json never changes the member identity', async () => 
 test('adds a checksum to a member.json from an earlier release', async () => {
   const sealed = await readFile(file, 'utf8')
   await writeFile(file, JSON.stringify(await readIdentity(config.dataDir)))
-  await sealIdentity(config)
+  await addIdentityChecksum(config)
   expect(await readFile(file, 'utf8')).toBe(sealed)
 })

@@ -81,14 +81,14 @@ function startLoad(work: Work, name: string): Load {
   const written = new Map<string, string>()
   const over = new AbortController()
   let count = 0
-  let lastRefusal: unknown = null
+  let lastError: unknown = null
   const doWork = async (): Promise<void> => {
     for (let i = 0; !over.signal.aborted; i++) {
       try {
         await work.act(i)
         count += 1
       } catch (error) {
-        lastRefusal = error
+        lastError = error
         await setTimeout(5)
       }
     }
@@ -110,7 +110,7 @@ function startLoad(work: Work, name: string): Load {
       const wanted = count + more
       const isDone = (): Promise<true | null> => Promise.resolve(count >= wanted || null)
       await until(`${more} more are acknowledged`, isDone).catch((error: unknown) => {
-        throw new Error(`the last refusal: ${String(lastRefusal)}`, { cause: error })
+        throw new Error(`the last refusal: ${String(lastError)}`, { cause: error })
       })
     },
     async stop() {

@@ -17,7 +17,7 @@ export interface Work {
 type Kind = (cluster: TestCluster) => Work | Promise<Work>
 
 /** Sends a JSON request to a member. On failure, rejects with the status code and error message. */
-async function ask(member: TestMember, path: string, body: object = {}): Promise<Answer> {
+async function callApi(member: TestMember, path: string, body: object = {}): Promise<Answer> {
   const response = await fetch(`http://${member.address}/v3/${path}`, {
     method: 'POST',
     body: JSON.stringify(body),
@@ -33,12 +33,12 @@ type Answer = Record<string, any>
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64')
 
-function somebody({ members }: TestCluster): TestMember {
+function randomMember({ members }: TestCluster): TestMember {
   return members[Math.floor(Math.random() * members.length)] as TestMember
 }
 
 async function expectThere(member: TestMember, keys: Iterable<string>, is = true): Promise<void> {
-  const { kvs = [] } = await ask(member, 'kv/range', { key: b64('\0'), range_end: b64('\0') })
+  const { kvs = [] } = await callApi(member, 'kv/range', { key: b64('\0'), range_end: b64('\0') })
   const there = new Set((kvs as { key: string }[]).map(({ key }) => key))
   for (const key of keys)
     if (there.has(b64(key)) !== is) throw new Error(`${key} is ${is ? 'not ' : ''}there`)
@@ -48,7 +48,7 @@ const puts: Kind = (cluster) => {
   const done = new Set<string>()
   return {
     async act(i) {
-      await ask(somebody(cluster), 'kv/put', { key: b64(`put/${i}`), value: b64('x') })
+      await callApi(randomMember(cluster), 'kv/put', { key: b64(`put/${i}`), value: b64('x') })
       done.add(`put/${i}`)
     },
     check: (member) => expectThere(member, done),
@@ -65,12 +65,12 @@ const transactions: Kind = (cluster) => {
       const [a = '', b = ''] = pair(i)
       const success = [a, b].map((key) => ({ request_put: { key: b64(key) } }))
       const compare = [{ key: b64(a), target: 'CREATE', create_revision: '0' }]
-      await ask(somebody(cluster), 'kv/txn', { compare, success })
+      await callApi(randomMember(cluster), 'kv/txn', { compare, success })
       done.add(i)
     },
     async check(member) {
       await expectThere(member, [...done].flatMap(pair))
-      const { kvs = [] } = await ask(member, 'kv/range', {
+      const { kvs = [] } = await callApi(member, 'kv/range', {
         key: b64('txn/'),
         range_end: b64('txn0'),
       })
@@ -86,8 +86,8 @@ const deletes: Kind = (cluster) => {
   return {
     async act(i) {
       const key = `delete/${i}`
-      await ask(somebody(cluster), 'kv/put', { key: b64(key) })
-      await ask(somebody(cluster), 'kv/deleterange', { key: b64(key) })
+      await callApi(randomMember(cluster), 'kv/put', { key: b64(key) })
+      await callApi(randomMember(cluster), 'kv/deleterange', { key: b64(key) })
       done.add(key)
     },
     check: (member) => expectThere(member, done, false),
@@ -99,24 +99,24 @@ const compactions: Kind = (cluster) => {
   return {
     async act(i) {
       const key = b64('compact')
-      const { header } = await ask(somebody(cluster), 'kv/put', { key, value: b64(`${i}`) })
+      const { header } = await callApi(randomMember(cluster), 'kv/put', { key, value: b64(`${i}`) })
       const revision = Number(header.revision) - 1
       if (revision <= furthest) return
-      await ask(somebody(cluster), 'kv/compaction', { revision })
+      await callApi(randomMember(cluster), 'kv/compaction', { revision })
       furthest = Math.max(furthest, revision)
     },
     async check(member) {
       const key = b64('compact')
-      const early = ask(member, 'kv/range', { key, revision: furthest - 1 })
+      const early = callApi(member, 'kv/range', { key, revision: furthest - 1 })
       const answer = await early.then(() => 'it', String)
       if (!answer.includes('has been compacted')) throw new Error(`${furthest} is back: ${answer}`)
-      await ask(member, 'kv/range', { key, revision: furthest })
+      await callApi(member, 'kv/range', { key, revision: furthest })
     },
   }
 }
 
 async function leasesOf(member: TestMember): Promise<Set<number>> {
-  const { leases = [] } = await ask(member, 'lease/leases')
+  const { leases = [] } = await callApi(member, 'lease/leases')
   return new Set((leases as { ID: string }[]).map(({ ID }) => Number(ID)))
 }
 
@@ -124,7 +124,7 @@ const grants: Kind = (cluster) => {
   const done = new Set<number>()
   return {
     async act(i) {
-      await ask(somebody(cluster), 'lease/grant', { ID: 1_000 + i, TTL: 600 })
+      await callApi(randomMember(cluster), 'lease/grant', { ID: 1_000 + i, TTL: 600 })
       done.add(1_000 + i)
     },
     async check(member) {
@@ -139,9 +139,9 @@ const revocations: Kind = (cluster) => {
   return {
     async act(i) {
       const ID = 5_000 + i
-      await ask(somebody(cluster), 'lease/grant', { ID, TTL: 600 })
-      await ask(somebody(cluster), 'kv/put', { key: b64(`revoke/${ID}`), lease: ID })
-      await ask(somebody(cluster), 'lease/revoke', { ID })
+      await callApi(randomMember(cluster), 'lease/grant', { ID, TTL: 600 })
+      await callApi(randomMember(cluster), 'kv/put', { key: b64(`revoke/${ID}`), lease: ID })
+      await callApi(randomMember(cluster), 'lease/revoke', { ID })
       done.add(ID)
     },
     async check(member) {
@@ -156,11 +156,11 @@ const revocations: Kind = (cluster) => {
 /** Checks that keepalives preserve a short lease across leader changes. */
 const renewals: Kind = async (cluster) => {
   const ID = 7_000
-  await ask(await cluster.leader(), 'lease/grant', { ID, TTL: 6 })
-  await ask(await cluster.leader(), 'kv/put', { key: b64('renewed'), lease: ID })
+  await callApi(await cluster.leader(), 'lease/grant', { ID, TTL: 6 })
+  await callApi(await cluster.leader(), 'kv/put', { key: b64('renewed'), lease: ID })
   return {
     async act() {
-      const { result } = await ask(somebody(cluster), 'lease/keepalive', { ID })
+      const { result } = await callApi(randomMember(cluster), 'lease/keepalive', { ID })
       if (result.TTL !== '6') throw new Error('the lease has ended')
     },
     check: (member) => expectThere(member, ['renewed']),
@@ -173,39 +173,43 @@ const users: Kind = (cluster) => {
     async act(i) {
       const [name, role] = [`user${i}`, `role${i}`]
       const perm = { permType: 'READWRITE', key: b64(name) }
-      await ask(somebody(cluster), 'auth/user/add', { name, options: { no_password: true } })
-      await ask(somebody(cluster), 'auth/role/add', { name: role })
-      await ask(somebody(cluster), 'auth/role/grant', { name: role, perm })
-      await ask(somebody(cluster), 'auth/user/grant', { user: name, role })
+      await callApi(randomMember(cluster), 'auth/user/add', {
+        name,
+        options: { no_password: true },
+      })
+      await callApi(randomMember(cluster), 'auth/role/add', { name: role })
+      await callApi(randomMember(cluster), 'auth/role/grant', { name: role, perm })
+      await callApi(randomMember(cluster), 'auth/user/grant', { user: name, role })
       done.add(i)
     },
     async check(member) {
-      const { users: names = [] } = await ask(member, 'auth/user/list')
+      const { users: names = [] } = await callApi(member, 'auth/user/list')
       for (const i of done)
         if (!(names as string[]).includes(`user${i}`)) throw new Error(`no user ${i}`)
       const [last] = [...done].slice(-1)
-      const { roles } = await ask(member, 'auth/user/get', { name: `user${last}` })
+      const { roles } = await callApi(member, 'auth/user/get', { name: `user${last}` })
       if (!(roles as string[]).includes(`role${last}`)) throw new Error(`no role ${last}`)
     },
   }
 }
 
 const alarms: Kind = async (cluster) => {
-  const { header } = await ask(somebody(cluster), 'maintenance/status')
+  const { header } = await callApi(randomMember(cluster), 'maintenance/status')
   const alarm = { memberID: header.member_id as string, alarm: 'NOSPACE' }
   const clear = async (): Promise<void> => {
-    await ask(somebody(cluster), 'maintenance/alarm', { ...alarm, action: 'DEACTIVATE' })
+    await callApi(randomMember(cluster), 'maintenance/alarm', { ...alarm, action: 'DEACTIVATE' })
   }
   let raised: boolean | null = null
   return {
     async act(i) {
       raised = null
-      if (i % 2 === 0) await ask(somebody(cluster), 'maintenance/alarm', { ...alarm, action: 1 })
+      if (i % 2 === 0)
+        await callApi(randomMember(cluster), 'maintenance/alarm', { ...alarm, action: 1 })
       else await clear()
       raised = i % 2 === 0
     },
     async check(member) {
-      const { alarms: active = [] } = await ask(member, 'maintenance/alarm')
+      const { alarms: active = [] } = await callApi(member, 'maintenance/alarm')
       if (raised !== null && (active as object[]).length !== Number(raised))
         throw new Error(`the alarm is ${raised ? 'gone' : 'back'}`)
     },
@@ -215,14 +219,14 @@ const alarms: Kind = async (cluster) => {
 
 const defragmentations: Kind = (cluster) => ({
   async act() {
-    await ask(somebody(cluster), 'maintenance/defragment')
+    await callApi(randomMember(cluster), 'maintenance/defragment')
   },
   check: async () => {},
 })
 
 const snapshots: Kind = (cluster) => ({
   async act() {
-    const { text } = await ask(somebody(cluster), 'maintenance/snapshot')
+    const { text } = await callApi(randomMember(cluster), 'maintenance/snapshot')
     const last = JSON.parse((text as string).trimEnd().split('\n').at(-1) ?? '{}') as Answer
     if (last['error'] !== undefined || last['result']?.remaining_bytes !== undefined)
       throw new Error('the snapshot is incomplete')
@@ -232,8 +236,8 @@ const snapshots: Kind = (cluster) => ({
 
 const moves: Kind = (cluster) => ({
   async act(i) {
-    const { leader } = await ask(somebody(cluster), 'maintenance/status')
-    const { members } = await ask(somebody(cluster), 'cluster/member/list')
+    const { leader } = await callApi(randomMember(cluster), 'maintenance/status')
+    const { members } = await callApi(randomMember(cluster), 'cluster/member/list')
     const ids = (members as { ID: string }[]).map(({ ID }) => ID)
     const at = cluster.members.findIndex(({ plan }) =>
       (members as { ID: string; name: string }[]).some(
@@ -241,7 +245,9 @@ const moves: Kind = (cluster) => ({
       ),
     )
     const targetID = ids.filter((id) => id !== leader)[i % 2]
-    await ask(cluster.members[at] as TestMember, 'maintenance/transfer-leadership', { targetID })
+    await callApi(cluster.members[at] as TestMember, 'maintenance/transfer-leadership', {
+      targetID,
+    })
   },
   check: async () => {},
 })
@@ -251,21 +257,21 @@ const memberChanges: Kind = (cluster) => {
   let present: string | null = null
   let isKnown = true
   const learners = async (member: TestMember): Promise<string[]> => {
-    const { members } = await ask(member, 'cluster/member/list')
+    const { members } = await callApi(member, 'cluster/member/list')
     return (members as { ID: string; isLearner?: boolean }[])
       .filter(({ isLearner }) => isLearner === true)
       .map(({ ID }) => ID)
   }
   const remove = async (ID: string): Promise<void> => {
-    await ask(somebody(cluster), 'cluster/member/remove', { ID })
+    await callApi(randomMember(cluster), 'cluster/member/remove', { ID })
   }
   return {
     async act(i) {
       isKnown = false
-      const [left] = await learners(somebody(cluster))
+      const [left] = await learners(randomMember(cluster))
       if (left === undefined) {
         const peerURLs = [`http://127.0.0.1:${10_000 + i}`]
-        const { member } = await ask(somebody(cluster), 'cluster/member/add', {
+        const { member } = await callApi(randomMember(cluster), 'cluster/member/add', {
           peerURLs,
           isLearner: true,
         })
@@ -282,7 +288,7 @@ const memberChanges: Kind = (cluster) => {
         throw new Error(`learners are [${there.join()}], not ${present}`)
     },
     async cleanUp() {
-      for (const ID of await learners(somebody(cluster))) await remove(ID)
+      for (const ID of await learners(randomMember(cluster))) await remove(ID)
     },
   }
 }
@@ -299,23 +305,23 @@ const promotions: Kind = async (cluster) => {
   await more.ready()
   const ID = BigInt(`0x${id}`).toString()
   const isVoter = async (member: TestMember): Promise<boolean> => {
-    const { members } = await ask(member, 'cluster/member/list')
+    const { members } = await callApi(member, 'cluster/member/list')
     const found = (members as { ID: string; isLearner?: boolean }[]).find((each) => each.ID === ID)
     return found !== undefined && found.isLearner !== true
   }
   let isPromoted = false
   return {
     async act() {
-      if (!isPromoted) await ask(somebody(cluster), 'cluster/member/promote', { ID })
+      if (!isPromoted) await callApi(randomMember(cluster), 'cluster/member/promote', { ID })
       isPromoted = true
-      if (!(await isVoter(somebody(cluster)))) throw new Error('the voter is a learner again')
+      if (!(await isVoter(randomMember(cluster)))) throw new Error('the voter is a learner again')
     },
     async check(member) {
       if (isPromoted !== (await isVoter(member))) throw new Error('the promotion is lost')
     },
     async cleanUp() {
       await until('the new member is removed', () =>
-        ask(somebody(cluster), 'cluster/member/remove', { ID }).catch((error: unknown) =>
+        callApi(randomMember(cluster), 'cluster/member/remove', { ID }).catch((error: unknown) =>
           String(error).includes('member not found') ? {} : null,
         ),
       )

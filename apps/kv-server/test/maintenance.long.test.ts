@@ -38,16 +38,16 @@ function run(...args: string[]): { status: number | null; stdout: string; stderr
   })
 }
 
-function member(place: number): TestMember {
-  return cluster.members[place] as TestMember
+function member(memberIndex: number): TestMember {
+  return cluster.members[memberIndex] as TestMember
 }
 
 /**
  * Waits for a member to catch up by sending it a linearizable read. Snapshots and member lists are
  * served from local state, which could otherwise be stale.
  */
-async function catchUp(place: number): Promise<void> {
-  await member(place).client.get('any')
+async function catchUp(memberIndex: number): Promise<void> {
+  await member(memberIndex).client.get('any')
 }
 
 async function savedSnapshot(): Promise<string> {
@@ -107,7 +107,7 @@ describe('a snapshot', () => {
     const file = await savedSnapshot()
     const good = await readFile(file)
     const target = `--data-dir=${join(directory, 'target')}`
-    const refusalOf = async (bytes: Uint8Array, ...flags: string[]): Promise<string> => {
+    const errorMessageOf = async (bytes: Uint8Array, ...flags: string[]): Promise<string> => {
       await writeFile(file, bytes)
       const { status, stderr } = run('restore', file, target, ...flags)
       expect(status).toBe(1)
@@ -117,17 +117,17 @@ describe('a snapshot', () => {
     // Corrupt the ID of the first page after the two meta pages.
     damaged[2 * 4_096] = 9
     const found = createHash('sha256').update(damaged.subarray(0, -32)).digest('hex')
-    expect(await refusalOf(damaged)).toContain(`got [${found}]`)
-    expect(await refusalOf(damaged, '--skip-hash-check')).toContain(
+    expect(await errorMessageOf(damaged)).toContain(`got [${found}]`)
+    expect(await errorMessageOf(damaged, '--skip-hash-check')).toContain(
       'is corrupted: page 2 has id 9 in its header, at byte 8192',
     )
-    expect(await refusalOf(good.subarray(0, -32))).toContain(
+    expect(await errorMessageOf(good.subarray(0, -32))).toContain(
       'snapshot missing hash but --skip-hash-check=false',
     )
-    expect(await refusalOf(good.subarray(0, 9_000), '--skip-hash-check')).toContain(
+    expect(await errorMessageOf(good.subarray(0, 9_000), '--skip-hash-check')).toContain(
       'is truncated: it has 9000 bytes',
     )
-    expect(await refusalOf(Buffer.alloc(1_056))).toContain('not a snapshot')
+    expect(await errorMessageOf(Buffer.alloc(1_056))).toContain('not a snapshot')
     expect(run('restore', join(directory, 'none')).stderr).toContain('ENOENT')
     expect(run('restore', file, '--bump-revision=5')).toMatchObject({
       status: 2,
@@ -187,22 +187,24 @@ test('a lock acquired through one member can be released through another', async
   await second.unlock(other)
 })
 
-describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
+describe.each([0, 1, 2])('the etcd3 npm client on member %i', (memberIndex) => {
   let client: Etcd3
   beforeEach(() => {
-    client = new Etcd3({ hosts: `http://${member(place).address}` })
+    client = new Etcd3({ hosts: `http://${member(memberIndex).address}` })
   })
   afterEach(() => client.close())
 
   test('holds a lock exclusively', async () => {
-    const lock = await client.lock(`npm/${place}`).acquire()
-    await expect(client.lock(`npm/${place}`).acquire()).rejects.toThrow('Failed to acquire a lock')
+    const lock = await client.lock(`npm/${memberIndex}`).acquire()
+    await expect(client.lock(`npm/${memberIndex}`).acquire()).rejects.toThrow(
+      'Failed to acquire a lock',
+    )
     await lock.release()
-    await client.lock(`npm/${place}`).do(() => Promise.resolve())
+    await client.lock(`npm/${memberIndex}`).do(() => Promise.resolve())
   })
 
   test('elects a leader that other clients observe', async () => {
-    const election = client.election(`npm/${place}`, 10)
+    const election = client.election(`npm/${memberIndex}`, 10)
     const campaign = election.campaign('me')
     await campaign.wait()
     expect(await election.leader()).toBe('me')
@@ -215,7 +217,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (place) => {
 })
 
 describe.runIf(isInstalled('etcdctl'))('etcdctl', () => {
-  const at = (place: number, ...args: string[]) => etcdctl(member(place).address, args)
+  const at = (memberIndex: number, ...args: string[]) => etcdctl(member(memberIndex).address, args)
 
   test('manages a learner with the member commands', async () => {
     const added = await at(

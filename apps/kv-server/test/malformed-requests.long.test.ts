@@ -71,7 +71,7 @@ beforeAll(async () => {
   await etcd.users.add({ name: 'root', password: 'root' })
   await etcd.users.grantRole({ user: 'root', role: 'root' })
   await etcd.auth.enable()
-  const signedIn = await askConsole('signIn', '{"user":"root","password":"root"}', '')
+  const signedIn = await postToConsole('signIn', '{"user":"root","password":"root"}', '')
   token = (JSON.parse(signedIn.body) as { token: string }).token
   return async () => {
     await member[Symbol.asyncDispose]()
@@ -105,7 +105,7 @@ function post(
   })
 }
 
-function askConsole(name: string, body: string | undefined, as: string): Promise<Answer> {
+function postToConsole(name: string, body: string | undefined, as: string): Promise<Answer> {
   const headers = { 'content-type': 'application/json', ...(as && { 'x-etcd-token': as }) }
   return post(ports.clients, `/console/api/${name}`, { headers, body })
 }
@@ -185,7 +185,7 @@ describe('the console', () => {
         ? wrong
         : JSON.stringify({ ...valid, [field]: '?' }).replace('"?"', () => wrong)
     return expectCheap(async () => {
-      const answer = await askConsole(name, body, token)
+      const answer = await postToConsole(name, body, token)
       expect(answer.status).toBe(400)
       expect(answer.body).toMatch(/"The request is (not valid: .{1,200}|too large)\. Nothing was/)
     })
@@ -206,7 +206,7 @@ describe('the console', () => {
   )
 
   test('the error lists every invalid field', async () => {
-    const { body } = await askConsole('children', '{"prefix":"","range":{"to":1}}', token)
+    const { body } = await postToConsole('children', '{"prefix":"","range":{"to":1}}', token)
     expect(body).toContain('from must be a string; range.to must be a string.')
   })
 
@@ -214,7 +214,7 @@ describe('the console', () => {
     'the $name operation rejects an unauthenticated request before reading the body',
     async ({ name }) => {
       for (const as of ['', 'guessed.1'])
-        expect(await askConsole(name, undefined, as)).toEqual({
+        expect(await postToConsole(name, undefined, as)).toEqual({
           status: 403,
           body: expect.stringContaining('"unauthenticated"'),
         })
@@ -228,7 +228,7 @@ describe('the peer port', () => {
     ...['MoveLeader', 'Report', 'Activity', 'Unknown'].map((each) => `coracle.Inspection/${each}`),
   ].map((method) => `/forward/${method}`)
   const PATHS = ['/members', '/version', '/hashkv', '/state', '/unknown', ...FORWARDED]
-  const askPeer = (path: string, body?: string | Uint8Array, cluster = clusterId) =>
+  const postToPeer = (path: string, body?: string | Uint8Array, cluster = clusterId) =>
     post(ports.peers, path, { headers: { [CLUSTER_HEADER]: cluster }, body })
 
   /** Bodies either start with an invalid wire type or contain many empty fields. */
@@ -246,7 +246,7 @@ describe('the peer port', () => {
     async ({ path, seed }) => {
       const isRefused = fc.asyncProperty(bodies, (body) =>
         expectCheap(async () => {
-          const answer = await askPeer(path, body)
+          const answer = await postToPeer(path, body)
           expect(answer.status === 200 ? answer.body : answer.status).toBeOneOf([
             401,
             404,
@@ -260,21 +260,21 @@ describe('the peer port', () => {
   )
 
   test.each(['', ' 1', '0x1', '-1', '1e0'])('/hashkv rejects %j as a revision', async (body) => {
-    expect((await askPeer('/hashkv', body)).body).toContain('not a number')
+    expect((await postToPeer('/hashkv', body)).body).toContain('not a number')
   })
 
   test('rejects an oversized request body', async () => {
     const body = '1'.repeat(64 * 1024 + 1)
-    expect(await askPeer('/hashkv', body)).toMatchObject({ status: 413 })
-    expect(await askPeer(FORWARDED[0]!, body)).toEqual({
+    expect(await postToPeer('/hashkv', body)).toMatchObject({ status: 413 })
+    expect(await postToPeer(FORWARDED[0]!, body)).toEqual({
       status: 422,
       body: '{"code":3,"message":"etcdserver: request is too large"}\n',
     })
   })
 
   test('rejects an unauthorised request before reading the body', async () => {
-    for (const path of PATHS) expect((await askPeer(path, undefined, 'f')).status).toBe(412)
-    expect((await askPeer('/state')).status).toBe(401)
-    expect((await askPeer('/unknown')).status).toBe(404)
+    for (const path of PATHS) expect((await postToPeer(path, undefined, 'f')).status).toBe(412)
+    expect((await postToPeer('/state')).status).toBe(401)
+    expect((await postToPeer('/unknown')).status).toBe(404)
   })
 })

@@ -44,7 +44,7 @@ export interface TestCluster extends processes.Cluster<TestMember> {
 
 export interface ClusterOptions extends processes.ClusterOptions {
   /** Additional options for a member. */
-  readonly options?: (place: number) => StartOptions
+  readonly options?: (memberIndex: number) => StartOptions
 }
 
 /** Resolves when all members are ready. */
@@ -60,7 +60,7 @@ export async function createCluster({
   ...shared
 }: ClusterOptions = {}): Promise<TestCluster> {
   const cluster = await processes.createCluster(
-    (all, plan, place) => new TestMember(all, plan, options?.(place)),
+    (all, plan, memberIndex) => new TestMember(all, plan, options?.(memberIndex)),
     shared,
   )
   const what = 'the members that answer agree on a leader'
@@ -73,9 +73,9 @@ export async function putSomewhere(
   key: string,
   value: string,
 ): Promise<void> {
-  let turn = Math.floor(Math.random() * members.length)
+  let attempt = Math.floor(Math.random() * members.length)
   await until(`${key} is acknowledged`, async () => {
-    const member = members[turn++ % members.length] as TestMember
+    const member = members[attempt++ % members.length] as TestMember
     return member.client.put(key, value, { timeoutMs: 1_000 }).catch(() => null)
   })
 }

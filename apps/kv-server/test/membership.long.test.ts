@@ -315,15 +315,20 @@ describe('startup checks for a member without data', () => {
 
   test('rejects a member that was not added or has a mismatched member list', async () => {
     await using cluster = await growing(1)
-    const [founder] = cluster.members as [TestMember]
+    const [initialMember] = cluster.members as [TestMember]
     const [clientPort = 0, peerPort = 0] = await freePorts(2)
-    const plan = { name: 'stranger', clientPort, peerPort, dataDir: `${founder.plan.dataDir}-x` }
-    const flags = { members: [founder.plan, plan], flags: EXISTING }
+    const plan = {
+      name: 'stranger',
+      clientPort,
+      peerPort,
+      dataDir: `${initialMember.plan.dataDir}-x`,
+    }
+    const flags = { members: [initialMember.plan, plan], flags: EXISTING }
     await using stranger = new TestMember(flags, plan)
     await expect(stranger.ready()).rejects.toThrow(
       'error validating peerURLs: member count is unequal',
     )
-    await founder.kill()
+    await initialMember.kill()
     await expect(stranger.restart()).rejects.toThrow(
       'could not retrieve cluster information from the given URLs',
     )
@@ -341,8 +346,8 @@ describe('startup checks for a member without data', () => {
 
 test('a learner stays a learner when its address changes', async () => {
   await using cluster = await growing(1)
-  const [founder] = cluster.members as [TestMember]
-  using admin = adminOf(founder.address)
+  const [initialMember] = cluster.members as [TestMember]
+  using admin = adminOf(initialMember.address)
   const added = await admin.add('http://127.0.0.1:9', { isLearner: true })
   await admin.update(added.id, 'http://127.0.0.1:10')
   const found = (await admin.members()).find(({ id }) => id === added.id)

@@ -15,21 +15,21 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
   async () => {
     const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
     const ports = await freePorts(8)
-    const portOf = (side: string, place: number, peer: boolean): number =>
-      ports[(side === 'old' ? 0 : place) * 2 + Number(peer)] as number
+    const portOf = (side: string, memberIndex: number, peer: boolean): number =>
+      ports[(side === 'old' ? 0 : memberIndex) * 2 + Number(peer)] as number
     /** Map the hosts in the guide to local ports. */
     const here = (text: string): string =>
       text
         .replaceAll(
           /(old|new)-(\d):(2379|2380)/g,
-          (_, side: string, place: string, port: string) =>
-            `127.0.0.1:${portOf(side, Number(place), port === '2380')}`,
+          (_, side: string, memberIndex: string, port: string) =>
+            `127.0.0.1:${portOf(side, Number(memberIndex), port === '2380')}`,
         )
         .replaceAll('/var/lib', directory)
         .replace(/^coracle /, `${process.execPath} ${builtProgram('main')} `)
-    const urlsOf = (side: string, place: number): readonly string[] => {
+    const urlsOf = (side: string, memberIndex: number): readonly string[] => {
       const [client, peer] = [false, true].map(
-        (isPeer) => `http://127.0.0.1:${portOf(side, place, isPeer)}`,
+        (isPeer) => `http://127.0.0.1:${portOf(side, memberIndex, isPeer)}`,
       )
       return [
         `--listen-client-urls=${client}`,
@@ -38,8 +38,11 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
         `--initial-advertise-peer-urls=${peer}`,
       ]
     }
-    const start = (flags: readonly string[], side: string, place: number): MemberProcess =>
-      startMember({ program: builtProgram('main'), flags: [...flags, ...urlsOf(side, place)] })
+    const start = (flags: readonly string[], side: string, memberIndex: number): MemberProcess =>
+      startMember({
+        program: builtProgram('main'),
+        flags: [...flags, ...urlsOf(side, memberIndex)],
+      })
     const old = {
       name: 'default',
       dataDir: join(directory, 'etcd'),
@@ -88,14 +91,17 @@ test.runIf(isInstalled('etcd') && isInstalled('etcdctl'))(
       await using etcd = await startSingleMember(realEtcd(), old)
       await shell(here(save), directory)
       expect(await shell(here(status), directory)).toContain('TOTAL KEYS')
-      for (const place of [1, 2, 3]) {
+      for (const memberIndex of [1, 2, 3]) {
         const own = restore
-          .replace('--name=new-1', `--name=new-${place}`)
-          .replace('/var/lib/coracle', `/var/lib/coracle-${place}`)
-          .replace('peer-urls=http://new-1', `peer-urls=http://new-${place}`)
+          .replace('--name=new-1', `--name=new-${memberIndex}`)
+          .replace('/var/lib/coracle', `/var/lib/coracle-${memberIndex}`)
+          .replace('peer-urls=http://new-1', `peer-urls=http://new-${memberIndex}`)
         await shell(here(`${own} --follow`), directory)
-        const flags = [`--name=new-${place}`, `--data-dir=${join(directory, `coracle-${place}`)}`]
-        members.push(start(flags, 'new', place))
+        const flags = [
+          `--name=new-${memberIndex}`,
+          `--data-dir=${join(directory, `coracle-${memberIndex}`)}`,
+        ]
+        members.push(start(flags, 'new', memberIndex))
       }
       await Promise.all(members.map(({ ready }) => ready))
       await oldClient.put('key', 'after the snapshot')

@@ -35,8 +35,9 @@ export class NotifySocket implements Disposable {
   constructor(address: string) {
     this.#fd = socket(AF_UNIX, SOCK_DGRAM, 0) as number
     const name = Buffer.from(address.replace(/^@/, '\0'))
-    const place = Buffer.concat([new Uint8Array(Uint16Array.of(AF_UNIX).buffer), name])
-    if (bind(this.#fd, place, place.length) !== 0) throw new Error(`cannot listen at ${address}`)
+    const sockaddr = Buffer.concat([new Uint8Array(Uint16Array.of(AF_UNIX).buffer), name])
+    if (bind(this.#fd, sockaddr, sockaddr.length) !== 0)
+      throw new Error(`cannot listen at ${address}`)
     setsockopt(this.#fd, SOL_SOCKET, SO_PASSCRED, [1], 4)
   }
 

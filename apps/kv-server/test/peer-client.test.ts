@@ -36,7 +36,7 @@ function forwardTo(urls: readonly string[], timeoutMs = 50_000): ReturnType<type
  * Returns a port where connection attempts hang, as if packets were dropped. The listening process
  * is suspended and its accept backlog is filled.
  */
-async function deafPort(): Promise<{ readonly port: number } & Disposable> {
+async function unresponsivePort(): Promise<{ readonly port: number } & Disposable> {
   const listen = `require('node:net').createServer()
     .listen({ port: 0, host: '127.0.0.1', backlog: 1 }, function () { console.log(this.address().port) })`
   const listener = spawn(process.execPath, ['-e', listen], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -54,7 +54,7 @@ async function deafPort(): Promise<{ readonly port: number } & Disposable> {
 
 test('tries the next URL if a connection is refused or dropped', async () => {
   const [port] = await freePorts(1)
-  using deaf = await deafPort()
+  using deaf = await unresponsivePort()
   const done = { response: new TextEncoder().encode('done') }
   for (const dead of [`http://127.0.0.1:${port}`, 'unix:///no/such.sock'])
     expect(await forwardTo([dead, urlOf(leader)])).toEqual(done)

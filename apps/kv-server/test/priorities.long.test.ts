@@ -7,7 +7,7 @@ test('leadership moves to the available member with the highest priority', async
   const priorities = [0, 1, 2]
   await using cluster = await startCluster({
     flags: SHORT_TIMEOUTS,
-    options: (place) => ({ flags: [`--leader-priority=${priorities[place]}`] }),
+    options: (memberIndex) => ({ flags: [`--leader-priority=${priorities[memberIndex]}`] }),
   })
   const [arbiter, second, preferred] = cluster.members
   await until('the preferred member leads', async () => (await cluster.leader()) === preferred)

@@ -8,10 +8,10 @@ import { startCluster } from './members.ts'
 test('only the member that receives a request writes it to the audit log', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(directory, { recursive: true }))
-  const pathOf = (place: number): string => join(directory, `${place}.log`)
+  const pathOf = (memberIndex: number): string => join(directory, `${memberIndex}.log`)
   await using cluster = await startCluster({
     flags: ['--warning-unary-request-duration=1ms'],
-    options: (place) => ({ flags: [`--audit-log-path=${pathOf(place)}`] }),
+    options: (memberIndex) => ({ flags: [`--audit-log-path=${pathOf(memberIndex)}`] }),
   })
   const leader = await cluster.leader()
   const follower = cluster.members.find((member) => member !== leader)!
@@ -29,7 +29,9 @@ test('only the member that receives a request writes it to the audit log', async
   )
   await Promise.all(cluster.members.map((member) => member.stop()))
 
-  const texts = await Promise.all([0, 1, 2].map((place) => readFile(pathOf(place), 'utf8')))
+  const texts = await Promise.all(
+    [0, 1, 2].map((memberIndex) => readFile(pathOf(memberIndex), 'utf8')),
+  )
   const [own = ''] = texts.splice(cluster.members.indexOf(follower), 1)
   const caller = { member: plan.name, remote: expect.stringMatching(/^127\.0\.0\.1:\d+$/) }
   expect(

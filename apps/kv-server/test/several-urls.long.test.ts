@@ -78,14 +78,16 @@ test.each(['tcp', 'grpc'])(
     const everybody = cluster.members.flatMap(({ plan }, i) =>
       (urls[i] ?? []).map((each) => `${plan.name}=${each}`),
     )
-    const flagsOf = (place: number, listening: 0 | 1): readonly string[] => [
-      `--data-dir=${cluster.members[place]?.plan.dataDir}-two-urls`,
-      `--listen-peer-urls=${urls[place]?.[listening]}`,
-      `--initial-advertise-peer-urls=${urls[place]?.toReversed().join(',')}`,
+    const flagsOf = (memberIndex: number, listening: 0 | 1): readonly string[] => [
+      `--data-dir=${cluster.members[memberIndex]?.plan.dataDir}-two-urls`,
+      `--listen-peer-urls=${urls[memberIndex]?.[listening]}`,
+      `--initial-advertise-peer-urls=${urls[memberIndex]?.toReversed().join(',')}`,
       `--initial-cluster=${everybody.join(',')}`,
     ]
     await Promise.all(
-      cluster.members.map((member, place) => member.restart({ flags: flagsOf(place, 1) })),
+      cluster.members.map((member, memberIndex) =>
+        member.restart({ flags: flagsOf(memberIndex, 1) }),
+      ),
     )
     for (const { client, plan } of cluster.members) await client.put(plan.name, 'x')
 
@@ -115,9 +117,9 @@ test.each(['tcp', 'grpc'])(
     })
 
     // Move each member in turn to its other URL, and check that it is reachable.
-    for (const [place, member] of cluster.members.entries()) {
+    for (const [memberIndex, member] of cluster.members.entries()) {
       await member.kill()
-      await member.restart({ flags: flagsOf(place, 0) })
+      await member.restart({ flags: flagsOf(memberIndex, 0) })
       await member.client.put(`${member.plan.name}/moved`, 'x')
     }
     expect((await listTexts(cluster.members[0]!.client, 'infra')).size).toBe(6)

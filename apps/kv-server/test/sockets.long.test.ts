@@ -35,7 +35,7 @@ function planSockets({ directory }: TestCluster): SocketPaths {
   return { directory, clients, flags }
 }
 
-async function refusalOf(member: TestMember, flags: readonly string[]): Promise<string> {
+async function errorMessageOf(member: TestMember, flags: readonly string[]): Promise<string> {
   const refused = await member.restart({ flags }).then(
     () => null,
     (error: unknown) => error,
@@ -84,7 +84,7 @@ test('replaces a stale socket but no other kind of file', async () => {
   const other = createServer().listen(others)
   await once(other, 'listening')
   await member.kill()
-  expect(await refusalOf(member, [`--listen-client-urls=unix://${others}`])).toBe(
+  expect(await errorMessageOf(member, [`--listen-client-urls=unix://${others}`])).toBe(
     `socket ${others} is already in use by another process`,
   )
   expect(existsSync(others)).toBe(true)
@@ -92,12 +92,12 @@ test('replaces a stale socket but no other kind of file', async () => {
 
   const file = join(cluster.directory, 'notes.txt')
   await writeFile(file, 'mine')
-  expect(await refusalOf(member, [`--listen-metrics-urls=unix://${file}`])).toBe(
+  expect(await errorMessageOf(member, [`--listen-metrics-urls=unix://${file}`])).toBe(
     `socket ${file} cannot be created: the path exists and is not a socket`,
   )
   expect(await readFile(file, 'utf8')).toBe('mine')
   const nowhere = join(cluster.directory, 'no', 'such.sock')
-  expect(await refusalOf(member, [`--listen-peer-urls=unix://${nowhere}`])).toContain(nowhere)
+  expect(await errorMessageOf(member, [`--listen-peer-urls=unix://${nowhere}`])).toContain(nowhere)
 })
 
 test.each(['tcp', 'grpc'])(

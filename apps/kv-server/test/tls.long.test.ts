@@ -158,11 +158,11 @@ describe.each(['tcp', 'grpc'])(
       async () => {
         const other = stranger.issue({ commonName: 'root', hosts: [] })
         const impatient = ['--dial-timeout=500ms', '--command-timeout=1s', 'get', 'key']
-        const ask = (flags: readonly string[]): Promise<string> =>
+        const callApi = (flags: readonly string[]): Promise<string> =>
           etcdctl(endpoints(), [...flags, ...impatient])
-        await expect(ask([`--cacert=${authority.caFile}`])).rejects.toThrow(GAVE_UP)
-        await expect(ask(by(other))).rejects.toThrow(GAVE_UP)
-        await expect(ask(by(client, stranger))).rejects.toThrow(GAVE_UP)
+        await expect(callApi([`--cacert=${authority.caFile}`])).rejects.toThrow(GAVE_UP)
+        await expect(callApi(by(other))).rejects.toThrow(GAVE_UP)
+        await expect(callApi(by(client, stranger))).rejects.toThrow(GAVE_UP)
         await expect(etcdctl(endpoints().replaceAll('https', 'http'), impatient)).rejects.toThrow(
           GAVE_UP,
         )
@@ -334,14 +334,14 @@ test('keeps using a CRL after it expires', async () => {
     { tls: { ca: authority.ca, cert: kept.cert, key: kept.key } },
   )
   await using _ = cluster
-  const ask = (files: Files): Promise<Answer> =>
+  const callApi = (files: Files): Promise<Answer> =>
     get(`https://${member.address}/health`, { ...files, ca: authority.ca })
-  expect(await ask(lost)).toMatchObject({ status: 200 })
+  expect(await callApi(lost)).toMatchObject({ status: 200 })
   await member.logged(({ msg }) => msg.startsWith(`revocation list ${list} expired at `))
   authority.revoke('revoked.pem', [lost], old)
   await member.logged(({ msg }) => msg === 'reloaded certificates')
-  await expect(ask(lost)).rejects.toThrow(HUNG_UP)
-  expect(await ask(kept)).toMatchObject({ status: 200 })
+  await expect(callApi(lost)).rejects.toThrow(HUNG_UP)
+  expect(await callApi(kept)).toMatchObject({ status: 200 })
 })
 
 test('a member whose certificate has no allowed common name is rejected', async () => {
@@ -353,7 +353,7 @@ test('a member whose certificate has no allowed common name is rejected', async 
   })
   const [first, , third] = cluster.members as [TestMember, TestMember, TestMember]
   await third.kill()
-  await expectRefused(first, third, peerFlags(bad), 'common name "other" is not allowed')
+  await expectRejected(first, third, peerFlags(bad), 'common name "other" is not allowed')
   await third.restart()
   await third.client.put('back', '1')
 })
@@ -370,10 +370,10 @@ test.each(['tcp', 'grpc'])(
     const [first, , third] = cluster.members as [TestMember, TestMember, TestMember]
     await third.kill()
     const why = `the certificate of ${named(strange)} was not signed by a CA in ${authority.caFile}`
-    await expectRefused(first, third, peerFlags(strange), why)
+    await expectRejected(first, third, peerFlags(strange), why)
     const distrusting = [...peerFlags(good), `--peer-trusted-ca-file=${stranger.caFile}`]
     const hungUp = `connection closed during the handshake: the remote side may not trust the certificate in ${good.certFile}`
-    await expectRefused(first, third, distrusting, hungUp)
+    await expectRejected(first, third, distrusting, hungUp)
   },
 )
 
@@ -506,7 +506,7 @@ async function moveTo(url: string, { plan }: TestMember, asked: TestMember): Pro
 }
 
 /** Restarts a member with the given flags and expects its peers to reject it. */
-async function expectRefused(
+async function expectRejected(
   by: TestMember,
   member: TestMember,
   flags: readonly string[],

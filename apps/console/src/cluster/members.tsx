@@ -40,13 +40,16 @@ function MemberRow({ cluster, member }: { cluster: Cluster; member: Member }) {
         )}
       </div>
       {member.status && (
-        <Vitals status={member.status} leaderIndex={leaderOf(cluster)?.status?.appliedIndex} />
+        <MemberMetrics
+          status={member.status}
+          leaderIndex={leaderOf(cluster)?.status?.appliedIndex}
+        />
       )}
     </li>
   )
 }
 
-function Vitals({
+function MemberMetrics({
   status,
   leaderIndex,
 }: {

@@ -1,12 +1,12 @@
 import type { KeyRange } from '../api.ts'
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
-const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
+const INTEGER = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 2 })
 
 /** Formats a number, showing decimals only for values below 10. */
 export function number(value: number): string {
-  return value < 10 ? SHORT.format(value) : WHOLE.format(value)
+  return value < 10 ? SHORT.format(value) : INTEGER.format(value)
 }
 
 export function counted(count: number, one: string, many = `${one}s`): string {

@@ -27,17 +27,17 @@ export class RequestError extends Error {
     const type = headers.get('content-type') ?? ''
     const { reason, message = '' } = type.startsWith('application/json') ? parseFailure(text) : {}
     if (reason) return new RequestError(reason, message)
-    const said = type.startsWith('text/html') ? /<title>([^<]*)/i.exec(text)?.[1] : text
-    const cause = said
+    const detail = type.startsWith('text/html') ? /<title>([^<]*)/i.exec(text)?.[1] : text
+    const cause = detail
       ?.replace(/^\d{3} /, '')
       .trim()
       .slice(0, MAX_CAUSE_LENGTH)
-    const answer = `HTTP ${status}${cause ? `: ${cause}` : ''}`
+    const summary = `HTTP ${status}${cause ? `: ${cause}` : ''}`
     return status >= 500
-      ? new RequestError('disconnected', `The server is not responding (${answer}).`)
+      ? new RequestError('disconnected', `The server is not responding (${summary}).`)
       : new RequestError(
           'refused',
-          `A proxy or the server rejected the request before it reached the cluster (${answer}).`,
+          `A proxy or the server rejected the request before it reached the cluster (${summary}).`,
         )
   }
 

@@ -12,13 +12,13 @@ interface DrawerProps {
   title: string
   stored: Key
   /** Message to show if the key does not exist. */
-  gone: string
+  missingTitle: string
   actions?: (pair: Pair) => ComponentChildren
   close: () => void
 }
 
 /** A side panel that shows the full value of a row or job. */
-export function Drawer({ title, stored, gone, actions, close }: DrawerProps) {
+export function Drawer({ title, stored, missingTitle, actions, close }: DrawerProps) {
   const query = useQuery('get', { key: stored, revision: 0 }, POLLED)
   const drawer = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
@@ -47,7 +47,9 @@ export function Drawer({ title, stored, gone, actions, close }: DrawerProps) {
         </a>
       </div>
       <Loaded query={query}>
-        {(pair) => (pair ? <Value value={pair.value} /> : <Empty icon="value" title={gone} />)}
+        {(pair) =>
+          pair ? <Value value={pair.value} /> : <Empty icon="value" title={missingTitle} />
+        }
       </Loaded>
     </section>
   )

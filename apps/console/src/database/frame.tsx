@@ -151,7 +151,7 @@ function Database<Item extends { name: string }>(props: FrameProps<Item> & { dat
   )
 }
 
-export function Obstacle({ reason }: { reason: string | null }) {
+export function ReadOnlyNotice({ reason }: { reason: string | null }) {
   if (reason === null) return null
   return (
     <Notice tone="warning">

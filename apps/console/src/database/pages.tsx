@@ -12,12 +12,12 @@ import { POLLED } from './frame.tsx'
  * The cursors of the pages visited so far, excluding the first page. `offset` is the number of
  * items before a page.
  */
-type Trail = readonly { readonly after: string; readonly offset: number }[]
+type CursorStack = readonly { readonly after: string; readonly offset: number }[]
 
 interface Pages<Data> {
   readonly query: Query<Data>
-  readonly trail: Trail
-  readonly go: (trail: Trail) => void
+  readonly cursors: CursorStack
+  readonly go: (cursors: CursorStack) => void
 }
 
 /**
@@ -29,12 +29,12 @@ export function usePages<Name extends 'rows' | 'jobs'>(
   body: RequestOf<Name>,
 ): Pages<ResponseOf<Name>> {
   const id = JSON.stringify(body)
-  const [wanted, setWanted] = useState<{ id: string; trail: Trail }>({ id, trail: [] })
-  const trail = wanted.id === id ? wanted.trail : []
-  const query = useQuery(name, { ...body, after: trail.at(-1)?.after }, POLLED)
-  const shown = useRef({ id, trail, query })
-  if (query.data || query.error || shown.current.id !== id) shown.current = { id, trail, query }
-  return { ...shown.current, go: (next) => setWanted({ id, trail: next }) }
+  const [wanted, setWanted] = useState<{ id: string; cursors: CursorStack }>({ id, cursors: [] })
+  const cursors = wanted.id === id ? wanted.cursors : []
+  const query = useQuery(name, { ...body, after: cursors.at(-1)?.after }, POLLED)
+  const shown = useRef({ id, cursors, query })
+  if (query.data || query.error || shown.current.id !== id) shown.current = { id, cursors, query }
+  return { ...shown.current, go: (next) => setWanted({ id, cursors: next }) }
 }
 
 interface PagerProps {
@@ -43,8 +43,8 @@ interface PagerProps {
   count: number
 }
 
-export function Pager({ pages: { query, trail, go }, shown, count }: PagerProps) {
-  const offset = trail.at(-1)?.offset ?? 0
+export function Pager({ pages: { query, cursors, go }, shown, count }: PagerProps) {
+  const offset = cursors.at(-1)?.offset ?? 0
   const after = query.data?.next ?? null
   if (shown === 0 && offset === 0) return null
   return (
@@ -57,13 +57,13 @@ export function Pager({ pages: { query, trail, go }, shown, count }: PagerProps)
           <button class="small" disabled={offset === 0} onClick={() => go([])}>
             First
           </button>
-          <button class="small" disabled={offset === 0} onClick={() => go(trail.slice(0, -1))}>
+          <button class="small" disabled={offset === 0} onClick={() => go(cursors.slice(0, -1))}>
             Previous
           </button>
           <button
             class="small"
             disabled={after === null}
-            onClick={() => after && go([...trail, { after, offset: offset + shown }])}
+            onClick={() => after && go([...cursors, { after, offset: offset + shown }])}
           >
             Next
           </button>

@@ -29,11 +29,11 @@ export function useConflict(key: Key, pair: Pair | undefined) {
       confirm: hasConflict ? 'Overwrite' : 'Save',
       isDestructive: hasConflict,
     },
-    conflict: pair && hasConflict && <Theirs before={pair} theirs={theirs} />,
+    conflict: pair && hasConflict && <ConflictingChange before={pair} theirs={theirs} />,
   }
 }
 
-function Theirs({ before, theirs }: { before: Pair; theirs: Pair | null }) {
+function ConflictingChange({ before, theirs }: { before: Pair; theirs: Pair | null }) {
   if (theirs === null)
     return <Notice tone="warning">The key was deleted while you were editing.</Notice>
   return (

@@ -25,7 +25,7 @@ export function DeleteKeyDialog({ name, pair: { modRevision, value } }: { name: 
   )
 }
 
-export function PutBackDialog({
+export function RestoreVersionDialog({
   name,
   version,
   current,
@@ -63,7 +63,7 @@ export function DeletePrefixDialog({ prefix }: { prefix: Key }) {
       <Loaded query={query}>
         {(preview) => (
           <>
-            <Touched {...preview} />
+            <AffectedKeys {...preview} />
             <p class="muted">
               They can be restored from revision {revision} until it is compacted.
             </p>
@@ -97,7 +97,7 @@ export function RestoreDialog(props: { prefix: Key; revision: number }) {
           onInput={(event) => setRevision(Number(event.currentTarget.value))}
         />
       </label>
-      <Loaded query={query}>{(preview) => <Touched {...preview} />}</Loaded>
+      <Loaded query={query}>{(preview) => <AffectedKeys {...preview} />}</Loaded>
       <p class="muted">
         Existing keys are not changed. Deleted keys are restored without their leases.
       </p>
@@ -105,7 +105,7 @@ export function RestoreDialog(props: { prefix: Key; revision: number }) {
   )
 }
 
-function Touched({ keys, count }: Preview) {
+function AffectedKeys({ keys, count }: Preview) {
   const rest = count > keys.length ? [`… and ${number(count - keys.length)} more`] : []
   return (
     <pre class="listing" tabIndex={0}>

@@ -7,7 +7,7 @@ import { keysHref, route } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Choice } from '../parts/layout.tsx'
 import { Empty, Loaded } from '../parts/states.tsx'
-import { PutBackDialog } from './dialogs.tsx'
+import { RestoreVersionDialog } from './dialogs.tsx'
 import { Difference } from './difference.tsx'
 import { Value } from './value.tsx'
 
@@ -135,7 +135,7 @@ function Change({
                 {pair.modRevision !== current?.modRevision && (
                   <WriteButton
                     kind="small"
-                    dialog={<PutBackDialog name={name} version={pair} current={current} />}
+                    dialog={<RestoreVersionDialog name={name} version={pair} current={current} />}
                   >
                     Restore
                   </WriteButton>

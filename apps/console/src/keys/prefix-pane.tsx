@@ -85,7 +85,7 @@ function Deletions({ prefix }: { prefix: Key }) {
           </Empty>
         ) : (
           <>
-            {deletions.length > 1 && <PutBackAll prefix={prefix} deletions={deletions} />}
+            {deletions.length > 1 && <RestoreAll prefix={prefix} deletions={deletions} />}
             <Table texts={['Deleted']} numbers={['Keys', 'Revision', 'Action']}>
               {deletions.map((deletion) => (
                 <DeletionRow key={deletion.revision} {...deletion} />
@@ -102,7 +102,7 @@ function Deletions({ prefix }: { prefix: Key }) {
  * A button that undoes several deletions at once. Kubernetes and most scripts delete keys one by
  * one, so each key is listed as a separate deletion.
  */
-function PutBackAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
+function RestoreAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
   const oldest = Math.min(...deletions.map(({ revision }) => revision))
   return (
     <div class="row spread padded">

@@ -41,7 +41,7 @@ export function Chart({ activity, lines, format, spanMs = Infinity }: ChartProps
     if (ref.current === null) return undefined
     const hooks = { setCursor: [({ cursor }: uPlot) => setHovered(cursor.idx ?? null)] }
     plot.current = new uPlot(
-      { ...lookOf(ref.current, lines, format), width, hooks },
+      { ...chartOptions(ref.current, lines, format), width, hooks },
       [[]],
       ref.current,
     )
@@ -71,7 +71,7 @@ export function Chart({ activity, lines, format, spanMs = Infinity }: ChartProps
   )
 }
 
-function lookOf(
+function chartOptions(
   element: HTMLElement,
   lines: readonly Line[],
   format: ChartProps['format'],

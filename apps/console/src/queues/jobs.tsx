@@ -51,7 +51,7 @@ export function JobList({ target, state, jobs, mayChange }: ListProps) {
         <Drawer
           title={chosen.id ?? chosen.stored}
           stored={chosen.stored}
-          gone={`This job is no longer ${state}`}
+          missingTitle={`This job is no longer ${state}`}
           close={() => choose(null)}
         />
       )}

@@ -1,7 +1,7 @@
 import type { Jobs, Key, Queue } from '../api.ts'
 import { duration, number } from '../data/format.ts'
 import { hrefOf, route } from '../data/route.ts'
-import { Frame, Obstacle } from '../database/frame.tsx'
+import { Frame, ReadOnlyNotice } from '../database/frame.tsx'
 import { Pager, usePages } from '../database/pages.tsx'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Card, Fact } from '../parts/layout.tsx'
@@ -54,7 +54,7 @@ function QueuePane(props: { database: Key; queue: Queue; state: State; obstacle:
   )
   return (
     <>
-      <Obstacle reason={obstacle} />
+      <ReadOnlyNotice reason={obstacle} />
       <dl class="figures">
         {ORDER.map((each) => (
           <Fact label={STATES[each].title} note={STATES[each].note}>
@@ -81,7 +81,7 @@ function QueuePane(props: { database: Key; queue: Queue; state: State; obstacle:
             <>
               {jobs.length > 0 ? (
                 <JobList
-                  key={pages.trail.length}
+                  key={pages.cursors.length}
                   target={target}
                   state={state}
                   jobs={jobs}

@@ -22,10 +22,10 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
   const [key, setKey] = useState(row?.key ?? '')
   const [text, setText] = useState(() => (row ? toDraft(row.pair) : '{\n  \n}'))
   const { guarded, confirmation, conflict } = useConflict(row?.stored ?? '', row?.pair)
-  const fault = findFault(text)
+  const jsonError = findJsonError(text)
   const save = (): Promise<void> => {
     const value = toBase64(new TextEncoder().encode(text))
-    const json = findFault(key) === null ? key : JSON.stringify(key)
+    const json = findJsonError(key) === null ? key : JSON.stringify(key)
     return guarded((modRevision) =>
       request('putRow', { database, table: table.name, key: json, value, modRevision }),
     )
@@ -34,7 +34,7 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
     <Dialog
       title={`${row ? 'Edit row in' : 'New row in'} ${table.name}`}
       {...confirmation}
-      action={fault === null ? save : null}
+      action={jsonError === null ? save : null}
     >
       <KeyField
         value={key}
@@ -49,7 +49,7 @@ export function RowEditor({ database, table, row }: Omit<RowProps, 'row'> & Part
         value={text}
         onInput={(event) => setText(event.currentTarget.value)}
       />
-      {fault !== null && <p class="fault">{fault}</p>}
+      {jsonError !== null && <p class="fault">{jsonError}</p>}
       <p class="muted">
         Indexes are updated automatically. <strong>The schema is not checked</strong>, because it is
         defined in your application.
@@ -76,11 +76,11 @@ export function DeleteRowDialog({ database, table, row: { key, pair } }: RowProp
 
 function toDraft({ value }: Pair): string {
   const text = new TextDecoder().decode(fromBase64(value))
-  return findFault(text) === null ? indented(text) : text
+  return findJsonError(text) === null ? indented(text) : text
 }
 
 /** Returns the JSON syntax error message, or null if the text is valid. */
-function findFault(text: string): string | null {
+function findJsonError(text: string): string | null {
   try {
     JSON.parse(text)
     return null

@@ -45,7 +45,7 @@ export function RowList({ database, table, query }: QueryProps) {
               </p>
             )}
             {rows.length > 0 ? (
-              <Grid key={pages.trail.length} rows={rows} chosen={chosen} choose={choose} />
+              <Grid key={pages.cursors.length} rows={rows} chosen={chosen} choose={choose} />
             ) : (
               <Empty icon="tables" title={query.values.length > 0 ? 'No row matches' : 'No rows'} />
             )}
@@ -57,7 +57,7 @@ export function RowList({ database, table, query }: QueryProps) {
         <Drawer
           title={chosen.key ?? chosen.stored}
           stored={chosen.stored}
-          gone="This row does not exist"
+          missingTitle="This row does not exist"
           close={() => choose(null)}
           actions={(pair) => {
             const { key, stored } = chosen

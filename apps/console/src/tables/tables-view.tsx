@@ -1,7 +1,7 @@
 import type { Key, Table } from '../api.ts'
 import { counted, number } from '../data/format.ts'
 import { hrefOf, route } from '../data/route.ts'
-import { Frame, Obstacle } from '../database/frame.tsx'
+import { Frame, ReadOnlyNotice } from '../database/frame.tsx'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card } from '../parts/layout.tsx'
@@ -42,7 +42,7 @@ function TablePane({ database, table }: { database: Key; table: Table }) {
   )
   return (
     <>
-      <Obstacle reason={obstacle} />
+      <ReadOnlyNotice reason={obstacle} />
       <Card title={title} aside={add}>
         <nav class="tabs" aria-label="Table">
           <a href={hrefOf('tables', { database, name })} aria-current={!showsIndexes}>

@@ -26,7 +26,7 @@ export function Treemap({ tiles }: { tiles: readonly Tile[] }) {
     <div class="treemap" ref={ref} style={{ height: `${HEIGHT}px` }} aria-hidden="true">
       {children.map(({ data, x0, x1, y0, y1 }) => {
         const { label, href, color, caption, historyShare } = data as Tile
-        const place = {
+        const position = {
           left: `${x0}px`,
           top: `${y0}px`,
           width: `${x1 - x0}px`,
@@ -37,7 +37,7 @@ export function Treemap({ tiles }: { tiles: readonly Tile[] }) {
             href={href}
             tabIndex={-1}
             title={`${label}: ${caption}`}
-            style={{ ...place, '--color': color }}
+            style={{ ...position, '--color': color }}
           >
             <i class="hatched" style={{ height: `${100 * historyShare}%` }} />
             <strong>{label}</strong>

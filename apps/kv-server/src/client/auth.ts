@@ -3,7 +3,7 @@ import type { EtcdClient } from '@coracle/etcd-client'
 import { toUnsigned } from '@coracle/etcd-protocol'
 import { roleExists, rootRoleNotGranted } from '@coracle/etcd-protocol/errors'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
-import { ignoring, isRefusal } from './failure.ts'
+import { ignoring, isEtcdError } from './failure.ts'
 import { print } from './output.ts'
 import { respond } from './respond.ts'
 
@@ -14,7 +14,7 @@ const enable: ClientCommand = {
     try {
       await etcd.auth.enable()
     } catch (error) {
-      if (!isRefusal(error, rootRoleNotGranted)) throw error
+      if (!isEtcdError(error, rootRoleNotGranted)) throw error
       await grantRootRole(etcd)
       await etcd.auth.enable()
     }

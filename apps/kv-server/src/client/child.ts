@@ -63,10 +63,10 @@ function survivingHangUp(command: readonly string[]): readonly string[] {
 }
 
 function canRun(program: string): boolean {
-  const folders = program.includes('/') ? [''] : (process.env['PATH'] ?? '').split(delimiter)
-  return folders.some((folder) => {
+  const directories = program.includes('/') ? [''] : (process.env['PATH'] ?? '').split(delimiter)
+  return directories.some((directory) => {
     try {
-      accessSync(join(folder, program), access.X_OK)
+      accessSync(join(directory, program), access.X_OK)
       return true
     } catch {
       return false

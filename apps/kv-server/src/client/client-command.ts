@@ -3,7 +3,7 @@ import type { EtcdClient, EtcdClientOptions } from '@coracle/etcd-client'
 import type { Option } from 'commander'
 import type { Format, Style } from './formats.ts'
 
-export interface ClientCommand<Flags = object, Answers = object> {
+export interface ClientCommand<Flags = object, Input = object> {
   /** Positional arguments in commander syntax, such as `<key> [value]`. */
   readonly operands?: string
   readonly description: string
@@ -14,9 +14,9 @@ export interface ClientCommand<Flags = object, Answers = object> {
    * Prompts for command-specific input, such as a new password. Runs before the login prompt. The
    * returned values are merged into the flags.
    */
-  ask?(operands: readonly string[], flags: Flags): Promise<Answers>
+  prompt?(operands: readonly string[], flags: Flags): Promise<Input>
   /** Runs the command and resolves with its exit code (0 if undefined). */
-  run(context: Context<Flags & Answers>): Promise<number | void>
+  run(context: Context<Flags & Input>): Promise<number | void>
 }
 
 /** A group of subcommands, keyed by name. */

@@ -1,7 +1,7 @@
 /** `coracle compaction`. */
 import type { ClientCommand } from './client-command.ts'
 import { toggle } from './flags.ts'
-import { parseWhole } from './operands.ts'
+import { parseInteger } from './operands.ts'
 import { print } from './output.ts'
 
 export const compaction: ClientCommand<{ readonly physical?: boolean }> = {
@@ -10,7 +10,7 @@ export const compaction: ClientCommand<{ readonly physical?: boolean }> = {
   formats: [],
   options: [toggle('physical', 'wait until the member has removed the history from its database')],
   async run({ etcd, flags: { physical }, operands }) {
-    const revision = parseWhole('revision', operands[0])
+    const revision = parseInteger('revision', operands[0])
     await etcd.compact(revision, { physical })
     await print([`compacted revision ${revision}`])
   },

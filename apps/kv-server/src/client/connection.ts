@@ -8,7 +8,7 @@ import {
   type User,
 } from '@coracle/etcd-client'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { askLogin } from '../base/terminal/login.ts'
+import { promptLogin } from '../base/terminal/login.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
 import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
@@ -124,7 +124,7 @@ async function readUser(
   if (!user) return undefined
   if (password) return { name: user, password }
   const colon = user.indexOf(':')
-  if (colon < 0) return await askLogin(user, () => openClient(options))
+  if (colon < 0) return await promptLogin(user, () => openClient(options))
   return { name: user.slice(0, colon), password: user.slice(colon + 1) }
 }
 

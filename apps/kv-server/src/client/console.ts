@@ -8,11 +8,11 @@ import { findCommonName } from '@coracle/grpc-server'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { toFailure } from '../console/operations/failure.ts'
-import { refuse } from '../console/http.ts'
+import { sendError } from '../console/http.ts'
 import type { Routes } from '../console/routes.ts'
-import { ClusterClients } from '../console/health/survey.ts'
+import { ClusterClients } from '../console/health/poll.ts'
 import type { ClientCommand } from './client-command.ts'
-import { whole } from './flags.ts'
+import { integerOption } from './flags.ts'
 import { print } from './output.ts'
 
 /** The maximum request size that etcd recommends. */
@@ -21,7 +21,7 @@ const MAX_REQUEST_BYTES = 10 << 20
 export const consoleCommand: ClientCommand<{ readonly port: number }> = {
   description: 'Serves the web console locally for any Coracle or etcd cluster.',
   formats: [],
-  options: [whole('port', 'port on 127.0.0.1').default(0, 'any free port')],
+  options: [integerOption('port', 'port on 127.0.0.1').default(0, 'any free port')],
   async run({ clientOptions, flags }) {
     if (flags.port > 0xffff) throw new UsageError('--port must be at most 65535')
     await using clients = new ClusterClients(clientOptions)
@@ -63,10 +63,14 @@ function guarded(base: string, routes: Routes): RequestListener {
   return (request, response) => {
     const { url = '', headers } = request
     if (!/^(?:127\.0\.0\.1|localhost)(?::\d+)?$/.test(headers.host ?? ''))
-      return refuse(response, 421, 'the console only accepts requests for 127.0.0.1 or localhost')
+      return sendError(
+        response,
+        421,
+        'the console only accepts requests for 127.0.0.1 or localhost',
+      )
     const given = Buffer.from(url).subarray(0, base.length)
     if (given.length < base.length || !timingSafeEqual(given, Buffer.from(base)))
-      return refuse(response, 403, 'open the full URL printed by `coracle console`')
+      return sendError(response, 403, 'open the full URL printed by `coracle console`')
     routes(url.slice(base.length), request, response)
   }
 }

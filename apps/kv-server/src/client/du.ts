@@ -5,7 +5,7 @@ import { nullIfUnsupported } from '../console/operations/failure.ts'
 import { usage } from '../console/operations/usage.ts'
 import { formatBytes, formatCount } from '../base/text/units.ts'
 import type { ClientCommand } from './client-command.ts'
-import { toggle, whole } from './flags.ts'
+import { toggle, integerOption } from './flags.ts'
 import { print, warn } from './output.ts'
 
 const MAX_LIMIT = 1_000
@@ -16,7 +16,7 @@ export const du: ClientCommand<{ readonly limit: number; readonly readValues?: b
     'Shows storage usage under a prefix, grouped by the next path segment and sorted by size.',
   formats: ['json'],
   options: [
-    whole('limit', 'maximum number of entries to list').default(20),
+    integerOption('limit', 'maximum number of entries to list').default(20),
     toggle('read-values', 'compute sizes by reading every value (required for etcd)'),
   ],
   async run({ etcd, flags: { limit, readValues = false, writeOut }, operands: [prefix = ''] }) {

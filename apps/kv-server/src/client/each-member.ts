@@ -29,12 +29,12 @@ export async function listEndpoints(context: Context<ClusterFlag>): Promise<read
 export async function queryEndpoint<Result>(
   { clientOptions }: Context<object>,
   endpoint: string,
-  ask: (member: EtcdClient) => Promise<Result>,
+  query: (member: EtcdClient) => Promise<Result>,
 ): Promise<EndpointResult<Result>> {
   await using member = etcdClient({ ...clientOptions, endpoints: endpoint })
   const start = performance.now()
   try {
-    return { endpoint, result: await ask(member), error: null, tookMs: performance.now() - start }
+    return { endpoint, result: await query(member), error: null, tookMs: performance.now() - start }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     return { endpoint, error, tookMs: performance.now() - start }
@@ -44,8 +44,8 @@ export async function queryEndpoint<Result>(
 /** Queries all endpoints concurrently, so that timeouts do not add up. */
 export async function queryEach<Result>(
   context: Context<ClusterFlag>,
-  ask: (member: EtcdClient) => Promise<Result>,
+  query: (member: EtcdClient) => Promise<Result>,
 ): Promise<readonly EndpointResult<Result>[]> {
   const endpoints = await listEndpoints(context)
-  return await Promise.all(endpoints.map((endpoint) => queryEndpoint(context, endpoint, ask)))
+  return await Promise.all(endpoints.map((endpoint) => queryEndpoint(context, endpoint, query)))
 }

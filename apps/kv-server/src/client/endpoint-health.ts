@@ -8,7 +8,7 @@ import type { ClientCommand } from './client-command.ts'
 import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { ignoring } from './failure.ts'
 import { fieldLines, type Style } from './formats.ts'
-import { printError, printIfRead } from './output.ts'
+import { printError, printIgnoringEpipe } from './output.ts'
 
 /** Field names and order match etcdctl's JSON output. */
 interface Health {
@@ -26,7 +26,7 @@ export const health: ClientCommand<ClusterFlag> = {
   async run(context) {
     const all = (await queryEach(context, fetchAlarms)).map(toHealth)
     const unhealthy = all.filter((each) => !each.health)
-    await printIfRead(formatHealth(all, context.flags))
+    await printIgnoringEpipe(formatHealth(all, context.flags))
     if (context.flags.writeOut === 'simple')
       for (const { endpoint, error } of unhealthy)
         printError(`${endpoint} is unhealthy: failed to commit proposal: ${error}`)

@@ -8,9 +8,9 @@ import { formatDecimalBytes } from '../base/text/units.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
 import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { health } from './endpoint-health.ts'
-import { whole } from './flags.ts'
+import { integerOption } from './flags.ts'
 import { fieldLines, formatJson, headerFields, type Style } from './formats.ts'
-import { printError, printIfRead } from './output.ts'
+import { printError, printIgnoringEpipe } from './output.ts'
 
 /** Describes how to format an RPC's responses. */
 interface Report<Response> {
@@ -90,7 +90,7 @@ const status: ClientCommand<ClusterFlag> = {
 const hashkv: ClientCommand<ClusterFlag & { readonly rev?: number }> = {
   description: 'Prints the key-value history hash of each endpoint, for comparing members.',
   formats: ['json', 'fields', 'table'],
-  options: [CLUSTER, whole('rev', 'maximum revision to hash (default: latest)')],
+  options: [CLUSTER, integerOption('rev', 'maximum revision to hash (default: latest)')],
   async run(context) {
     const answers = await queryEach(context, ({ raw }) =>
       raw.call('etcdserverpb.Maintenance/HashKV', { revision: context.flags.rev ?? 0 }),
@@ -113,7 +113,7 @@ async function printReport<Response extends StatusResponse | HashKVResponse>(
   const rows = answers.flatMap((each) =>
     each.error ? [] : [[each.endpoint, each.result] as const],
   )
-  await printIfRead(formatReport(report, rows, style))
+  await printIgnoringEpipe(formatReport(report, rows, style))
   return rows.length === answers.length ? 0 : 1
 }
 

@@ -10,14 +10,14 @@ export function describeFailure(error: unknown): string {
 }
 
 /** Matches an etcd error by message, because status codes vary between etcd versions. */
-export function isRefusal(error: unknown, refusal: EtcdError): boolean {
-  return error instanceof ClientError && error.message === refusal.message
+export function isEtcdError(error: unknown, expected: EtcdError): boolean {
+  return error instanceof ClientError && error.message === expected.message
 }
 
 /** Returns a `catch` handler that ignores the given error and rethrows all others. */
-export function ignoring(refusal: EtcdError): (error: unknown) => void {
+export function ignoring(expected: EtcdError): (error: unknown) => void {
   return (error) => {
-    if (!isRefusal(error, refusal)) throw error
+    if (!isEtcdError(error, expected)) throw error
   }
 }
 

@@ -19,7 +19,7 @@ export function toggle(name: string, description: string, letter?: string): Opti
   })
 }
 
-export function whole(name: string, description: string): Option {
+export function integerOption(name: string, description: string): Option {
   return new Option(`--${name} <number>`, description).argParser((text) => {
     if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)
     throw new InvalidArgumentError('It must be a whole number.')

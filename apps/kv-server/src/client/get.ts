@@ -3,7 +3,7 @@ import { type Bytes, intervalOf } from '@coracle/etcd-client'
 import { type Init, toBigInt } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
 import type { ClientCommand, Context } from './client-command.ts'
-import { consistency, named, toggle, whole } from './flags.ts'
+import { consistency, named, toggle, integerOption } from './flags.ts'
 import {
   fieldLines,
   headerFields,
@@ -39,17 +39,17 @@ export const get: ClientCommand<Flags> = {
   options: [
     toggle('prefix', 'get all keys with this prefix'),
     toggle('from-key', 'get all keys greater than or equal to the key'),
-    whole('rev', 'read at this revision'),
-    whole('limit', 'maximum number of keys'),
+    integerOption('rev', 'read at this revision'),
+    integerOption('limit', 'maximum number of keys'),
     named('sort-by', 'sort field', { KEY, VERSION, CREATE, MODIFY: MOD, VALUE }),
     named('order', 'sort order', { ASCEND, DESCEND }),
     toggle('keys-only', 'omit values'),
     toggle('count-only', 'print only the number of keys'),
     toggle('print-value-only', 'print only values'),
-    whole('min-create-rev', 'minimum create revision'),
-    whole('max-create-rev', 'maximum create revision'),
-    whole('min-mod-rev', 'minimum modification revision'),
-    whole('max-mod-rev', 'maximum modification revision'),
+    integerOption('min-create-rev', 'minimum create revision'),
+    integerOption('max-create-rev', 'maximum create revision'),
+    integerOption('min-mod-rev', 'minimum modification revision'),
+    integerOption('max-mod-rev', 'maximum modification revision'),
     consistency(),
   ],
   async run({ etcd, flags, operands }) {

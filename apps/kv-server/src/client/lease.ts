@@ -5,10 +5,10 @@ import type { LeaseTimeToLiveResponse, ResponseHeader } from '@coracle/etcd-prot
 import { goQuoted } from '../base/text/escapes.ts'
 import { hexId } from '../base/text/ids.ts'
 import type { ClientCommand, CommandGroup, Context } from './client-command.ts'
-import { isRefusal } from './failure.ts'
+import { isEtcdError } from './failure.ts'
 import { toggle } from './flags.ts'
 import { fieldLines, formatJson, joinBytes, type Style } from './formats.ts'
-import { parseId, parseWhole } from './operands.ts'
+import { parseId, parseInteger } from './operands.ts'
 import { print } from './output.ts'
 import { renewals } from './renewals.ts'
 import { formatResponse, respond, type FormattedResponse } from './respond.ts'
@@ -18,7 +18,7 @@ const grant: ClientCommand = {
   description: 'Grants a lease with the given TTL in seconds.',
   formats: ['json', 'fields'],
   run(context) {
-    const request = { TTL: parseWhole('TTL', context.operands[0]) }
+    const request = { TTL: parseInteger('TTL', context.operands[0]) }
     return respond(context, 'etcdserverpb.Lease/LeaseGrant', request, ({ header, ID, TTL }) => ({
       simple: [`lease ${formatId(ID)} granted with TTL(${toBigInt(TTL)}s)`],
       fields: fieldLines({ ID: idField(ID, context.flags), TTL: toBigInt(TTL) }),
@@ -79,7 +79,7 @@ const keepAlive: ClientCommand<{ readonly once?: boolean }> = {
         if (flags.once) return
       }
     } catch (error) {
-      if (flags.once || !isRefusal(error, leaseNotFound)) throw error
+      if (flags.once || !isEtcdError(error, leaseNotFound)) throw error
       if (flags.writeOut === 'simple') await print([`lease ${formatId(ID)} expired or revoked.`])
     }
   },

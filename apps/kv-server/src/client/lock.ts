@@ -7,7 +7,7 @@ import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { toExitCode, startChild } from './child.ts'
 import type { ClientCommand } from './client-command.ts'
-import { whole } from './flags.ts'
+import { integerOption } from './flags.ts'
 import { printKey } from './get.ts'
 import { parseQueueName } from './operands.ts'
 import { warn } from './output.ts'
@@ -28,7 +28,7 @@ export const lock: ClientCommand<{ readonly ttl: number }> = {
 The program receives the fencing token in ETCD_LOCK_REV and is terminated if the lock is lost.`,
   formats: ['json', 'fields'],
   options: [
-    whole(
+    integerOption(
       'ttl',
       "lease TTL in seconds; a crashed holder's lock is released after this time",
     ).default(10),
@@ -74,16 +74,16 @@ async function runUnder(
   const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) }
   const { pid, exit } = await startChild(program, { variables, hasOwnGroup })
   using family = hasOwnGroup ? processGroup(pid) : processTree(pid)
-  let isAskedToEnd = false
+  let isStopRequested = false
   for (const name of FORWARDED_SIGNALS)
     process.on(name, () => {
-      isAskedToEnd ||= name !== 'SIGHUP'
+      isStopRequested ||= name !== 'SIGHUP'
       family.kill(name)
     })
   const lost = signal.aborted ? null : once(signal, 'abort').then(() => null)
   const exited = await Promise.race([exit, lost])
   if (exited === null) family.kill('SIGTERM')
-  if (exited === null || exited.isBySignal || isAskedToEnd) await killAfterGrace(family)
+  if (exited === null || exited.isBySignal || isStopRequested) await killAfterGrace(family)
   return (await exit).code
 }
 

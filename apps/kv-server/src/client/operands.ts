@@ -36,7 +36,7 @@ export function parseId(what: 'lease' | 'member', text = ''): Int64 {
   throw new UsageError(`"${text}" is not a valid ${what} ID (up to 16 hexadecimal digits)`)
 }
 
-export function parseWhole(what: string, text = ''): number {
+export function parseInteger(what: string, text = ''): number {
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)
   throw new UsageError(`the ${what} must be a whole number, not "${text}"`)
 }

@@ -27,7 +27,7 @@ export async function print(lines: Iterable<Bytes>): Promise<void> {
 }
 
 /** Like `print`, but ignores EPIPE so that the command can finish and return its exit code. */
-export async function printIfRead(lines: Iterable<Bytes>): Promise<void> {
+export async function printIgnoringEpipe(lines: Iterable<Bytes>): Promise<void> {
   await print(lines).catch((error: unknown) => {
     if (!isBrokenPipe(error)) throw error
   })

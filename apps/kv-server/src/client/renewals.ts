@@ -8,7 +8,7 @@ import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
  */
 const RENEW_AFTER = 1 / 3
 const RETRY_AFTER = 1 / 12
-const ANSWER_WITHIN = 1 / 4
+const RETRY_TIMEOUT = 1 / 4
 /** Node's timers overflow after 24 days, and a TTL may be years. */
 const MAX_WAIT_MS = 86_400_000
 
@@ -24,7 +24,7 @@ export async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<num
     const { signal } = done
     const retries = setTimeout(ttlMs * RETRY_AFTER, null, { signal }).then(() =>
       renewBefore(deadline, () =>
-        etcd.leases.renew(id, { signal, timeoutMs: ttlMs * ANSWER_WITHIN }),
+        etcd.leases.renew(id, { signal, timeoutMs: ttlMs * RETRY_TIMEOUT }),
       ),
     )
     // Keep the first request open while retrying. Retries have a short timeout, so on a slow

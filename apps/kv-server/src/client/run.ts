@@ -28,7 +28,7 @@ export async function runClientCommand(
   const parser = createParser(name, command)
   if (!parseFlags(parser, args)) return OK
   const given = parser.opts<ConnectionFlags & Style>()
-  const flags = { ...given, ...(await command.ask?.(parser.args, given)) }
+  const flags = { ...given, ...(await command.prompt?.(parser.args, given)) }
   const afterDashes = args.includes('--') ? args.slice(args.indexOf('--') + 1) : []
   try {
     const clientOptions = await readClientOptions(flags)

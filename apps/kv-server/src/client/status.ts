@@ -4,13 +4,13 @@ import { type BackupFacts, fetchBackup } from '../console/health/backup.ts'
 import { diagnose, type Finding } from '../console/health/diagnosis.ts'
 import {
   ClusterClients,
-  survey,
-  type Survey,
-  type SurveyedMember,
-} from '../console/health/survey.ts'
+  pollMembers,
+  type ClusterStatus,
+  type PolledMember,
+} from '../console/health/poll.ts'
 import { formatBytes, formatDuration } from '../base/text/units.ts'
 import type { ClientCommand } from './client-command.ts'
-import { printIfRead } from './output.ts'
+import { printIgnoringEpipe } from './output.ts'
 
 const TITLES = [
   'NAME',
@@ -30,16 +30,17 @@ export const status: ClientCommand = {
   formats: ['json', 'table'],
   async run({ clientOptions, flags }) {
     await using clients = new ClusterClients(clientOptions)
-    const facts = { ...(await survey(clients)), backup: await fetchBackup(clients.any) }
+    const facts = { ...(await pollMembers(clients)), backup: await fetchBackup(clients.any) }
     const findings = diagnose(facts)
-    if (flags.writeOut === 'json') await printIfRead([JSON.stringify({ ...facts, findings })])
-    else await printIfRead(formatSurvey(facts, findings))
+    if (flags.writeOut === 'json')
+      await printIgnoringEpipe([JSON.stringify({ ...facts, findings })])
+    else await printIgnoringEpipe(formatStatus(facts, findings))
     return findings.some(({ severity }) => severity === 'critical') ? 1 : 0
   },
 }
 
-function* formatSurvey(
-  { members, backup }: Survey,
+function* formatStatus(
+  { members, backup }: ClusterStatus,
   findings: readonly Finding[],
 ): Iterable<string> {
   yield* formatTable(
@@ -60,7 +61,7 @@ function formatBackup({ to, revision, ageMs, runners }: BackupFacts): string {
   return `Backup: ${age}, revision ${revision}, in ${to}; agents: ${runners}`
 }
 
-function formatCells(member: SurveyedMember): readonly string[] {
+function formatCells(member: PolledMember): readonly string[] {
   const cells = [member.name, member.id, member.clientUrls.join(','), describeRole(member)]
   if (member.status === null) return cells
   const { version, sizeBytes, term, revision, leaderPriority = '' } = member.status
@@ -74,7 +75,7 @@ function formatCells(member: SurveyedMember): readonly string[] {
   ]
 }
 
-function describeRole(member: SurveyedMember): string {
+function describeRole(member: PolledMember): string {
   if (member.status === null) return member.name === '' ? 'unstarted' : 'no response'
   if (member.status.leaderId === null) return 'no leader'
   if (member.status.leaderId === member.id) return 'leader'

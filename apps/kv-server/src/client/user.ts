@@ -1,7 +1,7 @@
 /** `coracle user`. */
 import { Option } from 'commander'
 import { UsageError } from '../base/arguments/usage.ts'
-import { askPassword } from '../base/terminal/password.ts'
+import { promptPassword } from '../base/terminal/password.ts'
 import { readLine } from '../base/terminal/read-line.ts'
 import type { ClientCommand, CommandGroup } from './client-command.ts'
 import { toggle } from './flags.ts'
@@ -39,7 +39,7 @@ const add: ClientCommand<Flags, Credentials> = {
     ),
     toggle('no-password', 'allow only client certificate authentication'),
   ],
-  async ask([operand = ''], flags) {
+  async prompt([operand = ''], flags) {
     if (flags.noPassword) return { name: parseName(operand), newPassword: '' }
     if (flags.newUserPassword)
       return { name: parseName(operand), newPassword: flags.newUserPassword }
@@ -60,7 +60,7 @@ const passwd: ClientCommand<Flags, Credentials> = {
   description: "Changes a user's password.",
   formats: ['json', 'fields'],
   options: [INTERACTIVE],
-  async ask([operand], flags) {
+  async prompt([operand], flags) {
     const name = parseName(operand)
     return { name, newPassword: await readNewPassword(name, flags) }
   },
@@ -149,8 +149,8 @@ async function readNewPassword(name: string, { interactive = true }: Flags): Pro
       throw new UsageError('with --interactive=false, a password cannot contain spaces')
     return checkPassword(password)
   }
-  const password = checkPassword(await askPassword(`Password of ${name}: `))
-  if ((await askPassword(`Type password of ${name} again for confirmation: `)) !== password)
+  const password = checkPassword(await promptPassword(`Password of ${name}: `))
+  if ((await promptPassword(`Type password of ${name} again for confirmation: `)) !== password)
     throw new UsageError('given passwords are different')
   return password
 }

@@ -6,7 +6,7 @@ import { UsageError } from '../base/arguments/usage.ts'
 import { goQuoted } from '../base/text/escapes.ts'
 import { startChild } from './child.ts'
 import type { ClientCommand } from './client-command.ts'
-import { toggle, whole } from './flags.ts'
+import { toggle, integerOption } from './flags.ts'
 import { formatJson, pairLines, type Style } from './formats.ts'
 import { parseKeys, type RangeFlags } from './operands.ts'
 import { print } from './output.ts'
@@ -24,7 +24,7 @@ ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_REVISION 
   formats: ['json'],
   options: [
     toggle('prefix', 'watch all keys with this prefix'),
-    whole('rev', 'start revision'),
+    integerOption('rev', 'start revision'),
     toggle('prev-kv', 'also print the previous key-value pair'),
     toggle(
       'progress-notify',

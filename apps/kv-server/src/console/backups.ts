@@ -9,7 +9,7 @@ import { SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
 import { verifySnapshot } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
-import { refuse, type Response } from './http.ts'
+import { sendError, type Response } from './http.ts'
 import { ConsoleError } from './operations/failure.ts'
 import type { Caller } from './operations/operation.ts'
 
@@ -29,8 +29,8 @@ export class Backups {
   async start({ etcd, options }: Caller): Promise<{ url: string }> {
     const stop = new AbortController()
     const snapshot = etcd.raw.stream(SNAPSHOT, {}, { ...options, signal: stop.signal })
-    const pieces = snapshot[Symbol.asyncIterator]()
-    const first = await pieces.next()
+    const chunks = snapshot[Symbol.asyncIterator]()
+    const first = await chunks.next()
     if (first.done) throw new ConsoleError('unavailable', 'The member returned no snapshot.')
     const url = `backup/${randomUUID()}`
     if (this.#links.size >= MAX_LINKS) {
@@ -45,7 +45,7 @@ export class Backups {
     }, LINK_MS)
     expiry.unref()
     async function* all(): AsyncIterable<SnapshotResponse> {
-      for (let next = first; !next.done; next = await pieces.next()) yield next.value
+      for (let next = first; !next.done; next = await chunks.next()) yield next.value
     }
     const { blob, remaining_bytes } = first.value
     this.#links.set(url, {
@@ -62,7 +62,7 @@ export class Backups {
    */
   async download(url: string, response: Response): Promise<void> {
     const backup = this.#links.get(url)
-    if (backup === undefined) return refuse(response, 404, 'this link was used, or has expired')
+    if (backup === undefined) return sendError(response, 404, 'this link was used, or has expired')
     this.#links.delete(url)
     const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')
     response.writeHead(200, {

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { refuse, type Request, type Response, send } from './http.ts'
+import { sendError, type Request, type Response, send } from './http.ts'
 
 const TYPES: ReadonlyMap<string, string> = new Map([
   ['index.html', 'text/html; charset=utf-8'],
@@ -23,7 +23,7 @@ export async function sendFile(
   response: Response,
 ): Promise<void> {
   const type = TYPES.get(name)
-  if (type === undefined) return refuse(response, 404, '404 page not found')
+  if (type === undefined) return sendError(response, 404, '404 page not found')
   const file = cache.get(name) ?? (await load(name))
   cache.set(name, file)
   const takesGzip = headers['accept-encoding']?.includes('gzip')

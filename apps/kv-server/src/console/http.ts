@@ -15,6 +15,6 @@ export function send(
   response.end(body)
 }
 
-export function refuse(response: Response, status: number, reason: string): void {
+export function sendError(response: Response, status: number, reason: string): void {
   send(response, { status, type: 'text/plain; charset=utf-8', body: `${reason}\n` })
 }

@@ -3,7 +3,7 @@
  */
 import type { RunningEtcdServer } from '@coracle/etcd-api'
 import { clientOver } from '@coracle/etcd-client/carrier'
-import { type OnHttp, refuse } from './http.ts'
+import { type OnHttp, sendError } from './http.ts'
 import type { Connect } from './operations/tables/changes.ts'
 import type { Routes } from './routes.ts'
 
@@ -31,7 +31,7 @@ export function memberConsole(
     routes ??= load()
     routes.then(
       (serve) => serve(url.slice(BASE.length), request, response),
-      (error: unknown) => refuse(response, 500, `cannot load the console: ${String(error)}`),
+      (error: unknown) => sendError(response, 500, `cannot load the console: ${String(error)}`),
     )
     return true
   }

@@ -6,8 +6,8 @@ import { checkCaller, checkName, checkOrigin, readRequest } from './admission.ts
 import { Backups } from './backups.ts'
 import { streamChanges } from './changes.ts'
 import { sendFile } from './files.ts'
-import type { ClusterClients } from './health/survey.ts'
-import { JSON_TYPE, refuse, type Request, type Response, send } from './http.ts'
+import type { ClusterClients } from './health/poll.ts'
+import { JSON_TYPE, sendError, type Request, type Response, send } from './http.ts'
 import { activity, writers } from './operations/activity.ts'
 import { clusterOperations } from './operations/cluster.ts'
 import { toFailure, HTTP_STATUS } from './operations/failure.ts'
@@ -89,7 +89,7 @@ export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }:
   async function serve(path: string, request: Request, response: Response): Promise<void> {
     if (path.startsWith('api/')) return operate(path.slice('api/'.length), request, response)
     if (request.method !== 'GET' && request.method !== 'HEAD')
-      return refuse(response, 405, 'Method Not Allowed')
+      return sendError(response, 405, 'Method Not Allowed')
     if (path.startsWith('backup/')) return backups.download(path, response)
     return sendFile(path || 'index.html', request, response)
   }

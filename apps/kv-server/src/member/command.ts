@@ -14,22 +14,22 @@ export async function runMemberCommand(
   args: readonly string[],
   { commands }: CommandContext,
 ): Promise<number> {
-  const asked = parseCommandLine(args, process.env, { isTerminal: isatty(1), commands })
-  if (asked.type !== 'run') {
-    process.stdout.write(`${asked.type === 'help' ? asked.text : VERSION_TEXT}\n`)
+  const parsed = parseCommandLine(args, process.env, { isTerminal: isatty(1), commands })
+  if (parsed.type !== 'run') {
+    process.stdout.write(`${parsed.type === 'help' ? parsed.text : VERSION_TEXT}\n`)
     return 0
   }
-  const settings = await withPorts(asked.settings)
+  const settings = await withPorts(parsed.settings)
   const config = resolveConfig(settings, { isInitialized: isInitialized(resolveDataDir(settings)) })
-  const { log, settle, flush, tell } = openLog({
+  const { log, settle, flush, printHint } = openLog({
     level: settings['log-level'],
     format: settings['log-format'],
     outputs: settings['log-outputs'],
   })
   process.once('exit', flush)
-  tell(`Starting a member, with its data in ${config.dataDir} ...\n`)
-  const warnings = [...asked.warnings, ...config.remarks]
-  const exitCode = await runMember(config, { log, tell, warnings })
+  printHint(`Starting a member, with its data in ${config.dataDir} ...\n`)
+  const warnings = [...parsed.warnings, ...config.warnings]
+  const exitCode = await runMember(config, { log, printHint, warnings })
   await settle()
   return exitCode
 }

@@ -58,10 +58,14 @@ async function outputOf(line: string, input?: string | Uint8Array): Promise<stri
 }
 
 function startAtTerminal(line: string): Program {
-  return startProgram('script', ['-qec', line, join(temporaryFolder(), 'typescript')], variables())
+  return startProgram(
+    'script',
+    ['-qec', line, join(temporaryDirectory(), 'typescript')],
+    variables(),
+  )
 }
 
-function temporaryFolder(): string {
+function temporaryDirectory(): string {
   const folder = mkdtempSync(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   return folder
@@ -260,7 +264,7 @@ describe('lock', () => {
   test.runIf(hasTerminals())('terminates descendant processes when run on a terminal', async () => {
     const script = `: </dev/tty && ${SCRIPT}`
     const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
-    const log = join(temporaryFolder(), 'typescript')
+    const log = join(temporaryDirectory(), 'typescript')
     const terminal = startProgram('script', ['-qec', line, log], variables())
     await terminal.printed('runs')
     await server.client.delete({ prefix: '/x/a/' })
@@ -311,34 +315,34 @@ test.each([
 )
 
 describe('snapshot save', () => {
-  const isWhole = (bytes: Buffer): boolean =>
+  const isIntact = (bytes: Buffer): boolean =>
     createHash('sha256').update(bytes.subarray(0, -32)).digest().equals(bytes.subarray(-32))
 
   test('follows and preserves symlinks, including dangling ones', async () => {
-    const folder = temporaryFolder()
+    const folder = temporaryDirectory()
     symlinkSync('backup.db', join(folder, 'today'))
     symlinkSync(join(folder, 'today'), join(folder, 'latest'))
     for (const _ of ['new', 'replaced']) await outputOf(`snapshot save ${join(folder, 'latest')}`)
-    expect(isWhole(readFileSync(join(folder, 'backup.db')))).toBe(true)
+    expect(isIntact(readFileSync(join(folder, 'backup.db')))).toBe(true)
     expect(readlinkSync(join(folder, 'today'))).toBe('backup.db')
     expect(readdirSync(folder).toSorted()).toEqual(['backup.db', 'latest', 'today'])
   })
 
   test('streams to a named pipe through a symlink', async () => {
-    const [pipe, link] = ['pipe', 'link'].map((name) => join(temporaryFolder(), name))
+    const [pipe, link] = ['pipe', 'link'].map((name) => join(temporaryDirectory(), name))
     execFileSync('mkfifo', [pipe!])
     symlinkSync(pipe!, link!)
     const [bytes] = await Promise.all([readFile(pipe!), outputOf(`snapshot save ${link}`)])
-    expect(isWhole(bytes)).toBe(true)
+    expect(isIntact(bytes)).toBe(true)
     expect(statSync(link!).isFIFO()).toBe(true)
   })
 
   test.runIf(process.platform === 'linux')(
     'writes only snapshot data when saving to stdout',
     async () => {
-      const link = join(temporaryFolder(), 'stdout')
+      const link = join(temporaryDirectory(), 'stdout')
       symlinkSync('/proc/self/fd/1', link)
-      expect(isWhole(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
+      expect(isIntact(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
       const { child, ended } = start(`snapshot save ${link}`)
       child.stdout.destroy()
       expect(await ended).toMatchObject(failure(1, 'is incomplete'))

@@ -21,10 +21,11 @@ const FLAGS = [
 
 let cluster: TestCluster
 let etcd: EtcdClient
-const urlOf = (place: number): string => `http://${cluster.members[place]!.address}/console/`
+const urlOf = (memberIndex: number): string =>
+  `http://${cluster.members[memberIndex]!.address}/console/`
 
 beforeAll(async () => {
-  cluster = await startCluster({ options: (place) => ({ flags: [FLAGS[place]!] }) })
+  cluster = await startCluster({ options: (memberIndex) => ({ flags: [FLAGS[memberIndex]!] }) })
   etcd = etcdClient({ endpoints: cluster.members[0]!.address, timeoutMs: 30_000 })
 })
 afterAll(() => Promise.all([etcd.close(), cluster[Symbol.asyncDispose]()]))
@@ -37,7 +38,7 @@ function post(url: string, body: object, headers: object = {}): Promise<Response
   })
 }
 
-async function ask<Name extends Operation>(
+async function callApi<Name extends Operation>(
   name: Name,
   request: RequestOf<Name>,
   base = urlOf(0),
@@ -72,7 +73,9 @@ test('any key round-trips through the text encoding', () => {
 })
 
 test('serves the page with a strict CSP unless the console or gateway is disabled', async () => {
-  const responses = await Promise.all([0, 1, 2].map((place) => fetch(urlOf(place).slice(0, -1))))
+  const responses = await Promise.all(
+    [0, 1, 2].map((memberIndex) => fetch(urlOf(memberIndex).slice(0, -1))),
+  )
   expect(responses.map((response) => response.status)).toEqual([200, 404, 404])
   expect(responses[0]!.headers.get('content-security-policy')).toContain("default-src 'none'")
   expect(responses[0]!.headers.has('access-control-allow-origin')).toBe(false)
@@ -122,7 +125,7 @@ test('pagination returns each child of a prefix once, with its key count', async
   await concurrently(keys.length, 100, (i) => etcd.put(keys[i]!, ''))
   const found = []
   for (let from: string | null = 't/'; from !== null;) {
-    const page: ResponseOf<'children'> = await ask('children', { prefix: 't/', from })
+    const page: ResponseOf<'children'> = await callApi('children', { prefix: 't/', from })
     expect(page.children.length).toBeLessThanOrEqual(100)
     found.push(...page.children)
     from = page.next
@@ -134,7 +137,7 @@ test('lists and counts only the child keys within the requested range', async ()
   await concurrently(150, 50, (i) => etcd.put(`r/a/${100 + i}`, ''))
   await etcd.put('r/b', '')
   const within = async (range: KeyRange) =>
-    (await ask('children', { prefix: 'r/', from: 'r/', range })).children
+    (await callApi('children', { prefix: 'r/', from: 'r/', range })).children
   expect(await within({ from: 'r/a/110', to: 'r/a/230' })).toEqual([{ key: 'r/a/', count: 120 }])
   expect(await within({ from: 'r/a/249' })).toEqual([
     { key: 'r/a/', count: 1 },
@@ -159,7 +162,7 @@ test('every operation enforces role permissions', async () => {
   await admin.roles.grantPermission('ann', { keys: 's', access: 'read' })
   await admin.auth.enable()
   const base = `http://${address}/console/`
-  const { token } = await ask('signIn', { user: 'ann', password: 'ann' }, base)
+  const { token } = await callApi('signIn', { user: 'ann', password: 'ann' }, base)
   const key = { key: 'secret', value: '', revision, modRevision: revision }
   const prefix = { prefix: 's', from: 's', listed: 's', revision, mayReadValues: true }
   const table = { database: 'secret/', table: 't' }
@@ -206,28 +209,28 @@ test('every operation enforces role permissions', async () => {
 test('finds databases at any depth, except inside other databases', async () => {
   const keys = ['a/x', 'b/c/.catalog', 'b/c/t/.catalog', 'd/.deleted/t', 'e/f/g/.sessions/1']
   for (const key of keys) await etcd.put(`found/${key}`, '')
-  expect(await ask('databases', { prefix: 'found/' })).toEqual({
+  expect(await callApi('databases', { prefix: 'found/' })).toEqual({
     prefixes: ['found/d/', 'found/b/c/', 'found/e/f/g/'],
     isComplete: true,
   })
-  expect(await ask('enclosingDatabase', { key: 'found/b/c/t/row' })).toBe('found/b/c/')
-  expect(await ask('enclosingDatabase', { key: 'found/b/row' })).toBe(null)
+  expect(await callApi('enclosingDatabase', { key: 'found/b/c/t/row' })).toBe('found/b/c/')
+  expect(await callApi('enclosingDatabase', { key: 'found/b/row' })).toBe(null)
 })
 
 test('prefix delete and restore do not discard concurrent writes', async () => {
   await etcd.put('d/1', 'old')
-  const shown = await ask('previewDelete', { prefix: 'd/' })
+  const shown = await callApi('previewDelete', { prefix: 'd/' })
   const { revision } = await etcd.put('d/2', 'old')
-  await expect(ask('deletePrefix', { prefix: 'd/', revision: shown.revision })).rejects.toThrow(
+  await expect(callApi('deletePrefix', { prefix: 'd/', revision: shown.revision })).rejects.toThrow(
     'conflict',
   )
-  await ask('deletePrefix', { prefix: 'd/', revision })
+  await callApi('deletePrefix', { prefix: 'd/', revision })
   await etcd.put('d/1', 'new')
-  expect(await ask('previewRestore', { prefix: 'd/', revision })).toEqual({
+  expect(await callApi('previewRestore', { prefix: 'd/', revision })).toEqual({
     count: 1,
     keys: ['d/2'],
   })
-  await ask('restore', { prefix: 'd/', revision })
+  await callApi('restore', { prefix: 'd/', revision })
   expect((await etcd.range({ prefix: 'd/' })).pairs.map(({ text }) => text)).toEqual(['new', 'old'])
 })
 
@@ -253,18 +256,18 @@ test('lists leases and locks', async () => {
   await Promise.all(
     leases.map((lease) => etcd.put(`lock/${lease.id}/${lease.id.toString(16)}`, '', { lease })),
   )
-  const listed = await ask('leases', { offset: 0 })
+  const listed = await callApi('leases', { offset: 0 })
   expect(listed.leases).toHaveLength(40)
   expect(listed.leases.find(({ count }) => count === 101)?.keys).toEqual([
     'l/100',
     'l/101',
     'l/102',
   ])
-  expect((await ask('locks', {})).locks).toHaveLength(40)
+  expect((await callApi('locks', {})).locks).toHaveLength(40)
 })
 
 test('a backup link is single-use and reports the content length', async () => {
-  const link = urlOf(0) + (await ask('backup', {})).url
+  const link = urlOf(0) + (await callApi('backup', {})).url
   const response = await fetch(link)
   const { byteLength } = await response.arrayBuffer()
   expect(byteLength % 512).toBe(32)
@@ -278,7 +281,7 @@ test('the activity report includes clients of other members', async () => {
   for (let i = 0; i < 20; i++) unread.send({ create_request: { key: Buffer.from('big/key') } })
   const activity = await until('a watcher lags', async () => {
     await other.put('big/key', Buffer.alloc(300_000))
-    const answer = await ask('activity', {})
+    const answer = await callApi('activity', {})
     return answer.laggingWatchers.length > 0 ? answer : null
   })
   expect(activity.laggingWatchers[0]).toMatchObject({
@@ -291,7 +294,7 @@ test('the activity report includes clients of other members', async () => {
   )
   expect(activity.missing).toEqual(['infra3'])
   await other.put('big/er/key', Buffer.alloc(300_000))
-  expect(await ask('writers', { prefix: 'big/' })).toMatchObject([
+  expect(await callApi('writers', { prefix: 'big/' })).toMatchObject([
     { prefix: 'big/er/', client: '127.0.0.1' },
   ])
 })
@@ -325,7 +328,7 @@ test('coracle console connects with a client certificate and serves only its sec
     `--cert=${certFile}`,
     `--key=${keyFile}`,
   ])
-  expect(await ask('cluster', {}, local.url)).toMatchObject({ members: [{ name: 'infra1' }] })
+  expect(await callApi('cluster', {}, local.url)).toMatchObject({ members: [{ name: 'infra1' }] })
   for (const path of ['/', `/${'0'.repeat(32)}/`])
     expect((await fetch(new URL(path, local.url))).status).toBe(403)
   expect(await statusAsOtherHost(local.url)).toBe(421)
@@ -333,20 +336,24 @@ test('coracle console connects with a client certificate and serves only its sec
 
 test('coracle status reports the same election, disk and version data as the console', async () => {
   for (let moves = 0; moves < 5; moves++) {
-    const { members, leaderId } = await ask('cluster', {})
-    await ask('moveLeader', { id: members.find(({ id }) => id !== leaderId)!.id })
+    const { members, leaderId } = await callApi('cluster', {})
+    await callApi('moveLeader', { id: members.find(({ id }) => id !== leaderId)!.id })
   }
   await etcd.put('settled', '')
   const stdout = await status(cluster.members[0]!, '--write-out=json')
   expect(stdout).toMatch(/has elected a leader \d+ times/)
   expect(stdout).toMatch(/"fsyncMs":[\d.]*[1-9]/)
-  expect(stdout).toContain(`"version":"${(await ask('cluster', {})).members[0]?.status?.version}"`)
+  expect(stdout).toContain(
+    `"version":"${(await callApi('cluster', {})).members[0]?.status?.version}"`,
+  )
 })
 
 test('coracle status distinguishes unreachable members from failed members', async () => {
   const ports = await freePorts(3)
   await using hidden = await startCluster({
-    options: (place) => ({ flags: [`--advertise-client-urls=http://127.0.0.1:${ports[place]}`] }),
+    options: (memberIndex) => ({
+      flags: [`--advertise-client-urls=http://127.0.0.1:${ports[memberIndex]}`],
+    }),
   })
   const leader = await hidden.leader()
   expect(await status(leader)).toContain('WARNING: The cluster has a quorum, but')
@@ -359,12 +366,14 @@ test('measures member downtime from the last contact with the leader', async () 
   const sentence = /infra3 has not responded for \d+ s. The cluster works/
   await using local = await startLocalConsole([`--endpoints=${cluster.members[0]!.address}`])
   await expect.poll(() => status(cluster.members[0]!)).toMatch(sentence)
-  expect((await ask('cluster', {}, local.url)).findings[0]?.text).toMatch(sentence)
+  expect((await callApi('cluster', {}, local.url)).findings[0]?.text).toMatch(sentence)
 })
 
 test('a member reports quorum loss and still lists its keys', async () => {
   await etcd.put('last', 'v')
   await Promise.all(cluster.members.slice(1).map((member) => member.kill()))
-  expect((await ask('cluster', {})).findings[0]?.text).toContain('needs 2 of its 3 voting members')
-  expect(await ask('get', { key: 'last', revision: 0 })).toMatchObject({ value: 'dg==' })
+  expect((await callApi('cluster', {})).findings[0]?.text).toContain(
+    'needs 2 of its 3 voting members',
+  )
+  expect(await callApi('get', { key: 'last', revision: 0 })).toMatchObject({ value: 'dg==' })
 })

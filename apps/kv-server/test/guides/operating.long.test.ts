@@ -23,9 +23,11 @@ afterAll(async () => {
 /** Runs a block written for member `a` on every member, substituting the name and address. */
 async function onEach(block: string | undefined): Promise<void> {
   await Promise.all(
-    members.map(async ([name, member], place) => {
+    members.map(async ([name, member], memberIndex) => {
       const named = block?.replace(/(?<=name=)a/i, name)
-      await member.run(named?.replaceAll(/(?<=urls=https?:\/\/10\.0\.0\.)1/gi, String(place + 1)))
+      await member.run(
+        named?.replaceAll(/(?<=urls=https?:\/\/10\.0\.0\.)1/gi, String(memberIndex + 1)),
+      )
       await member.ready()
     }),
   )

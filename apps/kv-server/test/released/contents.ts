@@ -5,7 +5,7 @@
 
 // oxlint-disable-next-line typescript/no-explicit-any -- JSON of whatever was asked for
 type Answer = Record<string, any>
-type Ask = (path: string, body?: object) => Promise<Answer>
+type ApiCall = (path: string, body?: object) => Promise<Answer>
 
 const ALL = { key: 'AA==', range_end: 'AA==' }
 const ROOT = { name: 'root', password: 'of all evil' }
@@ -13,7 +13,7 @@ const GUEST = { name: 'guest', password: 'by the door' }
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64')
 
-function asking(address: string, token = ''): Ask {
+function apiClient(address: string, token = ''): ApiCall {
   return async (path, body = {}) => {
     const response = await post(address, path, body, token)
     const text = await response.text()
@@ -32,42 +32,42 @@ function post(address: string, path: string, body: object, token: string): Promi
 }
 
 async function tokenOf(address: string, user: object): Promise<string> {
-  return (await asking(address)('auth/authenticate', user))['token'] as string
+  return (await apiClient(address)('auth/authenticate', user))['token'] as string
 }
 
 /** Writes keys, leases, users and roles, and enables authentication. */
 export async function writeContents(address: string): Promise<void> {
-  const ask = asking(address)
+  const callApi = apiClient(address)
   const put = (key: string, value: string, more: object = {}): Promise<Answer> =>
-    ask('kv/put', { key: b64(key), value: b64(value), ...more })
+    callApi('kv/put', { key: b64(key), value: b64(value), ...more })
   for (let round = 1; round <= 4; round += 1)
     for (let i = 0; i < 20; i += 1) await put(`key/${i}`, `${round} of ${i}`)
-  await ask('kv/deleterange', { key: b64('key/1'), range_end: b64('key/2') })
+  await callApi('kv/deleterange', { key: b64('key/1'), range_end: b64('key/2') })
   await put('empty', '')
   await put('ключ/鍵', 'значение 値')
-  await ask('kv/put', { key: '/wABAv4=', value: b64('long '.repeat(500)) })
-  await ask('kv/txn', {
+  await callApi('kv/put', { key: '/wABAv4=', value: b64('long '.repeat(500)) })
+  await callApi('kv/txn', {
     compare: [{ key: b64('empty'), target: 'VERSION', result: 'EQUAL', version: 1 }],
     success: ['txn/a', 'txn/b'].map((key) => ({ request_put: { key: b64(key) } })),
   })
   // Use a ten-year TTL, so that the leases outlive the fixtures.
-  for (const ID of [7001, 7002]) await ask('lease/grant', { ID, TTL: 315_360_000 })
+  for (const ID of [7001, 7002]) await callApi('lease/grant', { ID, TTL: 315_360_000 })
   await put('leased/a', '1', { lease: 7001 })
   await put('leased/b', '2', { lease: 7001 })
   const peerURLs = ['http://127.0.0.1:1']
-  const { member } = await ask('cluster/member/add', { peerURLs, isLearner: true })
-  await ask('cluster/member/remove', { ID: member.ID as string })
-  await ask('kv/compaction', { revision: 40 })
-  await ask('auth/role/add', { name: 'root' })
-  await ask('auth/role/add', { name: 'reader' })
+  const { member } = await callApi('cluster/member/add', { peerURLs, isLearner: true })
+  await callApi('cluster/member/remove', { ID: member.ID as string })
+  await callApi('kv/compaction', { revision: 40 })
+  await callApi('auth/role/add', { name: 'root' })
+  await callApi('auth/role/add', { name: 'reader' })
   const perm = { permType: 'READ', key: b64('key/'), range_end: b64('key0') }
-  await ask('auth/role/grant', { name: 'reader', perm })
-  await ask('auth/user/add', ROOT)
-  await ask('auth/user/add', GUEST)
-  await ask('auth/user/grant', { user: 'root', role: 'root' })
-  await ask('auth/user/grant', { user: 'guest', role: 'reader' })
-  await ask('auth/enable')
-  const asRoot = asking(address, await tokenOf(address, ROOT))
+  await callApi('auth/role/grant', { name: 'reader', perm })
+  await callApi('auth/user/add', ROOT)
+  await callApi('auth/user/add', GUEST)
+  await callApi('auth/user/grant', { user: 'root', role: 'root' })
+  await callApi('auth/user/grant', { user: 'guest', role: 'reader' })
+  await callApi('auth/enable')
+  const asRoot = apiClient(address, await tokenOf(address, ROOT))
   for (let i = 0; i < 5; i += 1) await asRoot('kv/put', { key: b64('last'), value: b64(`${i}`) })
 }
 
@@ -81,31 +81,31 @@ export async function backupOf(address: string): Promise<Uint8Array> {
 
 /** Returns a deterministic dump of all data, one item per line. */
 export async function inventory(address: string): Promise<readonly string[]> {
-  const ask = asking(address, await tokenOf(address, ROOT))
+  const callApi = apiClient(address, await tokenOf(address, ROOT))
   const lines: string[] = []
-  const tell = (what: string, answer: unknown): void => {
+  const record = (what: string, answer: unknown): void => {
     lines.push(`${what}: ${typeof answer === 'string' ? answer : JSON.stringify(answer)}`)
   }
-  const latest = Number((await ask('kv/range', ALL))['header'].revision)
+  const latest = Number((await callApi('kv/range', ALL))['header'].revision)
   for (const revision of [39, 40, 80, 90, latest]) {
-    const answer = await ask('kv/range', { ...ALL, revision }).catch(String)
-    if (typeof answer === 'string') tell(`revision ${revision}`, answer)
-    else for (const each of answer['kvs'] as object[]) tell(`revision ${revision}`, each)
+    const answer = await callApi('kv/range', { ...ALL, revision }).catch(String)
+    if (typeof answer === 'string') record(`revision ${revision}`, answer)
+    else for (const each of answer['kvs'] as object[]) record(`revision ${revision}`, each)
   }
-  tell('hash', (await ask('maintenance/hashkv', { revision: latest }))['hash'])
-  for (const event of await eventsOf(address, 41, latest)) tell('event', event)
-  for (const { ID } of (await ask('lease/leases'))['leases'] as { ID: string }[]) {
-    const { grantedTTL, keys } = await ask('lease/timetolive', { ID, keys: true })
-    tell(`lease ${ID}`, { grantedTTL, keys })
+  record('hash', (await callApi('maintenance/hashkv', { revision: latest }))['hash'])
+  for (const event of await eventsOf(address, 41, latest)) record('event', event)
+  for (const { ID } of (await callApi('lease/leases'))['leases'] as { ID: string }[]) {
+    const { grantedTTL, keys } = await callApi('lease/timetolive', { ID, keys: true })
+    record(`lease ${ID}`, { grantedTTL, keys })
   }
-  for (const name of (await ask('auth/user/list'))['users'] as string[])
-    tell(`user ${name}`, (await ask('auth/user/get', { name }))['roles'])
-  for (const role of (await ask('auth/role/list'))['roles'] as string[])
-    tell(`role ${role}`, (await ask('auth/role/get', { role }))['perm'] ?? [])
-  const asGuest = asking(address, await tokenOf(address, GUEST))
-  tell('guest reads', (await asGuest('kv/range', { key: b64('key/3') }))['kvs'])
-  tell('guest writes', await asGuest('kv/put', { key: b64('key/3') }).catch(String))
-  tell('a wrong password', await tokenOf(address, { ...GUEST, password: '' }).catch(String))
+  for (const name of (await callApi('auth/user/list'))['users'] as string[])
+    record(`user ${name}`, (await callApi('auth/user/get', { name }))['roles'])
+  for (const role of (await callApi('auth/role/list'))['roles'] as string[])
+    record(`role ${role}`, (await callApi('auth/role/get', { role }))['perm'] ?? [])
+  const asGuest = apiClient(address, await tokenOf(address, GUEST))
+  record('guest reads', (await asGuest('kv/range', { key: b64('key/3') }))['kvs'])
+  record('guest writes', await asGuest('kv/put', { key: b64('key/3') }).catch(String))
+  record('a wrong password', await tokenOf(address, { ...GUEST, password: '' }).catch(String))
   return lines
 }
 

@@ -58,7 +58,7 @@ export async function readRevoked(file: string): Promise<RevocationList> {
   const list = block === undefined ? null : await parseRevocationList(block.der)
   if (list === null)
     throw new CertificateError(
-      `${file} contains no certificate revocation list${insteadIn(blocks)}`,
+      `${file} contains no certificate revocation list${describeFoundBlocks(blocks)}`,
     )
   return list
 }
@@ -73,7 +73,7 @@ async function readCertificates(file: string): Promise<readonly X509Certificate[
   // OpenSSL's TRUSTED CERTIFICATE blocks end with trust settings, which are ignored.
   const found = blocks.filter(({ label }) => label === null || label.endsWith('CERTIFICATE'))
   if (found.length === 0)
-    throw new CertificateError(`${file} contains no certificate${insteadIn(blocks)}`)
+    throw new CertificateError(`${file} contains no certificate${describeFoundBlocks(blocks)}`)
   return found.map(({ der }, at) => {
     try {
       return new X509Certificate(der)
@@ -87,7 +87,7 @@ async function readKey(file: string): Promise<KeyObject> {
   const blocks = await readBlocks(file)
   const block = blocks.find(({ label }) => label === null || label.endsWith('PRIVATE KEY'))
   if (block === undefined)
-    throw new CertificateError(`${file} contains no private key${insteadIn(blocks)}`)
+    throw new CertificateError(`${file} contains no private key${describeFoundBlocks(blocks)}`)
   if (block.isEncrypted)
     throw new CertificateError(
       `the key in ${file} is encrypted, which is not supported: decrypt it with openssl pkey -in ${file} -out NEW`,
@@ -114,7 +114,7 @@ async function readBlocks(file: string): Promise<readonly Block[]> {
  * Lists the PEM block types that a file contains, for use in an error message. The list helps users
  * notice that they swapped the certificate and key files.
  */
-function insteadIn(blocks: readonly Block[]): string {
+function describeFoundBlocks(blocks: readonly Block[]): string {
   const labels = new Set(blocks.flatMap(({ label }) => label ?? []))
   return labels.size === 0 ? '' : ` but ${[...labels].join(', ')}`
 }

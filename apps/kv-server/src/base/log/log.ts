@@ -27,7 +27,7 @@ export interface OpenLog {
   /** Flushes buffered lines synchronously. Call before the process exits. */
   readonly flush: () => void
   /** Prints text to terminal outputs only. */
-  readonly tell: (text: string) => void
+  readonly printHint: (text: string) => void
 }
 
 const SETTLE_MS = 1_000
@@ -60,7 +60,7 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
       for (let ms = 0; writing.size > 0 && ms < SETTLE_MS; ms++) await setTimeout(1)
     },
     flush: () => streams.forEach(({ stream }) => stream.flushSync()),
-    tell(text) {
+    printHint(text) {
       for (const { stream, isTerminal } of streams) if (isTerminal) stream.write(text)
     },
   }

@@ -12,7 +12,7 @@ const STREAMS = process.platform === 'linux' ? [0, 1, 2] : [1, 2]
 export const IS_ON_TERMINAL: boolean = STREAMS.some((fd) => isatty(fd))
 
 /** The signals that terminate a command. */
-export const ENDING_SIGNALS: readonly NodeJS.Signals[] = IS_ON_TERMINAL
+export const TERMINATION_SIGNALS: readonly NodeJS.Signals[] = IS_ON_TERMINAL
   ? ['SIGINT', 'SIGTERM', 'SIGHUP']
   : ['SIGINT', 'SIGTERM']
 

@@ -10,6 +10,8 @@ export function invocation(program: string = process.argv[1] ?? ''): string {
   // Skip node_modules directories, which package managers add to the PATH only temporarily.
   const isInstalled = (process.env['PATH'] ?? '')
     .split(delimiter)
-    .some((folder) => !folder.includes('node_modules') && existsSync(join(folder, 'coracle')))
+    .some(
+      (directory) => !directory.includes('node_modules') && existsSync(join(directory, 'coracle')),
+    )
   return isInstalled ? 'coracle' : `${quoted(process.argv0)} ${quoted(program)}`
 }

@@ -14,8 +14,8 @@ export function formatDecimalBytes(bytes: number): string {
   const power = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), DECIMAL_UNITS.length - 1)
   const tenths = Math.round((bytes / 1000 ** power) * 10)
   // Round half to even, as Go does.
-  const whole = tenths % 20 === 5 ? Math.floor(tenths / 10) : Math.round(tenths / 10)
-  return `${bytes >= 10 && tenths < 100 ? (tenths / 10).toFixed(1) : whole} ${DECIMAL_UNITS[power]}`
+  const rounded = tenths % 20 === 5 ? Math.floor(tenths / 10) : Math.round(tenths / 10)
+  return `${bytes >= 10 && tenths < 100 ? (tenths / 10).toFixed(1) : rounded} ${DECIMAL_UNITS[power]}`
 }
 
 export function formatCount(count: number): string {

@@ -55,7 +55,7 @@ export interface Finding {
   readonly advice: string
 }
 
-type Answering = MemberFacts & { readonly status: StatusFacts }
+type ReachableMember = MemberFacts & { readonly status: StatusFacts }
 
 /**
  * Replication lag threshold. Members are polled at slightly different times, so smaller differences
@@ -100,9 +100,9 @@ export function findLeader({ members }: ClusterFacts): MemberFacts | null {
 }
 
 /** Whether fewer than a quorum of voters responded. */
-export function lacksAnswers({ members }: ClusterFacts): boolean {
+export function lacksReachableQuorum({ members }: ClusterFacts): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner)
-  return voters.filter(isAnswering).length < countQuorum(voters)
+  return voters.filter(isReachable).length < countQuorum(voters)
 }
 
 function healthy(facts: ClusterFacts): Finding {
@@ -116,8 +116,8 @@ function healthy(facts: ClusterFacts): Finding {
 
 function* availability(facts: ClusterFacts): Iterable<Finding> {
   const { members } = facts
-  const silent = members.filter((member) => !isAnswering(member))
-  if (lacksAnswers(facts)) {
+  const silent = members.filter((member) => !isReachable(member))
+  if (lacksReachableQuorum(facts)) {
     yield facts.hasQuorum ? unreachable(silent) : lostQuorum(facts, silent)
     return
   }
@@ -156,7 +156,7 @@ function unreachable(silent: readonly MemberFacts[]): Finding {
 
 function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): Finding {
   const voters = members.filter(({ isLearner }) => !isLearner)
-  const answering = voters.filter(isAnswering).length
+  const answering = voters.filter(isReachable).length
   const count = `The cluster needs ${countQuorum(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 is responding' : `${answering} are responding`}.`
   return critical(
     [...silent.map(silence), count].join(' '),
@@ -211,9 +211,9 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
  */
 function* space(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(({ type }) => type === 'NOSPACE')) return
-  const share = ({ status }: Answering): number =>
+  const share = ({ status }: ReachableMember): number =>
     status.quotaBytes > 0 ? status.quotaUsedBytes / status.quotaBytes : 0
-  const [fullest] = facts.members.filter(isAnswering).sort((a, b) => share(b) - share(a))
+  const [fullest] = facts.members.filter(isReachable).sort((a, b) => share(b) - share(a))
   if (fullest === undefined || share(fullest) < QUOTA_SHARE) return
   const { quotaUsedBytes, sizeInUseBytes, quotaBytes } = fullest.status
   yield warning(
@@ -239,7 +239,7 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
 }
 
 function* disks({ members }: ClusterFacts): Iterable<Finding> {
-  for (const member of members.filter(isAnswering)) {
+  for (const member of members.filter(isReachable)) {
     const { fsyncMs = 0, errors } = member.status
     // Alarms, migrations, a missing leader and replication lag are reported separately.
     for (const error of errors.filter(
@@ -265,7 +265,7 @@ function* elections(facts: ClusterFacts): Iterable<Finding> {
 }
 
 function* versions({ members }: ClusterFacts): Iterable<Finding> {
-  const answering = members.filter(isAnswering)
+  const answering = members.filter(isReachable)
   if (new Set(answering.map(({ status }) => status.version)).size <= 1) return
   const list = answering
     .map((member) => `${formatMember(member)} ${member.status.version}`)
@@ -319,12 +319,12 @@ function countQuorum(voters: readonly MemberFacts[]): number {
   return Math.floor(voters.length / 2) + 1
 }
 
-function isAnswering(member: MemberFacts): member is Answering {
+function isReachable(member: MemberFacts): member is ReachableMember {
   return member.status !== null
 }
 
-function isWorking(member: MemberFacts): member is Answering {
-  return isAnswering(member) && member.status.leaderId !== null
+function isWorking(member: MemberFacts): member is ReachableMember {
+  return isReachable(member) && member.status.leaderId !== null
 }
 
 function formatMember({ name, id }: MemberFacts): string {

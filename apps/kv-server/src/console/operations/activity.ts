@@ -15,7 +15,7 @@ const TOP = 8
 async function fetchReports({ etcd, options }: Caller) {
   const { members, status } = await etcd.raw.call('coracle.Inspection/Report', {}, options)
   const own = await etcd.raw.call('coracle.Inspection/Activity', {}, options)
-  const ask = async (id: Int64): Promise<ActivityResponse | null> =>
+  const fetchReport = async (id: Int64): Promise<ActivityResponse | null> =>
     hexId(id) === hexId(status?.header?.member_id)
       ? own
       : etcd.raw
@@ -26,7 +26,10 @@ async function fetchReports({ etcd, options }: Caller) {
           )
           .catch(() => null)
   const all = await Promise.all(
-    members.map(async ({ ID, name }) => ({ member: name || hexId(ID), report: await ask(ID) })),
+    members.map(async ({ ID, name }) => ({
+      member: name || hexId(ID),
+      report: await fetchReport(ID),
+    })),
   )
   return { own, all, reports: all.flatMap(({ report }) => report ?? []) }
 }

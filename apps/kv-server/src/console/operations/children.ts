@@ -44,9 +44,9 @@ export async function children(
     // separate request.
     const ofLast = last && intersect(parseKey(last.key), request.range)
     if (left > 0 && ofLast && last.count) {
-      const whole = await etcd.range(ofLast, { ...local, countOnly: true })
-      left -= whole.count - last.count
-      last.count = whole.count
+      const total = await etcd.range(ofLast, { ...local, countOnly: true })
+      left -= total.count - last.count
+      last.count = total.count
     }
     if (count === pairs.length) return { children: found, next: null }
     if (found.length >= PAGE_CHILDREN || performance.now() > deadline)

@@ -1,10 +1,10 @@
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { fetchBackup } from '../health/backup.ts'
 import { diagnose, isFreeze, findLeader, type MemberFacts } from '../health/diagnosis.ts'
-import { type ClusterClients, survey } from '../health/survey.ts'
+import { type ClusterClients, pollMembers } from '../health/poll.ts'
 import { ConsoleError, nullIfUnsupported } from './failure.ts'
 import type { Caller, Handlers } from './operation.ts'
-import { MEMBER_TIMEOUT_MS, reportedSurvey } from './reports.ts'
+import { MEMBER_TIMEOUT_MS, pollThroughMember } from './reports.ts'
 
 /**
  * The maximum time between two polls. After a longer pause, the downtime counters are reset,
@@ -20,20 +20,20 @@ export function clusterOperations(
   clients: ClusterClients | undefined,
 ): Handlers<'cluster' | 'moveLeader' | 'disarm'> {
   const withDowntime = downtimeTracker()
-  const surveyOfEtcd = ({ options }: Caller) => {
+  const pollEtcd = ({ options }: Caller) => {
     if (clients === undefined)
       throw new ConsoleError('unsupported', 'cannot query individual members')
-    return survey(clients, { ...options, timeoutMs: MEMBER_TIMEOUT_MS })
+    return pollMembers(clients, { ...options, timeoutMs: MEMBER_TIMEOUT_MS })
   }
   return {
     async cluster(_request, caller) {
-      const reported = await reportedSurvey(caller).catch(nullIfUnsupported)
-      const surveyed = reported ?? (await surveyOfEtcd(caller))
+      const reported = await pollThroughMember(caller).catch(nullIfUnsupported)
+      const polled = reported ?? (await pollEtcd(caller))
       const backup = await fetchBackup(caller.etcd, caller.options)
       // Do not report members as unresponsive just because the request was aborted.
       caller.options.signal?.throwIfAborted()
-      const members = withDowntime(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
-      const facts = { ...surveyed, members, backup }
+      const members = withDowntime(polled.members).sort((a, b) => a.name.localeCompare(b.name))
+      const facts = { ...polled, members, backup }
       return {
         id: facts.clusterId,
         leaderId: findLeader(facts)?.id ?? null,
@@ -53,7 +53,7 @@ export function clusterOperations(
         options,
       )
       if ((await moving.catch(nullIfUnsupported)) !== null) return null
-      const facts = await surveyOfEtcd(caller)
+      const facts = await pollEtcd(caller)
       const endpoint = facts.members.find((member) => member === findLeader(facts))?.endpoint
       if (endpoint === undefined)
         throw new ConsoleError('conflict', 'The leader is unreachable. Nothing was changed.')
@@ -73,11 +73,11 @@ export function clusterOperations(
  */
 function downtimeTracker() {
   let silentSince = new Map<string, number>()
-  let surveyedAt = 0
+  let polledAt = 0
   return <Member extends MemberFacts>(members: readonly Member[]): Member[] => {
     const now = performance.now()
-    if (now - surveyedAt > MAX_GAP_MS) silentSince.clear()
-    surveyedAt = now
+    if (now - polledAt > MAX_GAP_MS) silentSince.clear()
+    polledAt = now
     const silent = members.filter(({ status }) => status === null)
     silentSince = new Map(
       silent.map(({ id, silentMs = 0 }) => [

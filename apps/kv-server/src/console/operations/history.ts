@@ -16,7 +16,7 @@ export const HISTORY_OPERATIONS: Handlers<'history' | 'deletions' | 'previewRest
   {
     async history(request, caller): Promise<History> {
       const listed = await listedVersions(request, caller).catch(nullIfUnsupported)
-      const versions = listed ?? (await walkedVersions(request, caller))
+      const versions = listed ?? (await scanVersions(request, caller))
       return {
         versions: versions.slice(0, PAGE),
         hasMore: versions.length > PAGE,
@@ -106,7 +106,7 @@ async function listedVersions(
 }
 
 /** Fallback for etcd: finds each older version by reading at `modRevision - 1`. */
-async function walkedVersions(
+async function scanVersions(
   request: RequestOf<'history'>,
   { etcd, options }: Caller,
 ): Promise<Version[]> {

@@ -1,7 +1,7 @@
 /** Polls all members of a Coracle cluster through a single member. */
 import type { Member } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../base/text/ids.ts'
-import { type Report, toReport, type Survey, combineReports } from '../health/survey.ts'
+import { type Report, toReport, type ClusterStatus, combineReports } from '../health/poll.ts'
 import { toFailure } from './failure.ts'
 import type { Caller } from './operation.ts'
 
@@ -12,9 +12,9 @@ export const MEMBER_TIMEOUT_MS = 2_000
  * Collects the status of all members with the `coracle.Inspection/Report` RPC. Rejects with
  * UNIMPLEMENTED if the server is etcd.
  */
-export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey> {
+export async function pollThroughMember({ etcd, options }: Caller): Promise<ClusterStatus> {
   const own = await etcd.raw.call('coracle.Inspection/Report', {}, options)
-  const ask = ({ ID }: Member): Promise<Report | null> =>
+  const fetchReport = ({ ID }: Member): Promise<Report | null> =>
     etcd.raw
       .call(
         'coracle.Inspection/Report',
@@ -24,7 +24,7 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
       .then(toReport, (error: unknown) =>
         toFailure(error).reason === 'unsupported' ? placeholderReport(ID, toReport(own)) : null,
       )
-  const reports = await Promise.all(own.members.map(ask))
+  const reports = await Promise.all(own.members.map(fetchReport))
   const members = own.members.map(({ ID, name, isLearner, clientURLs }, at) => ({
     id: hexId(ID),
     name,

@@ -14,12 +14,12 @@ import { type Destination, openDestination } from './destination.ts'
 /** The queue limit, enough for about 80,000 put records. */
 const MAX_PENDING_BYTES = 16 << 20
 /** Batching delay after each write, which reduces system calls under load. */
-const GATHER_MS = 100
+const BATCH_DELAY_MS = 100
 /**
  * The chunk size for encoding queued lines into Buffers. Buffers are stored off-heap, which reduces
  * garbage collection work.
  */
-const PIECE_LENGTH = 8 << 10
+const CHUNK_LENGTH = 8 << 10
 /**
  * The cap for exponential backoff. Retries start fast, because a full pipe usually drains quickly.
  */
@@ -60,7 +60,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   readonly #member: string
   readonly #clock: NonNullable<AuditLinesOptions['clock']>
   /** Queued lines that are already encoded. More recent lines are still in `#newest`. */
-  readonly #pieces: Buffer[] = []
+  readonly #chunks: Buffer[] = []
   #newest = ''
   #queuedLines = 0
   /** Total size of the queued chunks and the in-flight batch. */
@@ -112,8 +112,8 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   }
 
   async #untilGivingUp(): Promise<void> {
-    for (let ms = 0; ms < CLOSE_MS && this.#writing !== null; ms += GATHER_MS)
-      await this.#clock.sleep(GATHER_MS)
+    for (let ms = 0; ms < CLOSE_MS && this.#writing !== null; ms += BATCH_DELAY_MS)
+      await this.#clock.sleep(BATCH_DELAY_MS)
   }
 
   #enqueue(fields: object): void {
@@ -125,13 +125,13 @@ export class AuditLines implements AuditLog, AsyncDisposable {
       }
     this.#newest += `${this.#head.text}${JSON.stringify(fields).slice(1)}\n`
     this.#queuedLines += 1
-    if (this.#newest.length >= PIECE_LENGTH) this.#encodeNewest()
+    if (this.#newest.length >= CHUNK_LENGTH) this.#encodeNewest()
   }
 
   #encodeNewest(): void {
-    const piece = Buffer.from(this.#newest)
-    this.#pieces.push(piece)
-    this.#encodedBytes += piece.length
+    const chunk = Buffer.from(this.#newest)
+    this.#chunks.push(chunk)
+    this.#encodedBytes += chunk.length
     this.#newest = ''
   }
 
@@ -140,19 +140,19 @@ export class AuditLines implements AuditLog, AsyncDisposable {
       const records = this.#queuedLines + this.#lost
       if (this.#lost > 0) this.#enqueue({ lost: this.#lost })
       this.#encodeNewest()
-      const batch = Buffer.concat(this.#pieces.splice(0))
+      const batch = Buffer.concat(this.#chunks.splice(0))
       this.#queuedLines = 0
       this.#lost = 0
-      if (!(await this.#writeWhole(batch))) return
+      if (!(await this.#writeBatch(batch))) return
       this.#encodedBytes -= batch.length
       this.#unwritten -= records
-      await this.#clock.sleep(GATHER_MS)
+      await this.#clock.sleep(BATCH_DELAY_MS)
     }
     this.#writing = null
   }
 
   /** Writes a batch, retrying on errors. Resolves with false if the log is closed first. */
-  async #writeWhole(batch: Buffer): Promise<boolean> {
+  async #writeBatch(batch: Buffer): Promise<boolean> {
     let written = 0
     let retryMs = 1
     let hasFailed = false

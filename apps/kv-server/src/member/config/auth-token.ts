@@ -44,7 +44,7 @@ export function parseAuthToken(text: string): AuthToken {
  * Returns a warning for each `--auth-token` option that has no effect. Such options are not errors,
  * because etcd accepts them.
  */
-export function idleTokenOptions(text: string): readonly string[] {
+export function tokenOptionWarnings(text: string): readonly string[] {
   const [type, ...rest] = text.split(',')
   const idle = type === 'jwt' ? rest.filter((each) => !KNOWN.includes(parseOptionName(each))) : rest
   return idle.map((each) => `--auth-token: ${parseOptionName(each)} has no effect with ${type}`)

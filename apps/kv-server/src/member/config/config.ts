@@ -6,7 +6,7 @@ import { parseDuration } from '../../base/text/duration.ts'
 import { CORRUPT_CHECK } from '../flags/feature-gates.ts'
 import type { Settings } from '../flags/parse.ts'
 import { type ApiOptions, toApiOptions } from '../flags/serving.ts'
-import { type AuthToken, idleTokenOptions, parseAuthToken } from './auth-token.ts'
+import { type AuthToken, tokenOptionWarnings, parseAuthToken } from './auth-token.ts'
 import {
   checkOneSource,
   type DiscoveryService,
@@ -85,7 +85,7 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly storage: 'file' | 'level'
   readonly fsync: boolean
   /** Warnings about ignored flags. */
-  readonly remarks: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 /**
@@ -173,10 +173,10 @@ export function resolveConfig(
     peerTransport: settings['peer-transport'],
     storage: settings.storage,
     fsync: !settings['unsafe-no-fsync'],
-    remarks: [
+    warnings: [
       ...securityWarnings(settings, listening),
       ...discoveryWarnings(settings, { isInitialized }),
-      ...idleTokenOptions(settings['auth-token']),
+      ...tokenOptionWarnings(settings['auth-token']),
     ],
   }
 }

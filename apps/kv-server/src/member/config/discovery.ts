@@ -134,19 +134,19 @@ export function discoveryWarnings(
   settings: Settings,
   { isInitialized }: { readonly isInitialized: boolean },
 ): readonly string[] {
-  const remarks: string[] = []
+  const warnings: string[] = []
   if (settings['discovery-srv'] === '' && settings['discovery-srv-name'] !== '')
-    remarks.push('--discovery-srv-name has no effect without --discovery-srv')
-  const isAsked = settings['discovery-endpoints'].length > 0
-  if (!isAsked)
+    warnings.push('--discovery-srv-name has no effect without --discovery-srv')
+  const isEnabled = settings['discovery-endpoints'].length > 0
+  if (!isEnabled)
     for (const name of OF_SERVICE)
       if (settings[name] !== '')
-        remarks.push(`--${name} has no effect without --discovery-endpoints`)
-  if (isAsked && (settings['discovery-user'] === '') !== (settings['discovery-password'] === ''))
-    remarks.push('--discovery-user and --discovery-password have no effect without each other')
-  if (isAsked && isInitialized)
-    remarks.push(
+        warnings.push(`--${name} has no effect without --discovery-endpoints`)
+  if (isEnabled && (settings['discovery-user'] === '') !== (settings['discovery-password'] === ''))
+    warnings.push('--discovery-user and --discovery-password have no effect without each other')
+  if (isEnabled && isInitialized)
+    warnings.push(
       'discovery token is ignored since cluster already initialized: --discovery-endpoints have no effect',
     )
-  return remarks
+  return warnings
 }

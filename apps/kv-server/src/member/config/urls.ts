@@ -40,7 +40,7 @@ const OPTIONAL: ReadonlySet<ListenFlag> = new Set([
  * The flags that may list an HTTP URL and an HTTPS URL with the same port. Client listeners detect
  * TLS on each connection, but peer listeners do not.
  */
-const BOTH_WAYS: ReadonlySet<ListenFlag> = new Set([
+const MIXED_TLS_FLAGS: ReadonlySet<ListenFlag> = new Set([
   'listen-client-urls',
   'listen-client-http-urls',
   'listen-metrics-urls',
@@ -59,7 +59,7 @@ export function listenEndpoints(
       const address = formatEndpoint(endpoint)
       const other = users.get(address)
       const isOther = other?.flag === flag && other.isSecure !== endpoint.isSecure
-      if (other !== undefined && !(isOther && BOTH_WAYS.has(flag)))
+      if (other !== undefined && !(isOther && MIXED_TLS_FLAGS.has(flag)))
         throw new UsageError(
           `--${other.flag}=${other.url} and --${flag}=${url} are the same address: change one of them`,
         )
@@ -104,7 +104,7 @@ export function checkUrl(given: string, flag: UrlFlag | 'initial-cluster'): stri
   const [, scheme, host, port] = URL_FORM.exec(url) ?? []
   if (host === undefined || !isPort(port))
     throw new UsageError(
-      `--${flag} needs URLs of the form http://host:port or unix://path, not '${url}'${meantBy(url, flag)}`,
+      `--${flag} needs URLs of the form http://host:port or unix://path, not '${url}'${suggestUrl(url, flag)}`,
     )
   return `${scheme}://${host}:${port}`
 }
@@ -115,7 +115,7 @@ const ALMOST_A_URL = /^(?:(https?):\/*)?(\[[^\]]+\]|[^\s:/?#[\]@]*)(?::(\d*))?(?
  * Suggests a correction for a malformed URL, such as `http://host:2379` for `host`. Returns an
  * empty string if there is no suggestion.
  */
-function meantBy(text: string, flag: string): string {
+function suggestUrl(text: string, flag: string): string {
   const [, scheme = 'http', host = '', port = ''] = ALMOST_A_URL.exec(text) ?? []
   if (host === '' && port === '') return ''
   const usual = /peer|cluster/.test(flag) ? '2380' : '2379'

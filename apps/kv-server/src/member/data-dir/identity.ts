@@ -16,7 +16,7 @@ import { durableDirectory, toTemporaryPath, replaceFile } from './durable.ts'
 import { hasNewEtcdData } from './etcd-data.ts'
 import { ETCD_MEMBER, findDirectoryConflict } from './foreign-files.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
-import { decodeSealed, encodeSealed } from './sealed-json.ts'
+import { decodeChecksummed, encodeChecksummed } from './checksummed-json.ts'
 
 /** The data directory is unusable for this member. The message includes the path. */
 export class DirectoryError extends OperatorError {
@@ -68,7 +68,7 @@ const FILE = 'member.json'
  * The fields covered by the checksum. Mutable fields are excluded, because older releases update
  * them without recomputing the checksum.
  */
-const SEALED = ['name', 'memberId', 'clusterId', 'origin', 'token', 'joined'] as const
+const CHECKSUMMED_FIELDS = ['name', 'memberId', 'clusterId', 'origin', 'token', 'joined'] as const
 const STORAGE = 'raft'
 const STATE = 'state'
 /** The subdirectory for generated self-signed certificates. */
@@ -214,7 +214,7 @@ async function restrictAccess(dataDir: string, log: Log): Promise<void> {
  * the flags, because the flags may have changed since bootstrap.
  */
 export function withIdentity(config: ServerConfig, identity: Identity): ServerConfig {
-  const isFounder = identity.joined !== true && formatClusterId(config) === identity.clusterId
+  const isInitialMember = identity.joined !== true && formatClusterId(config) === identity.clusterId
   return {
     ...config,
     member: {
@@ -224,7 +224,7 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
     },
     clusterId: BigInt(`0x${identity.clusterId}`),
     origin: identity.origin,
-    isNewCluster: isFounder,
+    isNewCluster: isInitialMember,
   }
 }
 
@@ -260,7 +260,7 @@ export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>
  * Adds a checksum to a `member.json` file written by an older release. Call this only after
  * verifying that the file matches the Raft log.
  */
-export async function sealIdentity({ dataDir }: ServerConfig): Promise<void> {
+export async function addIdentityChecksum({ dataDir }: ServerConfig): Promise<void> {
   if (!(await readFile(join(dataDir, FILE))).includes('"checksum"'))
     await amendIdentity(dataDir, {})
 }
@@ -271,7 +271,7 @@ export function recordRemoval({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promi
 }
 
 /** Persists the advertised peer URLs after the membership update commits. */
-export function recordMove({ dataDir, advertisePeerUrls }: ServerConfig): Promise<void> {
+export function recordPeerUrls({ dataDir, advertisePeerUrls }: ServerConfig): Promise<void> {
   return amendIdentity(dataDir, { peerUrls: advertisePeerUrls })
 }
 
@@ -350,7 +350,7 @@ export async function readIdentity(dataDir: string): Promise<Identity> {
 }
 
 function parse(bytes: Uint8Array): Identity | null {
-  const value = decodeSealed<Identity>(bytes, SEALED)
+  const value = decodeChecksummed<Identity>(bytes, CHECKSUMMED_FIELDS)
   const { format, name, memberId, clusterId, peerUrls = [] } = value ?? {}
   const hasIds = [memberId, clusterId].every((id) => ID_FORM.test(String(id)))
   const isGood = format === 1 && typeof name === 'string' && hasIds && Array.isArray(peerUrls)
@@ -358,5 +358,5 @@ function parse(bytes: Uint8Array): Identity | null {
 }
 
 function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
-  return replaceFile(join(dataDir, FILE), encodeSealed(identity, SEALED))
+  return replaceFile(join(dataDir, FILE), encodeChecksummed(identity, CHECKSUMMED_FIELDS))
 }

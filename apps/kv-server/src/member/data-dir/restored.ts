@@ -7,10 +7,10 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { InitialClusterSettings } from '../config/initial-cluster.ts'
 import { replaceFile } from './durable.ts'
-import { decodeSealed, encodeSealed } from './sealed-json.ts'
+import { decodeChecksummed, encodeChecksummed } from './checksummed-json.ts'
 
 export const RESTORED_FILE = 'restored.json'
-const SEALED = ['state', 'origin', 'beginning'] as const
+const CHECKSUMMED_FIELDS = ['state', 'origin', 'beginning'] as const
 
 export interface Restored {
   readonly format: 1
@@ -36,7 +36,7 @@ export interface Restored {
 export function readRestored(dataDir: string): Restored | null {
   const path = join(dataDir, RESTORED_FILE)
   if (!existsSync(path)) return null
-  const restored = decodeSealed<Restored>(readFileSync(path), SEALED)
+  const restored = decodeChecksummed<Restored>(readFileSync(path), CHECKSUMMED_FIELDS)
   if (restored?.format === 1) return restored as Restored
   throw new Error(
     `${RESTORED_FILE} is corrupted: empty the directory, and restore the snapshot again`,
@@ -44,7 +44,10 @@ export function readRestored(dataDir: string): Restored | null {
 }
 
 export function writeRestored(dataDir: string, restored: Omit<Restored, 'format'>): Promise<void> {
-  return replaceFile(join(dataDir, RESTORED_FILE), encodeSealed({ format: 1, ...restored }, SEALED))
+  return replaceFile(
+    join(dataDir, RESTORED_FILE),
+    encodeChecksummed({ format: 1, ...restored }, CHECKSUMMED_FIELDS),
+  )
 }
 
 export function forgetRestored(dataDir: string): Promise<void> {

@@ -31,14 +31,14 @@ export async function discoverInitialCluster(
   const { srvDomain, discovery } = config
   if (discovery !== null) {
     const { discoverByRegistry } = await import('./registry.ts')
-    const founders = await discoverByRegistry(discovery, config.member, { log, signal })
-    return { ...config, ...parseRegistrations(discovery, config.member, founders) }
+    const entries = await discoverByRegistry(discovery, config.member, { log, signal })
+    return { ...config, ...parseRegistrations(discovery, config.member, entries) }
   }
   if (srvDomain !== null) {
-    const founders = await discoverBySrv(srvDomain, config.member, dns)
-    const items = founders.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`))
+    const entries = await discoverBySrv(srvDomain, config.member, dns)
+    const items = entries.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`))
     log.info({ domain: srvDomain.domain, members: items }, 'found members by DNS')
-    const [itself] = founders
+    const [itself] = entries
     const beginning = resolveInitialCluster({
       name: config.name,
       'initial-cluster': items.join(','),
@@ -58,17 +58,17 @@ export async function discoverInitialCluster(
 function parseRegistrations(
   { token }: DiscoveryService,
   { name, peerUrls }: InitialMember,
-  founders: readonly string[],
+  entries: readonly string[],
 ): InitialCluster {
-  const text = founders.join(',')
+  const text = entries.join(',')
   const failed = (why: string, cause?: unknown): OperatorError =>
     new OperatorError(`failed to join discovery cluster (discovery: ${why}): members are ${text}`, {
       cause,
     })
-  const names = new Set(founders.map((founder) => founder.slice(0, founder.indexOf('='))))
+  const names = new Set(entries.map((entry) => entry.slice(0, entry.indexOf('='))))
   // Reject duplicate names. etcd merges them into one member, which silently creates a smaller
   // cluster.
-  if (names.size < founders.length) throw failed('duplicate member name')
+  if (names.size < entries.length) throw failed('duplicate member name')
   try {
     return resolveInitialCluster({
       name,

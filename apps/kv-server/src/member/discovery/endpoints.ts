@@ -19,14 +19,14 @@ export interface Endpoints extends AsyncDisposable {
    * Rejects with an {@link OperatorError} on an authentication or permission error, or with the
    * signal's reason if aborted.
    */
-  ask<Answer>(request: Request<Answer>): Promise<Answer>
+  send<Result>(request: Request<Result>): Promise<Result>
 }
 
 /** A request callback, which may be retried with a different client. */
-type Request<Answer> = (
+type Request<Result> = (
   client: EtcdClient,
   options: { readonly signal: AbortSignal },
-) => Promise<Answer>
+) => Promise<Result>
 
 export interface EndpointsOptions {
   readonly log: Log
@@ -53,14 +53,14 @@ export async function openEndpoints(
     client: createClient(each, service, tls),
   }))
   return {
-    async ask(request) {
+    async send(request) {
       for (let round = 0; ; round++)
         for (const [i, { address, client }] of queue.slice().entries()) {
           try {
             return await request(client, { signal })
           } catch (error) {
             if (!(error instanceof ClientError)) throw error
-            if (isRefusal(error))
+            if (isPermanentError(error))
               throw new OperatorError(`failed to join discovery cluster (${error.message})`, {
                 cause: error,
               })
@@ -114,7 +114,7 @@ async function readTls(service: DiscoveryService): Promise<ClientTls> {
 }
 
 /** Whether the error is non-retryable, such as an authentication or permission failure. */
-function isRefusal({ code, message }: ClientError): boolean {
+function isPermanentError({ code, message }: ClientError): boolean {
   if (code === Code.PERMISSION_DENIED) return true
   return code === Code.INVALID_ARGUMENT && message !== authOldRevision.message
 }

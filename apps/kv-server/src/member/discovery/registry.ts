@@ -32,13 +32,13 @@ export async function discoverByRegistry(
   await registry.register(itself)
   let known = 0
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
-    const { size, founders } = await registry.find(ownKey)
-    if (founders.length !== known)
-      log.info({ members: founders }, `found ${founders.length} of ${size} members`)
-    if (founders.length === size) return founders
+    const { size, entries } = await registry.find(ownKey)
+    if (entries.length !== known)
+      log.info({ members: entries }, `found ${entries.length} of ${size} members`)
+    if (entries.length === size) return entries
     // Reset the backoff after a new registration, because more are likely to follow.
-    if (founders.length !== known) pauseMs = FIRST_PAUSE_MS
-    known = founders.length
+    if (entries.length !== known) pauseMs = FIRST_PAUSE_MS
+    known = entries.length
     await pause(pauseMs, signal)
   }
 }
@@ -46,7 +46,7 @@ export async function discoverByRegistry(
 interface Found {
   readonly size: number
   /** Up to `size` members, in registration order. */
-  readonly founders: readonly string[]
+  readonly entries: readonly string[]
 }
 
 class Registry {
@@ -68,20 +68,20 @@ class Registry {
    */
   async find(ownKey: string): Promise<Found> {
     const size = await this.#size()
-    const { pairs } = await this.#endpoints.ask((client, options) =>
+    const { pairs } = await this.#endpoints.send((client, options) =>
       client.range({ prefix: this.#members }, { ...options, sortBy: 'createRevision' }),
     )
     // As in etcd, invalid values are ignored.
     const members = pairs
       .map(({ keyText, text }) => ({ key: keyText.trim(), value: text.trim() }))
       .filter(({ value }) => value.includes('='))
-    const founders = members.slice(0, size)
-    if (founders.length === size && !founders.some(({ key }) => key === ownKey))
+    const entries = members.slice(0, size)
+    if (entries.length === size && !entries.some(({ key }) => key === ownKey))
       throw refused(
         'cluster is full',
         `${size} members had registered at ${this.#members} before this one`,
       )
-    return { size, founders: founders.map(({ value }) => value) }
+    return { size, entries: entries.map(({ value }) => value) }
   }
 
   /** Registration is idempotent, because a member may restart during bootstrap. */
@@ -96,7 +96,7 @@ class Registry {
       success: [{ put: key, value }],
       failure: [{ get: key }],
     }
-    const { results } = await this.#endpoints.ask((client, options) =>
+    const { results } = await this.#endpoints.send((client, options) =>
       client.txn(putIfAbsent, options),
     )
     const found = results[0]?.[0]?.text ?? value
@@ -110,7 +110,7 @@ class Registry {
 
   async #size(): Promise<number> {
     const key = `${this.#directory}/_config/size`
-    const pair = await this.#endpoints.ask((client, options) => client.get(key, options))
+    const pair = await this.#endpoints.send((client, options) => client.get(key, options))
     if (pair === null) throw refused('size key not found', `put the number of members at ${key}`)
     const { text } = pair
     const size = /^\+?\d{1,9}$/.test(text) ? Number(text) : 0

@@ -16,19 +16,19 @@ export interface DiscoveredMember {
  * currently resolve. All members therefore compute the same membership.
  */
 export async function discoverBySrv(
-  asked: SrvDomain,
+  srvDomain: SrvDomain,
   itself: DiscoveredMember,
   dns: Dns,
 ): Promise<readonly DiscoveredMember[]> {
   const [wanted = ''] = itself.peerUrls.map(parseScheme)
   const urls = deduplicateTargets(
     [
-      ...(await lookUpUrls('https', serviceAt('etcd-server-ssl', asked), dns)),
-      ...(await lookUpUrls('http', serviceAt('etcd-server', asked), dns)),
+      ...(await lookUpUrls('https', serviceAt('etcd-server-ssl', srvDomain), dns)),
+      ...(await lookUpUrls('http', serviceAt('etcd-server', srvDomain), dns)),
     ],
     wanted,
   )
-  const names = `${serviceAt('etcd-server-ssl', asked)} or ${serviceAt('etcd-server', asked)}`
+  const names = `${serviceAt('etcd-server-ssl', srvDomain)} or ${serviceAt('etcd-server', srvDomain)}`
   if (urls.length === 0)
     throw new OperatorError(
       `no DNS SRV records of ${names}: add them, or name the members with --initial-cluster`,

@@ -47,14 +47,14 @@ const RULES = `Flags are etcd-compatible and take one or two dashes. Each overri
 for --data-dir. With --config-file, flags and variables are ignored. Separate multiple URLs with commas.`
 
 /** Formats the help text. The options must already be assigned to help groups. */
-export function formatHelp(command: Command, { isWhole }: { readonly isWhole: boolean }): string {
+export function formatHelp(command: Command, { showsAll }: { readonly showsAll: boolean }): string {
   const essential = ESSENTIAL.flatMap((name) =>
     command.options.filter((each) => each.name() === name),
   )
-  const shown = isWhole ? command.options : essential.map((option) => option.helpGroup('Flags:'))
+  const shown = showsAll ? command.options : essential.map((option) => option.helpGroup('Flags:'))
   return command
     .usage(USAGE)
-    .description(isWhole ? RULES : EXAMPLES)
+    .description(showsAll ? RULES : EXAMPLES)
     .configureHelp({
       helpWidth: WIDTH,
       padWidth: () => FLAG_WIDTH,

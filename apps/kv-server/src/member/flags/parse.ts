@@ -116,17 +116,17 @@ export function parseCommandLine(
   }
   const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
   if (options['help'] === true || options['all'] === true) {
-    const isWhole = options['all'] === true || !isTerminal
-    return { type: 'help', text: formatHelp(command, { isWhole }) }
+    const showsAll = options['all'] === true || !isTerminal
+    return { type: 'help', text: formatHelp(command, { showsAll }) }
   }
   if (options['version'] === true) return { type: 'version' }
   const [word] = command.args
   if (word !== undefined)
     throw new UsageError(explainArgument(word, args, { flags: SUGGESTED, commands }))
   const warnings: string[] = []
-  const outside = givenOutside(options, env, warnings)
+  const outside = readFlagsAndEnv(options, env, warnings)
   const path = outside.get(CONFIG_FILE)?.text
-  const given = path === undefined ? outside : givenInFile(path, outside, warnings)
+  const given = path === undefined ? outside : readFileSettings(path, outside, warnings)
   warnings.push(...checkIgnoredFlags(given))
   const settings: Record<string, unknown> = {}
   for (const name of NAMES) settings[name] = parseSetting(name, given, warnings)
@@ -137,7 +137,7 @@ export function parseCommandLine(
 }
 
 /** Collects settings from command-line flags and environment variables. */
-function givenOutside(
+function readFlagsAndEnv(
   options: Readonly<Record<string, string | boolean | undefined>>,
   env: Variables,
   warnings: string[],
@@ -159,7 +159,7 @@ function givenOutside(
 }
 
 /** As in etcd, flags and variables are ignored if there is a configuration file. */
-function givenInFile(path: string, outside: Given, warnings: string[]): Given {
+function readFileSettings(path: string, outside: Given, warnings: string[]): Given {
   for (const [name, { by }] of outside)
     if (name !== CONFIG_FILE) warnings.push(`${by} is ignored: --config-file=${path} is set`)
   const given: Given = new Map()
@@ -223,16 +223,16 @@ function problemWith(by: string, why: string): UsageError {
 
 /** Returns a warning for each ignored flag. Throws for unsupported flags. */
 function checkIgnoredFlags(given: Given): string[] {
-  const remarks: string[] = []
+  const warnings: string[] = []
   for (const [name, { text, by }] of given) {
     const refused = Object.hasOwn(UNSUPPORTED_FLAGS, name) ? UNSUPPORTED_FLAGS[name] : undefined
     const isHarmless = text === '' || text === 'false' || refused?.harmless.includes(text) === true
     if (refused !== undefined && !isHarmless)
       throw problemWith(by, ` is not supported: ${refused.why}`)
     const foreign = Object.hasOwn(IGNORED_FLAGS, name) ? IGNORED_FLAGS[name] : undefined
-    if (foreign !== undefined) remarks.push(`${by} has no effect: ${foreign.why}`)
+    if (foreign !== undefined) warnings.push(`${by} has no effect: ${foreign.why}`)
   }
-  return remarks
+  return warnings
 }
 
 function unknownVariables(env: Variables): string[] {

@@ -14,7 +14,7 @@ import type { ServerConfig } from '../config/config.ts'
 import { loadRedactionSecret } from '../config/redaction-secret.ts'
 import { formatUrl } from '../config/urls.ts'
 import { splitPeerUrls } from '../peers/addresses.ts'
-import { type AskOptions, forwardCall } from '../peers/peer-client.ts'
+import { type PeerRequestOptions, forwardCall } from '../peers/peer-client.ts'
 import type { Security } from '../tls/security.ts'
 
 export interface ClientApiParts extends Pick<
@@ -54,7 +54,7 @@ export async function serveClients(
     member: { id: config.member.id },
     forward: (call) =>
       forwardCall(call, {
-        ...toAskOptions(config, security),
+        ...toPeerRequestOptions(config, security),
         timeoutMs: requestTimeoutMs(config),
       }).catch((error: unknown) => {
         // Do not log console requests: the console polls unresponsive members repeatedly and
@@ -94,11 +94,11 @@ export async function serveClients(
 }
 
 /** Returns the cluster ID and current TLS options for requests to peers. */
-export function toAskOptions(
+export function toPeerRequestOptions(
   { clusterId }: ServerConfig,
   security: Security | undefined,
-): Pick<AskOptions, 'clusterId' | 'tls'> {
-  return { clusterId: clusterId.toString(16), tls: security?.askingPeers() ?? null }
+): Pick<PeerRequestOptions, 'clusterId' | 'tls'> {
+  return { clusterId: clusterId.toString(16), tls: security?.peerRequestTls() ?? null }
 }
 
 /** As in etcd: 5 seconds for queueing, computation and disk I/O, plus two election timeouts. */

@@ -26,7 +26,7 @@ export function findNewAddress(
  * Waits until the member's new address is committed. Returns false if the node stops first. Polls
  * the node status, because `watch` reports membership changes before they are committed.
  */
-export async function hasMoved(
+export async function waitForAddressCommit(
   node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,
   address: string,
 ): Promise<boolean> {

@@ -20,7 +20,7 @@ import {
   JoinError,
 } from './bootstrap-rules.ts'
 import { haveSameUrls, toJoinedConfig } from './joining.ts'
-import { type AskOptions, forwardCall } from './peer-client.ts'
+import { type PeerRequestOptions, forwardCall } from './peer-client.ts'
 import type { ClusterView } from './protocol.ts'
 
 const RETRY_MS = 1_000
@@ -31,7 +31,7 @@ export interface JoinOptions {
    * Returns the current TLS options. Called before each attempt, because certificates may be
    * renewed between retries.
    */
-  readonly tls: () => AskOptions['tls']
+  readonly tls: () => PeerRequestOptions['tls']
   readonly log: Log
   readonly signal: AbortSignal
 }
@@ -103,7 +103,7 @@ async function register(
 async function checkUnambiguous(
   { member }: ServerConfig,
   views: readonly ClusterView[],
-  tls: AskOptions['tls'],
+  tls: PeerRequestOptions['tls'],
 ): Promise<void> {
   const ids = new Set(views.map(({ clusterId }) => clusterId))
   if (ids.size > 1)
@@ -126,7 +126,7 @@ async function callLeader<Path extends keyof Methods>(
   path: Path,
   request: Init<RequestOf<Path>>,
   { clusterId, members }: ClusterView,
-  tls: AskOptions['tls'],
+  tls: PeerRequestOptions['tls'],
 ): Promise<Methods[Path]['response']> {
   const { requests, responses } = codecsOf(path)
   const call = { path: `/${path}`, request: requests.encode(request) }

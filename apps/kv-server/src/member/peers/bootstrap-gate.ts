@@ -12,7 +12,7 @@ import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { splitPeerUrls } from './addresses.ts'
 import { findBootstrapConflict, JoinError } from './bootstrap-rules.ts'
-import { type AskOptions, askCluster } from './peer-client.ts'
+import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 import type { ClusterView } from './protocol.ts'
 
 /** The log index at which every new or restored cluster starts. */
@@ -35,7 +35,7 @@ export class RejoinError extends JoinError {}
 
 export class BootstrapGate {
   readonly #config: ServerConfig
-  readonly #tls: () => AskOptions['tls']
+  readonly #tls: () => PeerRequestOptions['tls']
   readonly #confirmed = new Set<NodeId>()
   readonly #querying = new Set<NodeId>()
   /** The other initial members. Null until the node has started. */
@@ -46,7 +46,7 @@ export class BootstrapGate {
   #joinsAutomatically = false
   #isOpen = false
 
-  constructor(config: ServerConfig, tls: () => AskOptions['tls']) {
+  constructor(config: ServerConfig, tls: () => PeerRequestOptions['tls']) {
     this.#config = config
     this.#tls = tls
   }
@@ -142,7 +142,7 @@ export class BootstrapGate {
   #query({ id, address }: Peer): void {
     if (this.#confirmed.has(id) || this.#querying.has(id)) return
     this.#querying.add(id)
-    askCluster(splitPeerUrls(address), { timeoutMs: QUERY_TIMEOUT_MS, tls: this.#tls() })
+    fetchClusterView(splitPeerUrls(address), { timeoutMs: QUERY_TIMEOUT_MS, tls: this.#tls() })
       .then((view) => (view === null ? undefined : this.#check(id, view)))
       .finally(() => this.#querying.delete(id))
       .catch((cause: unknown) => {

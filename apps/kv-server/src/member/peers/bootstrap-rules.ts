@@ -4,7 +4,7 @@
  */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import { type AskOptions, askCluster } from './peer-client.ts'
+import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 import type { ClusterView, RemoteMember } from './protocol.ts'
 
 /** The connect timeout is short because the other members may not be running yet. */
@@ -19,7 +19,7 @@ export class JoinError extends DirectoryError {}
  */
 export async function fetchPeerViews(
   { initialMembers, member }: ServerConfig,
-  tls: AskOptions['tls'],
+  tls: PeerRequestOptions['tls'],
 ): Promise<readonly ClusterView[]> {
   const others = initialMembers.filter(({ id }) => id !== member.id)
   const views = await Promise.all(others.map(({ peerUrls }) => fetchView(peerUrls, tls)))
@@ -28,9 +28,9 @@ export async function fetchPeerViews(
 
 export function fetchView(
   urls: readonly string[],
-  tls: AskOptions['tls'],
+  tls: PeerRequestOptions['tls'],
 ): Promise<ClusterView | null> {
-  return askCluster(urls, { ...TIMEOUTS, tls })
+  return fetchClusterView(urls, { ...TIMEOUTS, tls })
 }
 
 /**

@@ -2,9 +2,9 @@
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import { type Peer, systemEnvironment } from '@coracle/raft-core'
 import { splitPeerUrls } from './addresses.ts'
-import { type AskOptions, askHash } from './peer-client.ts'
+import { type PeerRequestOptions, fetchPeerHash } from './peer-client.ts'
 
-const ANSWER_TIMEOUT_MS = 5_000
+const RESPONSE_TIMEOUT_MS = 5_000
 /**
  * The hash request timeout grows by this multiple of the local hashing time, so that peers have
  * enough time to hash a large store.
@@ -17,7 +17,7 @@ export interface MemberHash {
   readonly hash: number
 }
 
-export interface Comparison extends Omit<AskOptions, 'timeoutMs'> {
+export interface Comparison extends Omit<PeerRequestOptions, 'timeoutMs'> {
   readonly stateMachine: KvStateMachine
 }
 
@@ -26,7 +26,7 @@ export interface Findings {
   readonly revision: number
   readonly compactRevision: number
   /** The hash of each member, starting with the local member. */
-  readonly holdings: readonly MemberHash[]
+  readonly memberHashes: readonly MemberHash[]
   /** Peers that did not respond. */
   readonly silent: readonly string[]
   /** Peers that have not applied the revision yet, or have a different compaction revision. */
@@ -39,7 +39,7 @@ export interface Findings {
 export async function compareWith(
   id: string,
   peers: readonly Peer[],
-  { stateMachine, ...asking }: Comparison,
+  { stateMachine, ...requestOptions }: Comparison,
 ): Promise<Findings | null> {
   const startedAt = performance.now()
   const own = await stateMachine.cooperative(systemEnvironment()).hashKv(0)
@@ -47,15 +47,15 @@ export async function compareWith(
   const { hashRevision: revision, compactRevision } = own
   const hashingMs = Math.ceil(performance.now() - startedAt)
   const options = {
-    ...asking,
-    connectTimeoutMs: ANSWER_TIMEOUT_MS,
-    timeoutMs: ANSWER_TIMEOUT_MS + MAX_SLOWDOWN * hashingMs,
+    ...requestOptions,
+    connectTimeoutMs: RESPONSE_TIMEOUT_MS,
+    timeoutMs: RESPONSE_TIMEOUT_MS + MAX_SLOWDOWN * hashingMs,
   }
   const others = peers.filter((peer) => peer.id !== id)
   const answers = await Promise.all(
-    others.map(({ address }) => askHash(splitPeerUrls(address), revision, options)),
+    others.map(({ address }) => fetchPeerHash(splitPeerUrls(address), revision, options)),
   )
-  const holdings = [{ id, hash: own.hash }]
+  const memberHashes = [{ id, hash: own.hash }]
   const silent: string[] = []
   const incomparable: string[] = []
   for (const [at, peer] of others.entries()) {
@@ -63,9 +63,9 @@ export async function compareWith(
     if (theirs === null) silent.push(peer.id)
     else if ('refused' in theirs || theirs.compactRevision !== compactRevision)
       incomparable.push(peer.id)
-    else holdings.push({ id: peer.id, hash: theirs.hash })
+    else memberHashes.push({ id: peer.id, hash: theirs.hash })
   }
-  return { revision, compactRevision, holdings, silent, incomparable }
+  return { revision, compactRevision, memberHashes, silent, incomparable }
 }
 
 /**
@@ -73,10 +73,10 @@ export async function compareWith(
  * `etcdctl endpoint hashkv`.
  */
 export function formatFindings(findings: Findings): string {
-  const { revision, compactRevision, holdings, silent, incomparable } = findings
+  const { revision, compactRevision, memberHashes, silent, incomparable } = findings
   const compacted = compactRevision > 0 ? ` (compacted at ${compactRevision})` : ''
   return [
-    `at revision ${revision}${compacted}, ${holdings.map(({ id, hash }) => `${id} has hash ${hash}`).join(', ')}`,
+    `at revision ${revision}${compacted}, ${memberHashes.map(({ id, hash }) => `${id} has hash ${hash}`).join(', ')}`,
     ...(silent.length > 0 ? [`no response from ${silent.join(', ')}`] : []),
     ...(incomparable.length > 0 ? [`no comparable hash from ${incomparable.join(', ')}`] : []),
   ].join('; ')
@@ -86,10 +86,10 @@ export function formatFindings(findings: Findings): string {
  * Returns the members whose hash differs from the majority hash. If there is no majority, compares
  * against the leader's hash, which must be first in the list.
  */
-export function differing(holdings: readonly MemberHash[], members: number): readonly string[] {
+export function differing(memberHashes: readonly MemberHash[], members: number): readonly string[] {
   const counts = new Map<number, number>()
-  for (const { hash } of holdings) counts.set(hash, (counts.get(hash) ?? 0) + 1)
+  for (const { hash } of memberHashes) counts.set(hash, (counts.get(hash) ?? 0) + 1)
   const majority = [...counts].find(([, count]) => count > members / 2)?.[0]
-  const expected = majority ?? holdings[0]?.hash
-  return holdings.filter(({ hash }) => hash !== expected).map(({ id }) => id)
+  const expected = majority ?? memberHashes[0]?.hash
+  return memberHashes.filter(({ hash }) => hash !== expected).map(({ id }) => id)
 }

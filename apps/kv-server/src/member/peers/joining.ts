@@ -6,7 +6,7 @@ import type { ServerConfig } from '../config/config.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
 import { joinPeerUrls } from './addresses.ts'
 import { fetchPeerViews, findBootstrapConflict, hasStarted, JoinError } from './bootstrap-rules.ts'
-import { type AskOptions, askCluster } from './peer-client.ts'
+import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 import type { ClusterView, RemoteMember } from './protocol.ts'
 
 /** Same timeout as in etcd. */
@@ -19,7 +19,7 @@ const JOIN_TIMEOUT_MS = 10_000
  */
 export async function bootstrapOrJoin(
   config: ServerConfig,
-  tls: AskOptions['tls'],
+  tls: PeerRequestOptions['tls'],
 ): Promise<ServerConfig> {
   if (!config.isNewCluster) return await join(config, tls)
   for (const view of await fetchPeerViews(config, tls)) {
@@ -29,12 +29,12 @@ export async function bootstrapOrJoin(
   return config
 }
 
-async function join(config: ServerConfig, tls: AskOptions['tls']): Promise<ServerConfig> {
+async function join(config: ServerConfig, tls: PeerRequestOptions['tls']): Promise<ServerConfig> {
   const urls = config.initialMembers
     .filter(({ name }) => name !== config.name)
     .flatMap(({ peerUrls }) => peerUrls)
     .toSorted()
-  const view = await askCluster(urls, { timeoutMs: JOIN_TIMEOUT_MS, tls })
+  const view = await fetchClusterView(urls, { timeoutMs: JOIN_TIMEOUT_MS, tls })
   if (view === null)
     throw new JoinError(
       'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',

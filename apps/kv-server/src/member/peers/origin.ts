@@ -9,10 +9,10 @@ import type { RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import { joinPeerUrls, splitPeerUrls } from './addresses.ts'
-import { type AskOptions, askCluster } from './peer-client.ts'
+import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 
 const INTERVAL_MS = 500
-const ANSWER_TIMEOUT_MS = 2_000
+const RESPONSE_TIMEOUT_MS = 2_000
 
 export function formatOrigin(checksum: string, revision: number): string {
   const hash = createHash('sha256').update(checksum).digest('hex')
@@ -34,7 +34,8 @@ export function formatClusterName({ clusterId, origin }: ServerConfig): string {
   return origin === undefined ? id : `${id} (restored from ${origin})`
 }
 
-interface Comparing extends Pick<ServerConfig, 'dataDir' | 'origin'>, Pick<AskOptions, 'tls'> {
+interface Comparing
+  extends Pick<ServerConfig, 'dataDir' | 'origin'>, Pick<PeerRequestOptions, 'tls'> {
   readonly signal: AbortSignal
 }
 
@@ -66,7 +67,10 @@ async function otherOrigins(
   const answers = membership.peers
     .filter((peer) => peer !== itself && membership.voters.includes(peer.id))
     .map(async ({ address }) => {
-      const view = await askCluster(splitPeerUrls(address), { timeoutMs: ANSWER_TIMEOUT_MS, tls })
+      const view = await fetchClusterView(splitPeerUrls(address), {
+        timeoutMs: RESPONSE_TIMEOUT_MS,
+        tls,
+      })
       if (view === null || view.origin === origin) return []
       // Ignore a response that does not list this member. It comes from an unrelated cluster that
       // now uses the peer's address.

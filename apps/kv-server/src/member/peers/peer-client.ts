@@ -17,13 +17,13 @@ import {
   MEMBERS_PATH,
   parseClusterView,
   parseHash,
-  parseRefusal,
+  parseErrorResponse,
   type RemoteHash,
   STATE_PATH,
 } from './protocol.ts'
 import { IDLE_TIMEOUT_MS, receiveState } from './state-transfer.ts'
 
-const MAX_ANSWER_BYTES = 8 << 20
+const MAX_RESPONSE_BYTES = 8 << 20
 
 /**
  * Limits concurrent peer requests, so that clients cannot exhaust file descriptors by triggering
@@ -38,7 +38,7 @@ class NeverSentError extends Error {
   override readonly name = 'NeverSentError'
 }
 
-export interface AskOptions {
+export interface PeerRequestOptions {
   /** The cluster ID in hexadecimal. */
   readonly clusterId: string
   readonly timeoutMs: number
@@ -48,7 +48,7 @@ export interface AskOptions {
   readonly tls: ConnectionOptions | null
 }
 
-interface PeerRequest extends Omit<AskOptions, 'clusterId'> {
+interface PeerRequest extends Omit<PeerRequestOptions, 'clusterId'> {
   readonly method: 'GET' | 'POST'
   /** A peer URL. */
   readonly base: string
@@ -58,7 +58,7 @@ interface PeerRequest extends Omit<AskOptions, 'clusterId'> {
   readonly body?: Uint8Array
 }
 
-interface Answer {
+interface PeerResponse {
   readonly status: number
   readonly body: Uint8Array
 }
@@ -67,13 +67,18 @@ interface Answer {
  * Fetches the cluster ID and membership from the first URL that responds. Returns null if none
  * does.
  */
-export async function askCluster(
+export async function fetchClusterView(
   urls: readonly string[],
-  options: Omit<AskOptions, 'clusterId'>,
+  options: Omit<PeerRequestOptions, 'clusterId'>,
 ): Promise<ClusterView | null> {
   for (const base of urls) {
     try {
-      const { status, body } = await ask({ method: 'GET', base, path: MEMBERS_PATH, ...options })
+      const { status, body } = await sendAndRead({
+        method: 'GET',
+        base,
+        path: MEMBERS_PATH,
+        ...options,
+      })
       const view = status === 200 ? parseClusterView(new TextDecoder().decode(body)) : null
       if (view !== null && view.members.length > 0) return view
     } catch {
@@ -89,16 +94,16 @@ export async function askCluster(
  */
 export async function forwardCall(
   { leader, path, request }: ForwardedCall,
-  options: AskOptions,
+  options: PeerRequestOptions,
 ): Promise<ForwardedAnswer | null> {
   const bases = splitPeerUrls(leader.address)
   // Split the connect timeout, so that one unreachable URL cannot consume all of it.
   const connectTimeoutMs = options.timeoutMs / bases.length
-  const question = { method: 'POST', path: FORWARD_PATH + path, body: request } as const
+  const peerRequest = { method: 'POST', path: FORWARD_PATH + path, body: request } as const
   for (const base of bases) {
     try {
-      return parseForwardedAnswer(
-        await ask({ ...question, base, connectTimeoutMs, ...options }),
+      return parseForwardedResponse(
+        await sendAndRead({ ...peerRequest, base, connectTimeoutMs, ...options }),
         base,
       )
     } catch (error) {
@@ -108,23 +113,23 @@ export async function forwardCall(
   return null
 }
 
-function parseForwardedAnswer({ status, body }: Answer, base: string): ForwardedAnswer {
+function parseForwardedResponse({ status, body }: PeerResponse, base: string): ForwardedAnswer {
   if (status === 200) return { response: body }
-  const refusal = status === 422 ? parseRefusal(new TextDecoder().decode(body)) : null
+  const refusal = status === 422 ? parseErrorResponse(new TextDecoder().decode(body)) : null
   if (refusal === null) throw new Error(`${base} responded with status ${status}`)
   return refusal
 }
 
 /** Fetches a member's hash at `revision`. Returns null if the member is unreachable. */
-export async function askHash(
+export async function fetchPeerHash(
   urls: readonly string[],
   revision: number,
-  options: AskOptions,
+  options: PeerRequestOptions,
 ): Promise<RemoteHash | null> {
   const body = new TextEncoder().encode(String(revision))
   for (const base of urls) {
     try {
-      const answer = await ask({ method: 'POST', base, path: HASH_PATH, body, ...options })
+      const answer = await sendAndRead({ method: 'POST', base, path: HASH_PATH, body, ...options })
       if (answer.status === 200) return parseHash(new TextDecoder().decode(answer.body))
     } catch {
       // Try the next URL.
@@ -137,26 +142,29 @@ export async function askHash(
  * Downloads a snapshot from a peer. `body` describes the data that is already present locally (see
  * `snapshotBase`). `timeoutMs` limits only the time to connect.
  */
-export async function askState(
+export async function downloadState(
   base: string,
   body: Uint8Array,
-  options: AskOptions & Pick<PeerRequest, 'credentials'>,
+  options: PeerRequestOptions & Pick<PeerRequest, 'credentials'>,
 ): Promise<StoredSnapshot> {
-  const question = { method: 'POST', base, path: STATE_PATH, body, ...options } as const
-  const response = await send(question, { timeout: IDLE_TIMEOUT_MS })
+  const peerRequest = { method: 'POST', base, path: STATE_PATH, body, ...options } as const
+  const response = await send(peerRequest, { timeout: IDLE_TIMEOUT_MS })
   if (response.statusCode === 200) return receiveState(response, base)
-  const why = new TextDecoder().decode(await readAnswerBody(response, base)).trim()
+  const why = new TextDecoder().decode(await readResponseBody(response, base)).trim()
   throw new Error(`${base} responded with status ${response.statusCode}: ${why.slice(0, 200)}`)
 }
 
-async function ask(question: PeerRequest): Promise<Answer> {
-  const response = await send(question, { signal: AbortSignal.timeout(question.timeoutMs) })
-  return { status: response.statusCode ?? 0, body: await readAnswerBody(response, question.base) }
+async function sendAndRead(peerRequest: PeerRequest): Promise<PeerResponse> {
+  const response = await send(peerRequest, { signal: AbortSignal.timeout(peerRequest.timeoutMs) })
+  return {
+    status: response.statusCode ?? 0,
+    body: await readResponseBody(response, peerRequest.base),
+  }
 }
 
-async function readAnswerBody(response: IncomingMessage, base: string): Promise<Uint8Array> {
-  const body = await readBody(response, MAX_ANSWER_BYTES)
-  if (body === null) throw new Error(`the response of ${base} exceeds ${MAX_ANSWER_BYTES} bytes`)
+async function readResponseBody(response: IncomingMessage, base: string): Promise<Uint8Array> {
+  const body = await readBody(response, MAX_RESPONSE_BYTES)
+  if (body === null) throw new Error(`the response of ${base} exceeds ${MAX_RESPONSE_BYTES} bytes`)
   return body
 }
 
@@ -181,24 +189,24 @@ function send(
       ...(credentials && { authorization: formatCredentials(credentials) }),
     }
     const agent = secure === true ? secureAgent : plainAgent
-    const asked = request({ ...tls, ...to, ...limit, path, method, headers, agent }, resolve)
-    asked.on('timeout', () => asked.destroy(new Error(`${base} stopped responding`)))
+    const outgoing = request({ ...tls, ...to, ...limit, path, method, headers, agent }, resolve)
+    outgoing.on('timeout', () => outgoing.destroy(new Error(`${base} stopped responding`)))
     let isConnected = false
     const deadline = setTimeout(
-      () => asked.destroy(new Error(`connecting to ${base} timed out`)),
+      () => outgoing.destroy(new Error(`connecting to ${base} timed out`)),
       connectTimeoutMs,
     )
-    asked.on('socket', (socket) =>
+    outgoing.on('socket', (socket) =>
       socket.once('connect', () => {
         isConnected = true
         clearTimeout(deadline)
       }),
     )
-    asked.on('close', () => clearTimeout(deadline))
-    asked.on('error', (cause) => {
+    outgoing.on('close', () => clearTimeout(deadline))
+    outgoing.on('error', (cause) => {
       if (isConnected) reject(cause)
       else reject(new NeverSentError(cause.message, { cause }))
     })
-    asked.end(body)
+    outgoing.end(body)
   })
 }

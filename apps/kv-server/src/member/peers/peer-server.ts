@@ -2,13 +2,13 @@
 import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
-import { type PeerRouteContext, type PeerRoutes, peerRoutes, refuse } from './routes.ts'
+import { type PeerRouteContext, type PeerRoutes, peerRoutes, sendError } from './routes.ts'
 
 export interface PeerServer extends Disposable {
   /** Serves a connection. The caller must not have consumed any data from the socket. */
   accept(socket: Socket): void
   /** Starts serving requests. Until then, requests fail with status 503. */
-  serve(answers: PeerRouteContext): void
+  serve(context: PeerRouteContext): void
   /**
    * Waits briefly for in-flight responses before shutdown. If a snapshot download hits corrupted
    * data, this lets the peer receive the error before the process exits.
@@ -28,11 +28,11 @@ const LIMITS = {
 
 export function peerServer(limits: Partial<typeof LIMITS> = {}): PeerServer {
   let routes: PeerRoutes | null = null
-  const answering = new Set<Promise<unknown>>()
+  const inFlight = new Set<Promise<unknown>>()
   const server = createServer({ ...LIMITS, ...limits }, (request, response) => {
-    if (routes === null) return refuse(response, 503, 'the member is starting')
-    const answered = routes(request, response).finally(() => answering.delete(answered))
-    answering.add(answered)
+    if (routes === null) return sendError(response, 503, 'the member is starting')
+    const handled = routes(request, response).finally(() => inFlight.delete(handled))
+    inFlight.add(handled)
   })
   // Node starts enforcing HTTP timeouts on the `listening` event. Emit it manually, because this
   // server never calls `listen`.
@@ -41,11 +41,11 @@ export function peerServer(limits: Partial<typeof LIMITS> = {}): PeerServer {
     accept(socket) {
       server.emit('connection', socket)
     },
-    serve(answers) {
-      routes = peerRoutes(answers)
+    serve(context) {
+      routes = peerRoutes(context)
     },
     async drain() {
-      await Promise.race([Promise.all(answering), setTimeout(DRAIN_MS, undefined, { ref: false })])
+      await Promise.race([Promise.all(inFlight), setTimeout(DRAIN_MS, undefined, { ref: false })])
     },
     [Symbol.dispose]() {
       routes = null

@@ -75,11 +75,13 @@ export function parseHash(text: string): RemoteHash | null {
   if (value === null) return null
   if (typeof value['refused'] === 'string') return { refused: value['refused'] }
   const { hash, compactRevision, revision } = value
-  const isWhole = [hash, compactRevision, revision].every(Number.isSafeInteger)
-  return isWhole ? (value as unknown as RemoteHash) : null
+  const isValid = [hash, compactRevision, revision].every(Number.isSafeInteger)
+  return isValid ? (value as unknown as RemoteHash) : null
 }
 
-export function parseRefusal(text: string): Extract<ForwardedAnswer, { code: number }> | null {
+export function parseErrorResponse(
+  text: string,
+): Extract<ForwardedAnswer, { code: number }> | null {
   const value: { code?: unknown; message?: unknown } | null = parse(text)
   if (value === null || !Number.isSafeInteger(value.code) || typeof value.message !== 'string')
     return null

@@ -53,7 +53,7 @@ const MAX_BODY_BYTES = 64 * 1024
  */
 const MAX_HASHES = 8
 
-const REFUSALS = {
+const ACCESS_ERRORS = {
   denied: {
     status: 401,
     text: 'authentication is enabled: downloading the state requires valid credentials; pass --user root:PASSWORD',
@@ -61,30 +61,30 @@ const REFUSALS = {
   busy: { status: 429, text: 'another password is being checked: try again' },
 }
 
-export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
+export function peerRoutes(context: PeerRouteContext): PeerRoutes {
   const guard = stateGuard()
   let hashes = 0
 
   const serveHash: PeerRoutes = async (request, response) => {
     const body = await readBody(request, MAX_BODY_BYTES)
-    if (body === null) return refuse(response, 413, 'the request is too large')
+    if (body === null) return sendError(response, 413, 'the request is too large')
     if (hashes >= MAX_HASHES)
-      return refuse(response, 429, 'too many concurrent hash requests: try again')
+      return sendError(response, 429, 'too many concurrent hash requests: try again')
     hashes += 1
     try {
-      sendJson(response, await computeHash(answers.stateMachine, body, response))
+      sendJson(response, await computeHash(context.stateMachine, body, response))
     } finally {
       hashes -= 1
     }
   }
 
   const serveState: PeerRoutes = async (request, response) => {
-    const verdict = await guard(request, answers.stateMachine.auth)
-    if (verdict !== 'allowed')
-      return refuse(response, REFUSALS[verdict].status, REFUSALS[verdict].text)
+    const decision = await guard(request, context.stateMachine.auth)
+    if (decision !== 'allowed')
+      return sendError(response, ACCESS_ERRORS[decision].status, ACCESS_ERRORS[decision].text)
     const base = await readBody(request, MAX_BODY_BYTES)
-    if (base === null) return refuse(response, 413, 'the request is too large')
-    await answerState(answers, base, response)
+    if (base === null) return sendError(response, 413, 'the request is too large')
+    await sendNewSnapshot(context, base, response)
   }
 
   const serveForwarded: PeerRoutes = async (request, response) => {
@@ -96,7 +96,7 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
     const outcome =
       body === null
         ? { code: requestTooLarge.code, message: requestTooLarge.message }
-        : await answers.answerForwarded(url.slice(FORWARD_PATH.length), body)
+        : await context.answerForwarded(url.slice(FORWARD_PATH.length), body)
     if ('code' in outcome) return sendJson(response, outcome, 422)
     response.setHeader('content-type', 'application/x-protobuf')
     response.end(outcome.response)
@@ -106,25 +106,25 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
     // Reject browser requests. With DNS rebinding, a web page could otherwise read the cluster ID
     // and use it to download the data.
     if (isBrowserRequest(request))
-      return refuse(response, 403, 'the peer port does not serve browsers: use a client URL')
-    response.setHeader(CLUSTER_HEADER, answers.clusterId)
+      return sendError(response, 403, 'the peer port does not serve browsers: use a client URL')
+    response.setHeader(CLUSTER_HEADER, context.clusterId)
     const { method, url = '' } = request
     if (method === 'GET' && url === MEMBERS_PATH)
-      return sendJson(response, await toClusterView(answers))
+      return sendJson(response, await toClusterView(context))
     if (method === 'GET' && url === VERSION_PATH)
       return sendJson(response, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION })
-    if (method !== 'POST') return refuse(response, 404, 'not found')
-    if (request.headers[CLUSTER_HEADER] !== answers.clusterId)
-      return refuse(response, 412, 'cluster ID mismatch')
+    if (method !== 'POST') return sendError(response, 404, 'not found')
+    if (request.headers[CLUSTER_HEADER] !== context.clusterId)
+      return sendError(response, 412, 'cluster ID mismatch')
     if (url === HASH_PATH) return serveHash(request, response)
     if (url === STATE_PATH) return serveState(request, response)
     if (url.startsWith(`${FORWARD_PATH}/`)) return serveForwarded(request, response)
-    refuse(response, 404, 'not found')
+    sendError(response, 404, 'not found')
   }
 
   return (request, response) =>
     serve(request, response).catch((error: unknown) =>
-      refuse(response, 500, error instanceof Error ? error.message : 'unknown error'),
+      sendError(response, 500, error instanceof Error ? error.message : 'unknown error'),
     )
 }
 
@@ -132,19 +132,19 @@ export function peerRoutes(answers: PeerRouteContext): PeerRoutes {
  * Takes a new snapshot and sends it. An older snapshot could leave a gap between its last index and
  * the start of the requester's log.
  */
-async function answerState(
+async function sendNewSnapshot(
   { node, durable }: PeerRouteContext,
   base: Uint8Array,
   response: ServerResponse,
 ): Promise<void> {
   await node.snapshot()
   const snapshot = (await durable?.readSnapshot(base)) ?? null
-  if (snapshot === null) refuse(response, 404, 'not found')
+  if (snapshot === null) sendError(response, 404, 'not found')
   else await sendState(response, snapshot)
 }
 
-async function toClusterView(answers: PeerRouteContext): Promise<ClusterView> {
-  const { clusterId, origin, node } = answers
+async function toClusterView(context: PeerRouteContext): Promise<ClusterView> {
+  const { clusterId, origin, node } = context
   const { membership } = node.status()
   const urls = ({ address }: { readonly address: string }): readonly string[] =>
     splitPeerUrls(address)
@@ -152,7 +152,7 @@ async function toClusterView(answers: PeerRouteContext): Promise<ClusterView> {
     format: 1,
     clusterId,
     origin,
-    members: describeMembers(membership, await readPublished(answers), urls).map(
+    members: describeMembers(membership, await readPublished(context), urls).map(
       ({ nodeId, name, peerUrls, clientUrls, isLearner }) => ({
         id: nodeId,
         name,
@@ -191,7 +191,7 @@ function sendJson(response: ServerResponse, value: object, status = 200): void {
 }
 
 /** Sends an error and closes the connection, because the request body may not be fully read. */
-export function refuse(response: ServerResponse, status: number, text: string): void {
+export function sendError(response: ServerResponse, status: number, text: string): void {
   if (response.headersSent) {
     response.destroy()
     return

@@ -19,7 +19,7 @@ const CHECKSUM = 'x-coracle-snapshot-crc32'
  * The HTTP trailer that reports a storage error on the sender. It is sent instead of the checksum
  * trailer.
  */
-const DAMAGE = 'x-coracle-snapshot-damage'
+const ERROR_TRAILER = 'x-coracle-snapshot-damage'
 
 /**
  * The idle timeout for snapshot transfers. Without it, a stalled transfer would prevent old store
@@ -35,16 +35,20 @@ export async function sendState(
   writeSnapshotMeta(writer, meta)
   const encoded = Buffer.from(writer.finish()).toString('base64')
   response.setTimeout(IDLE_TIMEOUT_MS, () => response.destroy())
-  response.writeHead(200, { [META]: encoded, [BYTES]: bytes, trailer: `${CHECKSUM}, ${DAMAGE}` })
-  async function* sealed(): AsyncGenerator<Uint8Array> {
+  response.writeHead(200, {
+    [META]: encoded,
+    [BYTES]: bytes,
+    trailer: `${CHECKSUM}, ${ERROR_TRAILER}`,
+  })
+  async function* withTrailer(): AsyncGenerator<Uint8Array> {
     try {
       response.addTrailers({ [CHECKSUM]: yield* summed(chunks) })
     } catch (error) {
       if (!(error instanceof StorageError)) throw error
-      response.addTrailers({ [DAMAGE]: encodeURIComponent(error.message) })
+      response.addTrailers({ [ERROR_TRAILER]: encodeURIComponent(error.message) })
     }
   }
-  await pipeline(sealed(), response)
+  await pipeline(withTrailer(), response)
 }
 
 /**
@@ -55,7 +59,7 @@ export function receiveState(response: IncomingMessage, source: string): StoredS
   const { headers } = response
   async function* verified(): AsyncGenerator<Uint8Array> {
     const checksum = yield* summed(streamBody(response, source))
-    const damage = response.trailers[DAMAGE]
+    const damage = response.trailers[ERROR_TRAILER]
     if (damage !== undefined)
       throw new Error(
         `the source ${source} is also corrupted, so copy from another member: its ${decodeURIComponent(damage)}`,

@@ -79,15 +79,17 @@ async function resolveRestoredConfig(
   settle: (flags: ServerConfig) => Promise<ServerConfig>,
 ): Promise<ServerConfig> {
   const { dataDir, name, clusterToken, forceNewCluster } = flags
-  const refuse = (why: string): DirectoryError =>
+  const directoryError = (why: string): DirectoryError =>
     new DirectoryError(`data directory ${dataDir} ${why}`)
   if (!isWhole)
-    throw refuse('contains an incomplete snapshot: run `coracle snapshot restore` again')
+    throw directoryError('contains an incomplete snapshot: run `coracle snapshot restore` again')
   const founding = { ...flags, origin, isNewCluster: true }
   if (beginning !== null) {
     const { member, initialMembers, clusterId } = resolveInitialCluster(beginning)
     if (member.name !== name && initialMembers.some((each) => each.name === name))
-      throw refuse(`was restored for member ${member.name}, but this member is named ${name}`)
+      throw directoryError(
+        `was restored for member ${member.name}, but this member is named ${name}`,
+      )
     const itself = { ...member, name }
     const members = forceNewCluster ? [itself] : initialMembers
     return { ...founding, member: itself, initialMembers: members, clusterId }

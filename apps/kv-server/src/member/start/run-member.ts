@@ -9,10 +9,10 @@ import { loggedDiskSpace } from '../data-dir/disk-space.ts'
 import {
   claimDirectory,
   discardIdentity,
-  recordMove,
+  recordPeerUrls,
   recordRemoval,
   RemovedError,
-  sealIdentity,
+  addIdentityChecksum,
   withIdentity,
 } from '../data-dir/identity.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
@@ -23,9 +23,9 @@ import { clearSockets } from '../listen/unix-sockets.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
 import { joinPeerUrls } from '../peers/addresses.ts'
 import { RejoinError } from '../peers/bootstrap-gate.ts'
-import { hasMoved, findNewAddress } from '../peers/address-change.ts'
+import { waitForAddressCommit, findNewAddress } from '../peers/address-change.ts'
 import { checkOrigin } from '../peers/origin.ts'
-import type { AskOptions } from '../peers/peer-client.ts'
+import type { PeerRequestOptions } from '../peers/peer-client.ts'
 import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
 import { type DiskFaults, diskFaults } from './disk-faults.ts'
@@ -44,7 +44,7 @@ const FAILED = 1
 export interface RunOptions {
   readonly log: Log
   /** Prints hints on a terminal. */
-  readonly tell: (text: string) => void
+  readonly printHint: (text: string) => void
   /** Warnings from parsing the command line. */
   readonly warnings: readonly string[]
 }
@@ -52,7 +52,7 @@ export interface RunOptions {
 /** Resolves with the exit code. On failure, the last log line gives the reason. */
 export async function runMember(
   config: ServerConfig,
-  { log, tell, warnings }: RunOptions,
+  { log, printHint, warnings }: RunOptions,
 ): Promise<number> {
   // Install signal handlers before logging, because a supervisor may send a signal as soon as it
   // sees output.
@@ -68,7 +68,7 @@ export async function runMember(
   const manager = await openServiceManager(log)
   try {
     const run = (flags: ServerConfig): Promise<void> =>
-      runUntil(faults, withHealthSocket(flags), { log, tell, manager })
+      runUntil(faults, withHealthSocket(flags), { log, printHint, manager })
     await run(config).catch(async (error: unknown) => {
       if (!(error instanceof RejoinError)) throw error
       log.info('found an existing cluster; joining it instead of bootstrapping')
@@ -114,21 +114,21 @@ function stopSignal(log: Log): AbortSignal {
   return controller.signal
 }
 
-interface Reporters extends Pick<RunOptions, 'log' | 'tell'> {
+interface Reporters extends Pick<RunOptions, 'log' | 'printHint'> {
   readonly manager: ServiceManager
 }
 
 async function runUntil(
   { stop, onFault }: DiskFaults,
   flags: ServerConfig,
-  { log, tell, manager }: Reporters,
+  { log, printHint, manager }: Reporters,
 ): Promise<void> {
   await using audit = await openAuditLog(flags, log)
   const claimed = await claimDirectory(flags, log)
   using security = await openSecurity(flags, log)
   const { config, identity } =
     claimed === null
-      ? await startFirst(flags, { log, signal: stop, tls: () => security.askingPeers() })
+      ? await startFirst(flags, { log, signal: stop, tls: () => security.peerRequestTls() })
       : { config: withIdentity(flags, claimed), identity: claimed }
   if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
   await clearSockets(config)
@@ -165,14 +165,14 @@ async function runUntil(
       isDiskFull: space.isFull,
     }
     const server = await startServer(config, { ...parts, signal: stop })
-    await sealIdentity(config).catch((error: unknown) => log.warn(String(error)))
+    await addIdentityChecksum(config).catch((error: unknown) => log.warn(String(error)))
     const moving = address === null ? null : recordNewAddress(server, address, { config, log })
-    const greeting = announceReady(server, config, { tell, manager })
+    const greeting = announceReady(server, config, { printHint, manager })
     let isRejoining = false
     try {
       logStart(config, log)
       await tuningGarbageCollection(() =>
-        untilStopped(stop, server, { config, log, stateMachine, tls: security.askingPeers() }),
+        untilStopped(stop, server, { config, log, stateMachine, tls: security.peerRequestTls() }),
       )
     } catch (error) {
       isRejoining = error instanceof RejoinError
@@ -197,11 +197,11 @@ async function runUntil(
 async function announceReady(
   { ready }: Server,
   config: ServerConfig,
-  { tell, manager }: Omit<Reporters, 'log'>,
+  { printHint, manager }: Omit<Reporters, 'log'>,
 ): Promise<void> {
   if (!(await ready)) return
   manager.ready()
-  tell(firstSteps(config))
+  printHint(firstSteps(config))
 }
 
 /** Persists the new peer URLs once the membership update commits. */
@@ -211,9 +211,9 @@ async function recordNewAddress(
   { config, log }: { readonly config: ServerConfig; readonly log: Log },
 ): Promise<void> {
   log.info({ 'peer-urls': address }, 'peer URLs changed; updating the membership')
-  if (!(await hasMoved(node, address))) return
+  if (!(await waitForAddressCommit(node, address))) return
   log.info({ 'peer-urls': address }, 'updated the peer URLs in the membership')
-  await recordMove(config).catch((error: unknown) => log.warn(String(error)))
+  await recordPeerUrls(config).catch((error: unknown) => log.warn(String(error)))
 }
 
 /**
@@ -257,7 +257,7 @@ function logStart(config: ServerConfig, log: Log): void {
   )
 }
 
-interface Watched extends Pick<AskOptions, 'tls'>, Pick<MemberState, 'stateMachine'> {
+interface Watched extends Pick<PeerRequestOptions, 'tls'>, Pick<MemberState, 'stateMachine'> {
   readonly config: ServerConfig
   readonly log: Log
 }

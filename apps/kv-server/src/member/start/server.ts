@@ -21,7 +21,7 @@ import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import {
-  toAskOptions,
+  toPeerRequestOptions,
   type ClientApiParts,
   requestTimeoutMs,
   serveClients,
@@ -78,7 +78,8 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     addOthers: async (own: string) => own + formatPriority(config),
   }
   const logEvent = logEvents(log)
-  const gate = peers && new BootstrapGate(config, () => toAskOptions(config, parts.security).tls)
+  const gate =
+    peers && new BootstrapGate(config, () => toPeerRequestOptions(config, parts.security).tls)
   const node = await startNode<KvResult>({
     id: config.member.nodeId,
     ...(config.isNewCluster ? { membership: toInitialMembership(config.initialMembers) } : {}),
@@ -104,7 +105,10 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
   const bootstrapFailure = gate?.run(node, log) ?? Promise.resolve(null)
   try {
     if (config.initialCorruptCheck)
-      await checkInitialCorruption(node, { ...toAskOptions(config, parts.security), stateMachine })
+      await checkInitialCorruption(node, {
+        ...toPeerRequestOptions(config, parts.security),
+        stateMachine,
+      })
     const defragment = async (): Promise<void> => {
       if (durable !== undefined) await defragmentState(durable, node, config)
       await parts.defragment?.()
@@ -199,7 +203,7 @@ async function checkInitialCorruption(
   comparison: Comparison,
 ): Promise<void> {
   const findings = await compareWith(node.id, node.status().membership.peers, comparison)
-  if (findings !== null && new Set(findings.holdings.map(({ hash }) => hash)).size > 1)
+  if (findings !== null && new Set(findings.memberHashes.map(({ hash }) => hash)).size > 1)
     throw new DirectoryError(
       `${node.id} found data inconsistency with peers: ${formatFindings(findings)}. --initial-corrupt-check keeps it from starting; replace the member that differs from the others`,
     )
@@ -238,8 +242,10 @@ class Member implements Server {
     this.bootstrapFailure = parts.bootstrapFailure
     this.ready = this.#publish(config)
     remindOfMigration(parts.stateMachine, parts.log, this.#disposed.signal)
-    const asking = (): ReturnType<typeof toAskOptions> => toAskOptions(config, parts.security)
-    if (config.corruptCheckMs > 0) this.#scheduleCorruptionChecks(asking, config.corruptCheckMs)
+    const requestOptions = (): ReturnType<typeof toPeerRequestOptions> =>
+      toPeerRequestOptions(config, parts.security)
+    if (config.corruptCheckMs > 0)
+      this.#scheduleCorruptionChecks(requestOptions, config.corruptCheckMs)
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -247,11 +253,11 @@ class Member implements Server {
   }
 
   #scheduleCorruptionChecks(
-    asking: () => ReturnType<typeof toAskOptions>,
+    requestOptions: () => ReturnType<typeof toPeerRequestOptions>,
     intervalMs: number,
   ): void {
     const timer = setInterval(() => {
-      this.#checkCorruption(asking()).catch((error: unknown) =>
+      this.#checkCorruption(requestOptions()).catch((error: unknown) =>
         this.#log.warn({ error: String(error) }, 'could not run the data corruption check'),
       )
     }, intervalMs)
@@ -259,13 +265,13 @@ class Member implements Server {
   }
 
   /** The leader compares hashes with the other members, and raises a CORRUPT alarm for each that differs. */
-  async #checkCorruption(asking: ReturnType<typeof toAskOptions>): Promise<void> {
+  async #checkCorruption(requestOptions: ReturnType<typeof toPeerRequestOptions>): Promise<void> {
     const { id, role, membership } = this.node.status()
     if (role !== 'leader') return
     const stateMachine = this.#stateMachine
-    const findings = await compareWith(id, membership.peers, { ...asking, stateMachine })
+    const findings = await compareWith(id, membership.peers, { ...requestOptions, stateMachine })
     if (findings === null) return
-    for (const member of differing(findings.holdings, membership.peers.length)) {
+    for (const member of differing(findings.memberHashes, membership.peers.length)) {
       this.#log.error(
         { 'member-id': member, hashes: formatFindings(findings) },
         'found data inconsistency',

@@ -32,17 +32,17 @@ export async function openServiceManager(log: Log): Promise<ServiceManager> {
     const why = error instanceof Error ? error.message : String(error)
     log.warn(`failed to notify systemd: ${why}; a unit with Type=exec needs no notification`)
   }
-  const tell = (state: string): void => {
+  const notify = (state: string): void => {
     try {
-      if (!send(state)) setTimeout(() => tell(state), RETRY_MS).unref()
+      if (!send(state)) setTimeout(() => notify(state), RETRY_MS).unref()
     } catch (error) {
       warn(error)
     }
   }
   // Keep pinging until the process exits, so that a slow shutdown does not trigger the watchdog.
   const watchdogMs = parseWatchdogTimeout(env)
-  if (watchdogMs !== null) setInterval(() => tell('WATCHDOG=1'), capDelay(watchdogMs / 2)).unref()
-  return { ready: () => tell('READY=1'), stopping: () => tell('STOPPING=1') }
+  if (watchdogMs !== null) setInterval(() => notify('WATCHDOG=1'), capDelay(watchdogMs / 2)).unref()
+  return { ready: () => notify('READY=1'), stopping: () => notify('STOPPING=1') }
 }
 
 /** Returns the watchdog timeout in milliseconds, or null if the watchdog is disabled. */

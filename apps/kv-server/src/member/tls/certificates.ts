@@ -14,7 +14,7 @@ import type { Revoked } from '../../base/certificates/revoked.ts'
 import type { Log } from '../../base/log/log.ts'
 import type { TlsConfig } from '../config/tls.ts'
 import { ensureSelfSigned } from './self-signed.ts'
-import { nameCertificate, remarksOn } from './diagnostics.ts'
+import { nameCertificate, certificateWarnings } from './diagnostics.ts'
 
 interface Material {
   /** TLS options for incoming connections. */
@@ -24,7 +24,7 @@ interface Material {
   /** Revoked certificates. */
   readonly revoked: Revoked
   /** Warnings about the files, such as an expired certificate. */
-  readonly remarks: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 export interface Certificates extends Disposable {
@@ -57,7 +57,7 @@ export async function openCertificates(
   }
   const watcher = await fileWatcher(listFiles(config))
   let material = await readMaterial(config)
-  for (const remark of material.remarks) log.warn(remark)
+  for (const warning of material.warnings) log.warn(warning)
   const listeners: ((material: Material) => void)[] = []
   const polling = watcher.start({
     intervalMs,
@@ -65,7 +65,7 @@ export async function openCertificates(
       material = await readMaterial(config)
       for (const listener of listeners) listener(material)
       log.info({ side: config.side }, 'reloaded certificates')
-      for (const remark of material.remarks) log.warn(remark)
+      for (const warning of material.warnings) log.warn(warning)
     },
     onError(error) {
       const why = error instanceof Error ? error.message : String(error)
@@ -124,14 +124,14 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
   const { revoked, nextUpdate } =
     crlFile === null ? NO_LIST : await readRevoked(crlFile).catch(blameFlags(flags.crl))
   const isOld = nextUpdate !== null && nextUpdate.getTime() < Date.now()
-  const remarks = [
-    ...remarksOn(new X509Certificate(pair.cert), {
+  const warnings = [
+    ...certificateWarnings(new X509Certificate(pair.cert), {
       file: config.certFile,
       purposes: side === 'members' && config.calling === null ? BOTH : ['serverAuth'],
     }),
     ...(config.calling === null
       ? []
-      : remarksOn(new X509Certificate(callingPair.cert), {
+      : certificateWarnings(new X509Certificate(callingPair.cert), {
           file: config.calling.certFile,
           purposes: ['clientAuth'],
         })),
@@ -143,7 +143,7 @@ async function readMaterial(config: TlsConfig): Promise<Material> {
       ? [`revocation list ${crlFile} expired at ${nextUpdate.toISOString()}; it stays in use`]
       : []),
   ]
-  return { listening, calling, revoked, remarks }
+  return { listening, calling, revoked, warnings }
 }
 
 /**

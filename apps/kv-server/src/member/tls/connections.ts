@@ -32,8 +32,8 @@ export function clientSecurity(certificates: Certificates): ClientSecurity {
       rejectUnauthorized: requiresCertificate,
     },
     checkClient(socket) {
-      const objection = findRejectionReason(socket, certificates)
-      if (objection !== null) throw new CertificateRejectedError(objection)
+      const rejection = findRejectionReason(socket, certificates)
+      if (rejection !== null) throw new CertificateRejectedError(rejection)
     },
   }
 }
@@ -57,10 +57,10 @@ export function peerSecurity(
     checkServerIdentity: (host, certificate) => checkPeer(host, certificate, certificates),
     explain: (error, socket) => whyFailed(error, socket, { ...config, shown: undefined }),
     async checkCaller(socket) {
-      const objection =
+      const rejection =
         findRejectionReason(socket, certificates) ??
         (await checkSocketAddress(socket, config, resolver))
-      if (objection !== null) throw new CertificateRejectedError(objection)
+      if (rejection !== null) throw new CertificateRejectedError(rejection)
     },
   }
 }
@@ -72,8 +72,8 @@ function checkPeer(
 ): Error | undefined {
   const wrong = checkHostName(host, shown, material.calling.ca)
   if (wrong !== undefined || config.selfSigned !== null) return wrong
-  const objection = checkAllowedNames(new X509Certificate(shown.raw), config)
-  return objection === null ? undefined : new Error(objection)
+  const rejection = checkAllowedNames(new X509Certificate(shown.raw), config)
+  return rejection === null ? undefined : new Error(rejection)
 }
 
 /** The reason to reject the certificate of a connection, or null. */
@@ -87,8 +87,8 @@ function findRejectionReason(socket: TLSSocket, { config, material }: Certificat
   for (const each of listChain(certificate))
     if (isRevoked(each, material.revoked))
       return `the certificate of ${nameCertificate(each)} was revoked in ${config.crlFile}`
-  const objection = checkAllowedNames(certificate, config)
-  return objection === null ? null : `${objection}: ${nameCertificate(certificate)}`
+  const rejection = checkAllowedNames(certificate, config)
+  return rejection === null ? null : `${rejection}: ${nameCertificate(certificate)}`
 }
 
 /**

@@ -53,7 +53,7 @@ function describeVerifyCode(
 const PURPOSES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
 
 /** Returns warnings if clients or peers will reject this member's certificate. */
-export function remarksOn(
+export function certificateWarnings(
   certificate: X509Certificate,
   {
     file,
@@ -89,8 +89,8 @@ export function whyFailed(
   { certFile, trustedCaFile, shown }: Files & { readonly shown: X509Certificate | undefined },
 ): string {
   const code = 'code' in error ? String(error.code) : ''
-  const verdict = socket instanceof TLSSocket ? String(socket.authorizationError ?? '') : ''
-  if (verdict !== '') return explainVerifyError(shown, verdict, { trustedCaFile })
+  const verifyError = socket instanceof TLSSocket ? String(socket.authorizationError ?? '') : ''
+  if (verifyError !== '') return explainVerifyError(shown, verifyError, { trustedCaFile })
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE
   if (code === 'ERR_SSL_HTTP_REQUEST') return 'plain HTTP request on a TLS port'
   if (/ALERT_(?:UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE)/.test(code))

@@ -18,7 +18,7 @@ export interface Security extends Disposable {
    * Returns TLS options for peer requests using the current certificates, or null if peer TLS is
    * disabled.
    */
-  askingPeers(): ConnectionOptions | null
+  peerRequestTls(): ConnectionOptions | null
   /** Applies reloaded certificates to the client API. */
   renewClients(server: Pick<EtcdServer, 'setSecureContext'>): void
   /** Applies reloaded certificates to the transport. */
@@ -65,7 +65,7 @@ class MemberSecurity implements Security {
           { tls: peerSecurity(peers), mixed: { listen: 'plain' } }
   }
 
-  askingPeers(): ConnectionOptions | null {
+  peerRequestTls(): ConnectionOptions | null {
     if (this.#peers === null) return null
     const { whenCalling, checkServerIdentity, servername } = peerSecurity(this.#peers)
     const named = servername === undefined ? {} : { servername }

@@ -9,7 +9,7 @@ import type {
 import { type Command, Option } from 'commander'
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
-import { whole } from '../../client/flags.ts'
+import { integerOption } from '../../client/flags.ts'
 import { printError } from '../../client/output.ts'
 import { formatTime, parseTime } from './time.ts'
 
@@ -59,7 +59,7 @@ export function addMomentFlags(command: Command): Command {
         "time to restore to, such as '2026-12-24 17:59'; local time by default",
       ).conflicts('revision'),
     )
-    .addOption(whole('revision', 'revision to restore to, instead of --at'))
+    .addOption(integerOption('revision', 'revision to restore to, instead of --at'))
     .option('--timeline <name>', 'timeline to use if several contain the recovery point')
 }
 

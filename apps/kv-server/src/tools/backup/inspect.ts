@@ -7,7 +7,7 @@ import {
 } from '@coracle/backup'
 import { type Command, Option } from 'commander'
 import { formatBytes, formatCount } from '../../base/text/units.ts'
-import { printError, printIfRead } from '../../client/output.ts'
+import { printError, printIgnoringEpipe } from '../../client/output.ts'
 import {
   addArchiveFlags,
   type BackupCommand,
@@ -54,8 +54,10 @@ function addFlags(command: Command): Command {
 }
 
 async function printReport(report: ArchiveReport, { writeOut }: Flags): Promise<void> {
-  if (writeOut === 'json') return await printIfRead([JSON.stringify(report)])
-  await printIfRead(report.timelines.flatMap((timeline) => Array.from(formatTimeline(timeline))))
+  if (writeOut === 'json') return await printIgnoringEpipe([JSON.stringify(report)])
+  await printIgnoringEpipe(
+    report.timelines.flatMap((timeline) => Array.from(formatTimeline(timeline))),
+  )
   for (const problem of report.problems) printError(problem)
 }
 

@@ -11,8 +11,8 @@ import {
   openClient,
   readClientOptions,
 } from '../../client/connection.ts'
-import { toggle, whole } from '../../client/flags.ts'
-import { printError, printIfRead } from '../../client/output.ts'
+import { toggle, integerOption } from '../../client/flags.ts'
+import { printError, printIgnoringEpipe } from '../../client/output.ts'
 import {
   addMomentFlags,
   type BackupCommand,
@@ -38,7 +38,7 @@ export const putBack: BackupCommand<Flags> = {
     addConnectionFlags(
       addMomentFlags(command)
         .requiredOption('--prefix <prefix>', "key prefix to restore; '' for all keys")
-        .addOption(whole('limit', 'maximum keys to preview per change type').default(20))
+        .addOption(integerOption('limit', 'maximum keys to preview per change type').default(20))
         .addOption(toggle('allow-stale', 'use an older state if the archive does not cover --at'))
         .addOption(toggle('yes', 'skip the confirmation prompt')),
     ),
@@ -62,7 +62,7 @@ export const putBack: BackupCommand<Flags> = {
     })
     bar[Symbol.dispose]()
     reportMoment(state)
-    await printIfRead(formatPlan(plan, flags.limit))
+    await printIgnoringEpipe(formatPlan(plan, flags.limit))
     if (plan.changes.length === 0) return
     for (const database of plan.databases)
       printError(

@@ -9,7 +9,7 @@ import { Option } from 'commander'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
-import { whole } from '../../client/flags.ts'
+import { integerOption } from '../../client/flags.ts'
 import { printError } from '../../client/output.ts'
 import { addMemberFlags, type MemberFlags, resolveNewMember } from '../snapshot/member-flags.ts'
 import { inFreeDirectory, restoreInto } from '../snapshot/restore.ts'
@@ -46,7 +46,7 @@ export const restore: BackupCommand<Flags> = {
         ),
       )
       .addOption(
-        whole(
+        integerOption(
           'bump-revision',
           "amount to add to the revision (default: jump to one billion above the archive's latest)",
         ),

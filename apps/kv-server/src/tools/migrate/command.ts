@@ -5,10 +5,10 @@
 import { Command, type CommanderError } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
-import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
+import { TERMINATION_SIGNALS } from '../../base/terminal/hang-up.ts'
 import { addMemberFlags } from '../snapshot/member-flags.ts'
 import { copyCluster } from './directory/copy.ts'
-import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
+import { convertDirectory, type ConvertFlags } from './directory/convert.ts'
 import { connectTarget } from './live/connect-target.ts'
 import { finish, release } from './live/completion.ts'
 import { runStep, type Step } from './live/steps.ts'
@@ -22,7 +22,7 @@ const INTERRUPTED = 130
 
 const STEPS = ['follow', 'compare', 'switch', 'abort', 'finish'] as const
 
-type Flags = TakeOverFlags & AccessFlags & { readonly [Name in (typeof STEPS)[number]]?: boolean }
+type Flags = ConvertFlags & AccessFlags & { readonly [Name in (typeof STEPS)[number]]?: boolean }
 
 /** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
 export async function runMigrateCommand(args: readonly string[]): Promise<number> {
@@ -37,7 +37,7 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
   // Installs signal handlers for a graceful exit, so that an interrupt does not leave a cluster
   // read-only.
   const interruptible = (): AbortSignal => {
-    for (const name of ENDING_SIGNALS)
+    for (const name of TERMINATION_SIGNALS)
       process.on(name, () => interruption.abort(new Error('the command was interrupted')))
     return interruption.signal
   }
@@ -55,7 +55,7 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
 
 async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void> {
   const step = chooseStep(flags)
-  if (flags.from === undefined && flags.to === undefined) return takeOverDirectory(flags)
+  if (flags.from === undefined && flags.to === undefined) return convertDirectory(flags)
   const { from, to } = await loadAccess(flags)
   if (to === null) return copyCluster(from as Access, flags)
   await using target = await connectTarget(to).catch((cause: unknown) => {

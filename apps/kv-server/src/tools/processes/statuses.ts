@@ -13,18 +13,18 @@ export interface MemberStatus {
 }
 
 /** A single-member client from `etcdClient` or the deprecated `memberClient`. */
-interface Asked<Answer = Status | MemberStatus> {
-  status(options: { readonly timeoutMs: number }): Promise<Answer>
+interface StatusClient<Result = Status | MemberStatus> {
+  status(options: { readonly timeoutMs: number }): Promise<Result>
 }
 
 /** Status timeout for leader detection. Members that time out are ignored. */
 const LEADER_TIMEOUT_MS = 500
 
 /** Returns the member's status, or null if the request fails or times out. */
-export async function statusOf<Answer = MemberStatus>(
-  client: Asked<Answer>,
+export async function statusOf<Result = MemberStatus>(
+  client: StatusClient<Result>,
   timeoutMs: number,
-): Promise<Answer | null> {
+): Promise<Result | null> {
   try {
     return await client.status({ timeoutMs })
   } catch {
@@ -33,7 +33,7 @@ export async function statusOf<Answer = MemberStatus>(
 }
 
 /** Returns the leader if all reachable members agree on it, and null otherwise. */
-export async function agreedLeader<Member extends { readonly client: Asked }>(
+export async function agreedLeader<Member extends { readonly client: StatusClient }>(
   members: readonly Member[],
 ): Promise<Member | null> {
   const statuses = await Promise.all(

@@ -46,24 +46,24 @@ export async function runRepairCommand(
   const from = take('--from')
   const user = take('--user') ?? process.env['ETCDCTL_USER']
   const password = take('--password') ?? process.env['ETCDCTL_PASSWORD']
-  const asked = parseCommandLine(words, process.env, { isTerminal: false, commands })
-  if (asked.type !== 'run') {
+  const parsed = parseCommandLine(words, process.env, { isTerminal: false, commands })
+  if (parsed.type !== 'run') {
     process.stdout.write(HELP)
     return OK
   }
   if (from === undefined)
     throw new UsageError('repair needs --from, a peer URL of another member; see --help')
   const credentials = parseCredentials({ user, password })
-  const dataDir = resolveDataDir(asked.settings)
+  const dataDir = resolveDataDir(parsed.settings)
   await checkDirectory(dataDir)
-  const { peerTls } = resolveConfig(asked.settings, { isInitialized: true })
+  const { peerTls } = resolveConfig(parsed.settings, { isInitialized: true })
   try {
     using security = await openSecurity(
       { clientTls: null, peerTls },
       createLog('error', process.stderr),
     )
     using progress = progressBar(process.stderr)
-    await repairState({ dataDir, from, credentials, tls: security.askingPeers(), progress })
+    await repairState({ dataDir, from, credentials, tls: security.peerRequestTls(), progress })
   } catch (error) {
     process.stderr.write(`coracle: the state was not repaired: ${explain(error)}\n`)
     return FAILED

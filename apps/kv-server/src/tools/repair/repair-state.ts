@@ -10,12 +10,16 @@ import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 import { type Identity, readIdentity, stateLocation } from '../../member/data-dir/identity.ts'
 import { describeOrigin } from '../../member/peers/origin.ts'
-import { askCluster, type AskOptions, askState } from '../../member/peers/peer-client.ts'
+import {
+  fetchClusterView,
+  type PeerRequestOptions,
+  downloadState,
+} from '../../member/peers/peer-client.ts'
 import type { Credentials } from '../../member/peers/protocol.ts'
 import { openState } from '../../member/start/state.ts'
 import { openStorage } from '../../member/start/storage.ts'
 
-export interface Repair extends Pick<AskOptions, 'tls'> {
+export interface Repair extends Pick<PeerRequestOptions, 'tls'> {
   readonly dataDir: string
   /** The peer URL of a running member. */
   readonly from: string
@@ -55,7 +59,7 @@ export async function repairState(repair: Repair): Promise<void> {
  * not enough, because different restores can have the same ID.
  */
 async function checkSource({ from, tls }: Repair, origin: Identity['origin']): Promise<void> {
-  const view = await askCluster([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
+  const view = await fetchClusterView([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
   // Ignore an unreachable peer here. The snapshot download reports that error.
   if (view === null || view.origin === origin) return
   throw new Error(
@@ -88,7 +92,7 @@ async function copyState(
   const { stateMachine } = state
   await stateMachine.loadSnapshot(new AbortController())
   const options = { clusterId, credentials, tls, timeoutMs: CONNECT_TIMEOUT_MS }
-  const snapshot = await askState(from, stateMachine.snapshotBase(), options)
+  const snapshot = await downloadState(from, stateMachine.snapshotBase(), options)
   if (snapshot.meta.position.index < minIndex)
     throw new Error(`${from} is behind this member: use the leader, or try again later`)
   await stateMachine.writeSnapshot(snapshot.meta, withProgress(snapshot, progress))

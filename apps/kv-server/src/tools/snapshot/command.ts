@@ -101,7 +101,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
   addMemberFlags(snapshot.command('restore <file>'))
     .description('restore a snapshot to a data directory for a new cluster')
-    .option('--bump-revision <number>', 'increase the revision by this number', whole, 0)
+    .option('--bump-revision <number>', 'increase the revision by this number', parseInteger, 0)
     .option('--mark-compacted', 'mark all revisions before the bumped revision as compacted', false)
     .option(
       '--skip-hash-check',
@@ -123,7 +123,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
   return snapshot.addHelpText('afterAll', ABOUT_FILE)
 }
 
-function whole(text: string): number {
+function parseInteger(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
   throw new InvalidArgumentError('It must be a whole number.')
 }
@@ -135,7 +135,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     ...member,
     bumpRevision,
     skipHashCheck,
-    onDamage: warn,
+    onCorruption: warn,
   })
   process.stderr.write(
     `restored snapshot: data-dir ${member.dataDir}, ${text}, revision ${revision}\n`,

@@ -43,7 +43,7 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
       log,
       scratch: stateMachine,
     })
-    const damage = [...(await identityDamage(dataDir)), ...state.damage]
+    const damage = [...(await checkIdentityFile(dataDir)), ...state.damage]
     if (log.damage !== null) damage.push(log.damage)
     if (contents === null)
       throw new Error(
@@ -97,7 +97,7 @@ async function linkedState(dataDir: string, scratch: Scratch): Promise<StateFile
  * Returns a warning if `member.json` is corrupted. A missing file is not an error, because the
  * member may never have started.
  */
-async function identityDamage(dataDir: string): Promise<readonly string[]> {
+async function checkIdentityFile(dataDir: string): Promise<readonly string[]> {
   try {
     await readIdentity(dataDir)
   } catch (error) {

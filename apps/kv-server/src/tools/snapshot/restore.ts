@@ -47,7 +47,7 @@ export interface RestoreOptions {
   /** The initial migration phase. Default: none. */
   readonly migration?: KvContents['migration']
   /** Called for each corruption found in the source data directory. */
-  readonly onDamage?: (damage: string) => void
+  readonly onCorruption?: (damage: string) => void
   /** Existing files to allow and preserve in the directory. Default: none. */
   readonly besides?: readonly string[]
 }
@@ -80,7 +80,7 @@ export function restoreSnapshot(
     const path = typeof source === 'string' ? source : scratch.makePath('snapshot.db')
     if (typeof source !== 'string') await source(path)
     const restore = async (file: SnapshotFile): Promise<number> => {
-      for (const damage of file.damage) options.onDamage?.(damage)
+      for (const damage of file.damage) options.onCorruption?.(damage)
       if (!options.skipHashCheck) await file.checkDigest()
       return await restoreInto(
         toInitialContents(await file.contents(), options),

@@ -3,7 +3,7 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
+import { TERMINATION_SIGNALS } from '../../base/terminal/hang-up.ts'
 
 export const SCRATCH_PREFIX = '.coracle-scratch-'
 
@@ -16,7 +16,7 @@ export interface Scratch extends Disposable {
 export function scratchIn(parent: string): Scratch {
   let directory: string | null = null
   const remove = (): void => {
-    for (const signal of ENDING_SIGNALS) process.off(signal, interrupt)
+    for (const signal of TERMINATION_SIGNALS) process.off(signal, interrupt)
     if (directory !== null) rmSync(directory, { recursive: true, force: true, maxRetries: 3 })
   }
   const interrupt = (signal: NodeJS.Signals): void => {
@@ -27,7 +27,7 @@ export function scratchIn(parent: string): Scratch {
     makePath(name) {
       if (directory === null) {
         directory = mkdtempSync(join(parent, SCRATCH_PREFIX))
-        for (const signal of ENDING_SIGNALS) process.on(signal, interrupt)
+        for (const signal of TERMINATION_SIGNALS) process.on(signal, interrupt)
       }
       return join(directory, name)
     },

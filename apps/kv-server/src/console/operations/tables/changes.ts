@@ -65,10 +65,10 @@ function checkChanged(count: number, conflict: string): null {
 function explain(error: unknown): never {
   if (error instanceof TablesError && error.code === 'OUTCOME_UNKNOWN')
     throw new ConsoleError('unavailable', 'The cluster has not confirmed the change.')
-  const isRefusal = [ConflictError, TablesError, TypeError, RangeError].some(
+  const isPermanentError = [ConflictError, TablesError, TypeError, RangeError].some(
     (type) => error instanceof type,
   )
-  if (!isRefusal) throw error
+  if (!isPermanentError) throw error
   const sentence = (error as Error).message.replace(
     /^(?:the|a) /,
     (word) => word.charAt(0).toUpperCase() + word.slice(1),

@@ -77,8 +77,8 @@ export async function lastSnapshot(directory: string): Promise<RaftSnapshot | nu
   }
 }
 
-async function namesIn(directory: string, ending: string): Promise<readonly string[]> {
-  return (await readdir(directory)).filter((name) => name.endsWith(ending)).sort()
+async function namesIn(directory: string, extension: string): Promise<readonly string[]> {
+  return (await readdir(directory)).filter((name) => name.endsWith(extension)).sort()
 }
 
 /**

@@ -69,11 +69,13 @@ export async function abort(clusters: Clusters): Promise<void> {
 
 async function checkStopped(from: Access, { source, sourceUrls }: TargetState): Promise<void> {
   const urls = new Set([...from.endpoints, ...sourceUrls])
-  const found = await Promise.all(Array.from(urls, (url) => findDoubt(url, from, source)))
-  const doubts = found.filter((doubt) => doubt !== null)
-  if (doubts.length > 0)
+  const found = await Promise.all(
+    Array.from(urls, (url) => checkEndpointStopped(url, from, source)),
+  )
+  const problems = found.filter((problem) => problem !== null)
+  if (problems.length > 0)
     throw new MigrationError(
-      `nothing was changed: the old cluster may still renew leases: ${doubts.join('; ')}. Stop its members, and rerun the command. If you know that they are stopped, leave out --from`,
+      `nothing was changed: the old cluster may still renew leases: ${problems.join('; ')}. Stop its members, and rerun the command. If you know that they are stopped, leave out --from`,
     )
 }
 
@@ -82,7 +84,11 @@ async function checkStopped(from: Access, { source, sourceUrls }: TargetState): 
  * is refused or a different cluster responds, and an error message otherwise. A timeout counts as
  * an error, because the member may be running behind a network partition.
  */
-async function findDoubt(url: string, from: Access, source: string): Promise<string | null> {
+async function checkEndpointStopped(
+  url: string,
+  from: Access,
+  source: string,
+): Promise<string | null> {
   const answer = await fetchStatus(url, from)
   if (answer instanceof ClientError)
     return /ECONNREFUSED|ENOENT/.test(answer.message) ? null : `${url}: ${answer.message}`

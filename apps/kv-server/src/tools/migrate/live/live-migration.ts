@@ -138,7 +138,7 @@ class LiveMigration {
       )
     if (this.#options.mode === 'follow') return reconcileForever(signal)
     if (this.#options.mode === 'ask')
-      await alongside([reconcileForever], signal, (ended) => this.#ask(ended))
+      await alongside([reconcileForever], signal, (ended) => this.#confirmSwitch(ended))
     // To minimise downtime, compare the clusters while the source still accepts writes. Catch up
     // again afterwards, so that little remains to replicate once writes are blocked.
     await catchUp(signal)
@@ -163,7 +163,7 @@ class LiveMigration {
   }
 
   /** Resolves when the operator enters `switch`. */
-  async #ask(signal: AbortSignal): Promise<void> {
+  async #confirmSwitch(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     this.#progress.say('Enter `switch` to move clients to the new cluster.')
     const lines = createInterface({ input: process.stdin, signal })

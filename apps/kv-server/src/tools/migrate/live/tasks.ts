@@ -15,7 +15,8 @@ export function withRetries<Result>(
       try {
         return await task(signal)
       } catch (error) {
-        if (signal.aborted || !(error instanceof ClientError) || isRefusal(error)) throw error
+        if (signal.aborted || !(error instanceof ClientError) || isPermanentError(error))
+          throw error
         report(error.message)
       }
       await sleep(RETRY_MS, signal)
@@ -23,7 +24,7 @@ export function withRetries<Result>(
   }
 }
 
-function isRefusal(error: ClientError): boolean {
+function isPermanentError(error: ClientError): boolean {
   if (error.message === authOldRevision.message) return false
   if (error.message === noSpace.message || error.message.includes('larger than max')) return true
   return hasCode(error, Code.INVALID_ARGUMENT, Code.PERMISSION_DENIED, Code.UNIMPLEMENTED)

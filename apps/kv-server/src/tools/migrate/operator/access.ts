@@ -3,7 +3,7 @@ import { etcdClient, type NetworkOptions, type User } from '@coracle/etcd-client
 import { UsageError } from '../../../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
 import { reloadingTls } from '../../../base/certificates/reloading.ts'
-import { askLogin } from '../../../base/terminal/login.ts'
+import { promptLogin } from '../../../base/terminal/login.ts'
 import { parseEndpoint } from '../../../member/config/discovery.ts'
 
 export interface AccessFlags {
@@ -74,5 +74,5 @@ async function resolveUser(text: string, cluster: Access): Promise<User | undefi
   if (at > 0) return { name: text.slice(0, at), password: text.slice(at + 1) }
   const password = process.env['ETCDCTL_PASSWORD']
   if (password !== undefined) return { name: text, password }
-  return await askLogin(text, () => etcdClient(cluster))
+  return await promptLogin(text, () => etcdClient(cluster))
 }

@@ -21,7 +21,7 @@ import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { type EtcdDirectory, inspectDirectory } from './etcd-directory.ts'
 
-export interface TakeOverFlags extends MemberFlags {
+export interface ConvertFlags extends MemberFlags {
   readonly walDir?: string
   readonly skipLogCheck: boolean
   readonly forceNewCluster: boolean
@@ -31,7 +31,7 @@ export interface TakeOverFlags extends MemberFlags {
  * Converts an etcd data directory. Coracle's files are written next to etcd's files, which are not
  * modified.
  */
-export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
+export async function convertDirectory(flags: ConvertFlags): Promise<void> {
   const { text, ...member } = resolveNewMember(flags)
   const { dataDir } = member
   const etcd = await inspectDirectory(dataDir, flags.walDir)
@@ -80,7 +80,7 @@ function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: Et
  * Rejects a directory from a multi-member cluster unless --force-new-cluster or --initial-cluster
  * is set.
  */
-function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
+function checkMembers(flags: ConvertFlags, { members }: EtcdDirectory): void {
   if (members <= 1) return
   const problem = `${flags.dataDir} belongs to one of ${members} members, which may lack the last writes of the others, and etcd and Coracle cannot share a cluster`
   if (flags.forceNewCluster || flags.initialCluster !== undefined) return say(`warning: ${problem}`)

@@ -75,7 +75,7 @@ describe('the command line', () => {
 })
 
 /** Expects startup to fail with exit code 1, and returns the error message. */
-async function refusalOf(member: TestMember, options: StartOptions = {}): Promise<string> {
+async function errorMessageOf(member: TestMember, options: StartOptions = {}): Promise<string> {
   const refused = await member.restart(options).then(
     () => null,
     (error: unknown) => error,
@@ -101,7 +101,7 @@ describe('startup errors', () => {
       const other = createServer().listen(port, '127.0.0.1')
       await once(other, 'listening')
       const flag = port === member.plan.clientPort ? '--listen-client-urls' : '--listen-peer-urls'
-      expect(await refusalOf(member)).toMatch(
+      expect(await errorMessageOf(member)).toMatch(
         `port ${port} on 127.0.0.1 is already in use by another process; is this member running already? change the port with ${flag}`,
       )
       other.close()
@@ -130,11 +130,11 @@ describe('startup errors', () => {
     await member.client.put('still', 'here')
 
     await member.kill()
-    const strange = await refusalOf(member, { flags: ['--initial-cluster-token=another'] })
+    const strange = await errorMessageOf(member, { flags: ['--initial-cluster-token=another'] })
     expect(strange).toContain(`data directory ${dataDir} belongs to member infra1 of cluster`)
 
     await writeFile(join(dataDir, 'member.json'), '{"format":1,')
-    expect(await refusalOf(member)).toContain(
+    expect(await errorMessageOf(member)).toContain(
       `data directory ${dataDir} is corrupted: member.json cannot be read; replace this member`,
     )
   })
@@ -147,13 +147,13 @@ describe('startup errors', () => {
     const { dataDir } = member.plan
     const raft = join(dataDir, 'raft')
     await rm(raft, { recursive: true })
-    const refusal = await refusalOf(member)
+    const refusal = await errorMessageOf(member)
     expect(refusal).toContain(`data directory ${raft} is corrupted: all its data is missing`)
     expect(refusal).toContain(`etcdctl member remove ${id}`)
     const url = `http://127.0.0.1:${member.plan.peerPort}`
     expect(refusal).toContain(`etcdctl member add infra1 --peer-urls=${url}`)
     await mkdir(raft)
-    expect(await refusalOf(member)).toBe(refusal)
+    expect(await errorMessageOf(member)).toBe(refusal)
   })
 
   test('reports a log that belongs to another member', async () => {
@@ -165,12 +165,12 @@ describe('startup errors', () => {
     const { dataDir } = member.plan
     await rm(join(dataDir, 'raft'), { recursive: true })
     await rename(join(other.plan.dataDir, 'raft'), join(dataDir, 'raft'))
-    expect(await refusalOf(member)).toMatch(
+    expect(await errorMessageOf(member)).toMatch(
       new RegExp(`belongs to node ${id}, .*; restore its original log, or replace this member`),
     )
     await rm(join(dataDir, 'member.json'))
     await cluster.members[2]?.kill()
-    expect(await refusalOf(member)).toContain(`${dataDir}/raft belongs to member ${id}`)
+    expect(await errorMessageOf(member)).toContain(`${dataDir}/raft belongs to member ${id}`)
   })
 
   test('a member that was killed before it created its log starts normally', async () => {
@@ -205,7 +205,7 @@ describe('startup errors', () => {
     await member.kill()
     const raft = join(member.plan.dataDir, 'raft')
     await truncate(join(raft, 'log-1'), 10)
-    const refusal = await refusalOf(member)
+    const refusal = await errorMessageOf(member)
     expect(refusal).toContain(`data directory ${raft} is corrupted: log-1 is truncated`)
   })
 
@@ -232,7 +232,7 @@ describe('startup errors', () => {
     await member.kill()
     const file = join(cluster.directory, 'file')
     await writeFile(file, '')
-    const refusal = await refusalOf(member, { flags: [`--data-dir=${join(file, 'data')}`] })
+    const refusal = await errorMessageOf(member, { flags: [`--data-dir=${join(file, 'data')}`] })
     expect(refusal).toContain(`data directory ${join(file, 'data')} cannot be used: ENOTDIR`)
     expect(refusal).toMatch(/; --data-dir selects another one$/)
   })
@@ -252,7 +252,7 @@ describe('startup errors', () => {
     const theirs = join(cluster.directory, 'theirs')
     await mkdir(dirname(join(theirs, file)), { recursive: true })
     await writeFile(join(theirs, file), '1')
-    const refusal = await refusalOf(member, { flags: [`--data-dir=${theirs}`] })
+    const refusal = await errorMessageOf(member, { flags: [`--data-dir=${theirs}`] })
     expect(refusal).toBe(`data directory ${theirs} ${reason.replace('DIR', theirs)}`)
     expect(await readdir(theirs)).toHaveLength(1)
   })

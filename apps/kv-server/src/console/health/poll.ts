@@ -16,19 +16,19 @@ import type { ReportResponse, StatusResponse } from '@coracle/etcd-protocol/wire
 import { hexId } from '../../base/text/ids.ts'
 import {
   type ClusterFacts,
-  lacksAnswers,
+  lacksReachableQuorum,
   findLeader,
   type MemberFacts,
   type StatusFacts,
 } from './diagnosis.ts'
 
-export interface Survey extends ClusterFacts {
+export interface ClusterStatus extends ClusterFacts {
   readonly clusterId: string
-  readonly members: readonly SurveyedMember[]
+  readonly members: readonly PolledMember[]
   readonly elections: readonly Election[]
 }
 
-export interface SurveyedMember extends MemberFacts {
+export interface PolledMember extends MemberFacts {
   readonly clientUrls: readonly string[]
   readonly status: (StatusFacts & { readonly revision: number; readonly sizeBytes: number }) | null
   /** The endpoint that responded. */
@@ -46,13 +46,13 @@ interface Election {
 /** A member's self-reported state. */
 export interface Report {
   readonly id: string
-  readonly status: NonNullable<SurveyedMember['status']>
+  readonly status: NonNullable<PolledMember['status']>
   readonly elections: readonly Election[]
   /** Time since each peer last responded. Reported only by the leader. */
   readonly silences: readonly { readonly id: string; readonly ms: number }[]
 }
 
-type Answer = Report | ClientError
+type PollResult = Report | ClientError
 
 const QUORUM_TIMEOUT_MS = 2_000
 
@@ -86,7 +86,10 @@ export class ClusterClients implements AsyncDisposable {
 /**
  * Polls all members. Rejects with a ClientError if no endpoint responds or permission is denied.
  */
-export async function survey(clients: ClusterClients, options: CallOptions = {}): Promise<Survey> {
+export async function pollMembers(
+  clients: ClusterClients,
+  options: CallOptions = {},
+): Promise<ClusterStatus> {
   const { clusterId, members } = await clients.any.members.list({ ...options, serializable: true })
   // Include the configured endpoints, because advertised URLs may be unreachable through a tunnel
   // or from outside a container.
@@ -95,14 +98,16 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
   )
   const answers = new Map(
     await Promise.all(
-      [...endpoints].map(async (url) => [url, await ask(clients.at(url), options)] as const),
+      [...endpoints].map(
+        async (url) => [url, await fetchReport(clients.at(url), options)] as const,
+      ),
     ),
   )
   const facts = combineReports(
     members.map((member) => toMemberFacts(member, answers)),
     [...answers.values()].flatMap((answer) => (answer instanceof ClientError ? [] : answer)),
   )
-  const isInDoubt = lacksAnswers(facts) && findLeader(facts) !== null
+  const isInDoubt = lacksReachableQuorum(facts) && findLeader(facts) !== null
   return {
     clusterId: clusterId.toString(16),
     ...facts,
@@ -112,9 +117,9 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
 
 /** Merges peer liveness, alarms and election history into a cluster-wide view. */
 export function combineReports(
-  members: readonly SurveyedMember[],
+  members: readonly PolledMember[],
   reports: readonly Report[],
-): Omit<Survey, 'clusterId'> {
+): Omit<ClusterStatus, 'clusterId'> {
   const silences = reports.flatMap((report) => report.silences)
   // Use the longest election history, because a member loses its history on restart.
   const [elections = []] = reports.map((each) => each.elections).sort((a, b) => b.length - a.length)
@@ -143,7 +148,7 @@ async function hasQuorum(etcd: EtcdClient, options: CallOptions): Promise<boolea
   }
 }
 
-async function ask(etcd: EtcdClient, options: CallOptions): Promise<Answer> {
+async function fetchReport(etcd: EtcdClient, options: CallOptions): Promise<PollResult> {
   try {
     return await requestReport(etcd, options)
   } catch (error) {
@@ -172,8 +177,8 @@ async function requestReport(etcd: EtcdClient, options: CallOptions): Promise<Re
 
 function toMemberFacts(
   { id, name, isLearner, clientUrls }: Member,
-  answers: ReadonlyMap<string, Answer>,
-): SurveyedMember {
+  answers: ReadonlyMap<string, PollResult>,
+): PolledMember {
   const member = { id: id.toString(16), name, isLearner, clientUrls }
   for (const [endpoint, answer] of answers)
     if (!(answer instanceof ClientError) && answer.id === member.id)

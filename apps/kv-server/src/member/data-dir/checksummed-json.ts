@@ -6,26 +6,27 @@ import { crc32 } from 'node:zlib'
 import { decodeText } from '../../base/text/text-file.ts'
 
 /** Serializes `value` as JSON, and adds a checksum of the listed fields. */
-export function encodeSealed<Value>(value: Value, sealed: readonly (keyof Value)[]): string {
-  return `${JSON.stringify({ ...value, checksum: computeChecksum(value, sealed) }, null, 2)}\n`
+export function encodeChecksummed<Value>(value: Value, covered: readonly (keyof Value)[]): string {
+  return `${JSON.stringify({ ...value, checksum: computeChecksum(value, covered) }, null, 2)}\n`
 }
 
 /**
  * Returns null if the file is corrupted. Accepts files from older releases, which have no checksum.
  */
-export function decodeSealed<Value>(
+export function decodeChecksummed<Value>(
   bytes: Uint8Array,
-  sealed: readonly (keyof Value)[],
+  covered: readonly (keyof Value)[],
 ): Partial<Value> | null {
   try {
     const { checksum, ...fields } = JSON.parse(decodeText(bytes)) as { checksum?: unknown }
-    const isIntact = checksum === undefined || checksum === computeChecksum(fields as Value, sealed)
+    const isIntact =
+      checksum === undefined || checksum === computeChecksum(fields as Value, covered)
     return isIntact ? fields : null
   } catch {
     return null
   }
 }
 
-function computeChecksum<Value>(value: Value, sealed: readonly (keyof Value)[]): string {
-  return crc32(JSON.stringify(sealed.map((field) => value[field]))).toString(16)
+function computeChecksum<Value>(value: Value, covered: readonly (keyof Value)[]): string {
+  return crc32(JSON.stringify(covered.map((field) => value[field]))).toString(16)
 }

@@ -1,6 +1,6 @@
 import { bootstrapMembership, type NodeStatus } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
-import { hasMoved } from '../src/member/peers/address-change.ts'
+import { waitForAddressCommit } from '../src/member/peers/address-change.ts'
 
 test.each([
   ['the update commits later', 5, new Promise<null>(() => {}), true],
@@ -10,7 +10,10 @@ test.each([
   async (_, commitIndex, stopped, expected) => {
     const membership = bootstrapMembership([{ id: 'a', address: 'new' }])
     const status = { membership, membershipIndex: 5, commitIndex: 4 }
-    const moved = hasMoved({ id: 'a', status: () => status as NodeStatus, stopped }, 'new')
+    const moved = waitForAddressCommit(
+      { id: 'a', status: () => status as NodeStatus, stopped },
+      'new',
+    )
     status.commitIndex = commitIndex
     expect(await moved).toBe(expected)
   },
