@@ -7,8 +7,8 @@ import { surviveHangUp } from './base/terminal/hang-up.ts'
 import { COMMAND_WORDS, COMMANDS } from './commands.ts'
 
 /**
- * Resolves with the exit code. `program` is the path of the server entry point. `onLoaded` is
- * called after the command is imported and before it runs.
+ * Runs a command line and resolves with the exit code. `program` is the path of the CLI's entry
+ * script. `onLoaded` is called after the command's module is imported.
  */
 export async function runCommand(
   args: readonly string[],

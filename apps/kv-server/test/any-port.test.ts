@@ -1,4 +1,4 @@
-/** Port 0 selects a free port and advertises it. */
+/** Tests automatic port selection for URLs with port 0. */
 import { expect, test } from 'vitest'
 import { resolveConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'

@@ -116,7 +116,8 @@ describe.each(CHAINS)(
         let decide = (_isAccepted: boolean): void => {}
         const checkCaller: typeof security.checkCaller = async (socket) => {
           const [{ status }] = await Promise.allSettled([security.checkCaller!(socket)])
-          // Node crashes if a listener is closed from within a handshake.
+          // Defer the result, because Node crashes if the test closes the listener during a
+          // handshake.
           setImmediate(decide, status === 'fulfilled')
           throw new Error('seen enough')
         }

@@ -8,7 +8,8 @@ import {
 import { toSafeInteger } from '@coracle/etcd-protocol'
 
 /**
- * `address` is `host:port` or a Unix socket URL. Requests fail immediately if nothing is listening.
+ * Creates a client for `host:port` or a Unix socket URL. Requests fail immediately if the server is
+ * down.
  */
 export function directClient(address: string, tls?: ClientTls): EtcdClient {
   return etcdClient({

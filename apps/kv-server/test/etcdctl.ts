@@ -8,7 +8,7 @@ type Cluster = () => TestCluster
 /** Raises etcdctl's short default timeouts. Tests that expect a timeout override these flags. */
 const PATIENT = ['--dial-timeout=30s', '--command-timeout=30s']
 
-/** Resolves with stdout. Rejects with stderr. */
+/** Runs etcdctl and returns its stdout. On failure, rejects with its stderr. */
 export function etcdctl(endpoints: string, args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoints }

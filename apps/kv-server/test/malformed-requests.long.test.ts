@@ -85,7 +85,9 @@ interface Answer {
   readonly body: string
 }
 
-/** If `body` is omitted, the headers declare a body that is never sent. */
+/**
+ * Sends a POST request. If `body` is omitted, sends only the headers and leaves the request open.
+ */
 function post(
   port: number,
   path: string,

@@ -60,7 +60,8 @@ test('a member can be configured with environment variables only', async () => {
 })
 
 test('a blocked log output does not block the member', async () => {
-  // Each unknown variable logs a warning. The total of half a megabyte exceeds the pipe buffer.
+  // Generate about 500 KB of warnings about unknown variables, which is enough to fill the stderr
+  // pipe.
   for (let i = 0; i < 1_500; i++) env[`ETCD_${'X'.repeat(300)}${i}`] = '1'
   const stdio = ['ignore', 'ignore', 'pipe'] as const
   const member = spawn(process.execPath, [builtProgram('main')], { env, stdio: [...stdio] })

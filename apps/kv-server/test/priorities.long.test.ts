@@ -1,4 +1,4 @@
-/** `--leader-priority` on real processes. */
+/** Tests `--leader-priority` with real server processes. */
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { SHORT_TIMEOUTS, startCluster } from './members.ts'

@@ -22,7 +22,10 @@ interface Flags extends RangeFlags {
   readonly range?: boolean
 }
 
-/** Delay before a range delete, because `del a b` is easily mistaken for deleting two keys. */
+/**
+ * How long to wait before deleting a range, so that the user can cancel. Users may expect `del a b`
+ * to delete only two keys.
+ */
 const WARNING_SECONDS = 2
 
 export const del: ClientCommand<Flags> = {

@@ -3,13 +3,15 @@ import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 
 /**
- * Keep-alive timings, as fractions of the lease TTL. If a keep-alive times out, there is still time
- * to try two more endpoints before the lease expires.
+ * Keep-alive intervals and timeouts, as fractions of the lease TTL. They leave enough time to try
+ * three endpoints before the lease expires.
  */
 const RENEW_AFTER = 1 / 3
 const RETRY_AFTER = 1 / 12
 const RETRY_TIMEOUT = 1 / 4
-/** Node's timers overflow after 24 days, and a TTL may be years. */
+/**
+ * Cap the renewal delay at one day. A TTL may be years, but Node's timers overflow after 24 days.
+ */
 const MAX_WAIT_MS = 86_400_000
 
 /** Yields the TTL after each renewal. Throws if the lease is not found or may have expired. */

@@ -1,7 +1,7 @@
 /**
- * Snapshot downloads. Browsers stream to disk only from a plain link, which cannot carry the auth
- * token. The UI therefore starts the backup with an authenticated request and receives a single-use
- * URL.
+ * Snapshot downloads. A browser streams a download to disk only when following a link, and a link
+ * cannot send the auth header. The UI therefore first makes an authenticated request, which returns
+ * a single-use download URL.
  */
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
@@ -56,9 +56,11 @@ export class Backups {
   }
 
   /**
-   * Streams a snapshot, and aborts the response on failure so that the browser discards the file.
-   * `Content-Length` is needed to detect truncation behind an HTTP/1.0 proxy (nginx's default),
-   * where every response ends by closing the connection.
+   * Streams a snapshot to the browser. On failure, aborts the response so that the browser discards
+   * the partial file.
+   *
+   * Sends `Content-Length`, because otherwise a truncated download would look complete behind an
+   * HTTP/1.0 proxy (nginx's default).
    */
   async download(url: string, response: Response): Promise<void> {
     const backup = this.#links.get(url)

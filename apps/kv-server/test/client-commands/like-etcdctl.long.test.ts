@@ -13,7 +13,10 @@ interface Step {
   readonly line: string
   readonly input?: string
   readonly fails?: true
-  /** Expected output for commands whose format differs before etcdctl 3.7. */
+  /**
+   * The expected output in etcdctl 3.7's format. If set, the comparison is skipped for older
+   * etcdctl versions.
+   */
   readonly since37?: RegExp
 }
 

@@ -88,7 +88,7 @@ test('txn compares the lease of a key', async () => {
 })
 
 test('lease keep-alive renews until the lease is revoked', async () => {
-  // Also renew the lease here, in case the command is slow to start.
+  // Keep the lease alive from the test too, so that it does not expire while the command starts.
   await using lease = await server.client.lease(6)
   const { id } = lease
   const { printed, ended } = start(`lease keep-alive ${id.toString(16)}`)

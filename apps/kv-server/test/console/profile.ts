@@ -7,7 +7,10 @@ import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { startCluster } from '../members.ts'
 
-/** Instrumentation wrappers. Time spent in the wrapped method does not count as overhead. */
+/**
+ * Functions that wrap a request handler to collect statistics. Only their self time counts as
+ * overhead.
+ */
 const WRAPPERS = new Set(['recorded', '#timed'])
 
 /** Profiles a member under load, from startup to shutdown. */

@@ -53,7 +53,8 @@ describe.runIf(hasTools)('operations guides', () => {
 
   async function addC(): Promise<void> {
     await repeat(add)
-    // Running the command again must not overwrite the first run's output.
+    // Rerunning the `member add` step fails. It must not overwrite the settings file that the first
+    // run created.
     await expect(own.run(add)).rejects.toThrow('coracle: etcdserver:')
     await copy('added-c.txt', c)
     await c.run(startLearner)

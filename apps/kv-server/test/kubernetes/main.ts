@@ -1,6 +1,7 @@
 /**
- * Operates the Helm chart under real Kubernetes controllers. The argument is a built checkout of the previous
- * release. Requires Linux, and kube-apiserver, kube-controller-manager, kubectl, helm and weed on the PATH.
+ * Tests the Helm chart against real Kubernetes controllers. Pass the path of a built checkout of
+ * the previous release. Requires Linux, with kube-apiserver, kube-controller-manager, kubectl, helm
+ * and weed on the PATH.
  */
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'

@@ -9,5 +9,8 @@ export interface CommandContext {
   readonly commands: readonly string[]
 }
 
-/** Resolves with the exit code. Rejects with a `UsageError` for invalid arguments. */
+/**
+ * Runs a command and resolves with its exit code. Rejects with a `UsageError` for invalid
+ * arguments.
+ */
 export type Run = (args: readonly string[], context: CommandContext) => Promise<number>

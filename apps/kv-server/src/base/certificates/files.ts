@@ -33,7 +33,8 @@ export interface Pair {
 
 /** Reads a certificate and its key. Rejects with a {@link CertificateError}. */
 export async function readPair({ certFile, keyFile }: PairFiles): Promise<Pair> {
-  // Read sequentially, so that the certificate error is reported if both files are invalid.
+  // Read the certificate before the key, so that the error is deterministic if both files are
+  // invalid.
   const certificates = await readCertificates(certFile)
   const key = await readKey(keyFile)
   if (certificates[0]?.checkPrivateKey(key) !== true)

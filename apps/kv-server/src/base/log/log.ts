@@ -32,7 +32,10 @@ export interface OpenLog {
 
 const SETTLE_MS = 1_000
 
-/** Throws a {@link UsageError} if a file is not writable. */
+/**
+ * Opens the log outputs and creates the logger. Throws a {@link UsageError} if a log file is not
+ * writable.
+ */
 export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): OpenLog {
   const targets = [...new Set(outputs.map((output) => resolveOutput(output)))]
   const streams = targets.map((target) => {

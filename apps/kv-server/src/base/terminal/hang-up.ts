@@ -8,7 +8,10 @@ import { isatty } from 'node:tty'
 /** The file descriptors that `nohup` redirects. GNU `nohup` also redirects stdin. */
 const STREAMS = process.platform === 'linux' ? [0, 1, 2] : [1, 2]
 
-/** Evaluated at startup, because `isatty` returns false after a hangup. */
+/**
+ * Whether the process is attached to a terminal. It is evaluated at startup, because `isatty`
+ * returns false after a hangup.
+ */
 export const IS_ON_TERMINAL: boolean = STREAMS.some((fd) => isatty(fd))
 
 /** The signals that terminate a command. */

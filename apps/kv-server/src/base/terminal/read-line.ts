@@ -28,8 +28,8 @@ export async function readLine(): Promise<Buffer | null> {
   for await (const chunk of stdin.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     encodings.set(stdin, (encoding ??= detectEncoding(chunk)))
-    // Wait for a line feed before concatenating, to avoid copying a long line repeatedly. Check the
-    // last two chunks, because a UTF-16 line feed may span both.
+    // Concatenate the chunks only after a line feed arrives, to avoid quadratic copying. Search the
+    // last two chunks, because a UTF-16 line feed may be split between them.
     if (!chunks.slice(-2).some((each) => each.includes('\n'))) continue
     const bytes = Buffer.concat(chunks)
     const end = findUnit(bytes, LINE_FEED[encoding])

@@ -35,7 +35,7 @@ export interface StatusFacts {
   readonly appliedIndex: number
   readonly version: string
   readonly sizeInUseBytes: number
-  /** 0 if the quota is disabled or not reported. */
+  /** The storage quota, or 0 if it is disabled or not reported. */
   readonly quotaBytes: number
   /** Bytes counted against the quota: the file size in etcd, the size in use in Coracle. */
   readonly quotaUsedBytes: number
@@ -58,8 +58,8 @@ export interface Finding {
 type ReachableMember = MemberFacts & { readonly status: StatusFacts }
 
 /**
- * Replication lag threshold. Members are polled at slightly different times, so smaller differences
- * are noise under load.
+ * The replication lag that triggers a warning. Members are polled at slightly different times, so a
+ * smaller lag is normal under load.
  */
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
@@ -70,7 +70,10 @@ const QUOTA_SHARE = 0.8
  */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
-/** Matches the threshold in the alerting rules. */
+/**
+ * The age at which a backup is considered stale. The Prometheus alerting rules use the same
+ * threshold.
+ */
 const BACKUP_AGE_MS = 300_000
 const RECENT_GAP_MS = 86_400_000
 const SEVERITIES = ['critical', 'warning', 'ok']

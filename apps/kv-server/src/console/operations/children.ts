@@ -40,8 +40,8 @@ export async function children(
     }
     let left = count - pairs.length
     const last = found.at(-1)
-    // The range limit may have cut off some keys under the last prefix, so count that prefix with a
-    // separate request.
+    // The last child's key count may be incomplete because of the request's limit. Fetch the exact
+    // count with a separate request.
     const ofLast = last && intersect(parseKey(last.key), request.range)
     if (left > 0 && ofLast && last.count) {
       const total = await etcd.range(ofLast, { ...local, countOnly: true })

@@ -106,8 +106,7 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     this.#isClosed = true
     if (this.#unwritten > 0)
       this.#log.error({ lost: this.#unwritten }, 'shutting down with unwritten audit records')
-    // Close the destination only after a successful flush, because closing would block on a hung
-    // write.
+    // Skip closing the file if the flush timed out, because `close` would wait for the hung write.
     else await this.#destination[Symbol.asyncDispose]()
   }
 

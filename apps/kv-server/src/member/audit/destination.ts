@@ -15,7 +15,10 @@ export interface Destination extends AsyncDisposable {
 
 const NEWLINE = 0x0a
 
-/** Rejects if the file cannot be written, unless its volume is full. */
+/**
+ * Opens the audit log output. Rejects if the file is not writable. A full disk is not treated as an
+ * error.
+ */
 export async function openDestination(path: string): Promise<Destination> {
   if (path === 'stdout') return standardOutput()
   if ((await stat(path).catch(() => null))?.isFIFO()) return namedPipe(path)
@@ -86,8 +89,8 @@ function namedPipe(path: string): Destination {
 }
 
 function standardOutput(): Destination {
-  // Accessing `process.stdout` puts a pipe in non-blocking mode, so that a write cannot block
-  // process exit.
+  // Accessing `process.stdout` has the side effect of making the pipe non-blocking. Otherwise a
+  // write to a full pipe could prevent the process from exiting.
   const { fd } = process.stdout
   return {
     refresh: () => Promise.resolve(false),

@@ -3,7 +3,7 @@ import { getCiphers } from 'node:tls'
 
 const AVAILABLE: ReadonlySet<string> = new Set(getCiphers())
 
-/** Null if OpenSSL does not support the suite. */
+/** Returns the OpenSSL name of a cipher suite, or null if OpenSSL does not support it. */
 export function openSslName(suite: string): string | null {
   const name = suite
     // TLS 1.3 suite names need no conversion.

@@ -95,8 +95,8 @@ export interface ServerConfig extends InitialCluster, Security {
 const MAX_ELECTION_MS = 50_000
 
 /**
- * Throws a {@link UsageError} for conflicting settings. Bootstrap flags are not validated if the
- * data directory is already initialized.
+ * Builds the server configuration from the parsed flags. Throws a {@link UsageError} if they
+ * conflict. Bootstrap flags are validated only on first start.
  */
 export function resolveConfig(
   settings: Settings,
@@ -181,7 +181,7 @@ export function resolveConfig(
   }
 }
 
-/** Default: `<name>.coracle`. */
+/** Returns the data directory path, which defaults to `<name>.coracle`. */
 export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): string {
   return settings['data-dir'] === '' ? `${settings.name}.coracle` : settings['data-dir']
 }
@@ -197,7 +197,10 @@ function resolveAuditLogPath(settings: Settings): string | null {
 }
 
 const HOUR_MS = 3_600_000
-/** Unlike etcd, auto-compaction is enabled by default: otherwise history grows until the quota is exceeded. */
+/**
+ * The default history retention. Unlike etcd, Coracle compacts automatically by default, so that
+ * history does not fill the quota.
+ */
 const DEFAULT_HISTORY_MS = HOUR_MS
 
 /**

@@ -50,7 +50,10 @@ export function checkOneSource(settings: Settings): void {
     )
 }
 
-/** Null if `--discovery-srv` is not set. Throws a {@link UsageError} if the domain is invalid. */
+/**
+ * Parses the DNS discovery flags, or returns null if `--discovery-srv` is not set. Throws a
+ * {@link UsageError} if the domain is invalid.
+ */
 export function parseSrvDomain(settings: Settings): SrvDomain | null {
   const { 'discovery-srv': given, 'discovery-srv-name': serviceName } = settings
   if (given === '') return null
@@ -64,7 +67,10 @@ export function parseSrvDomain(settings: Settings): SrvDomain | null {
   return { domain, serviceName }
 }
 
-/** Null if no endpoints are set. Throws a {@link UsageError} for invalid combinations of flags. */
+/**
+ * Parses the discovery service flags, or returns null if they are not set. Throws a
+ * {@link UsageError} if they conflict.
+ */
 export function resolveDiscoveryService(settings: Settings): DiscoveryService | null {
   const { 'discovery-token': token, 'discovery-endpoints': urls } = settings
   if ((token === '') !== (urls.length === 0))
@@ -94,8 +100,8 @@ const ENDPOINT_FORM = /^(?:(https?):\/\/)?((?:\[[^\]\s]+\]|[^\s:/?#[\]@]+):\d{1,
 const SOCKET_FORM = /^(unixs?):(?:\/\/)?(\S+)$/
 
 /**
- * As in etcd, the scheme determines whether TLS is used. `isSecure` applies to endpoints without a
- * scheme.
+ * Parses an endpoint URL. The scheme determines whether TLS is used. If there is no scheme,
+ * `isSecure` decides.
  */
 export function parseEndpoint(
   url: string,

@@ -147,7 +147,7 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
     const names = await readFileNames(dataDir)
     const isInUse = names.includes(FILE)
     const foreign = foreignAmong(names)
-    // `migrate` leaves etcd's files in place.
+    // Allow etcd's `member` directory, because `coracle migrate` leaves it in place.
     const others = names.includes(RESTORED_FILE)
       ? foreign.filter((name) => name !== ETCD_MEMBER)
       : foreign

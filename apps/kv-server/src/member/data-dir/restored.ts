@@ -14,9 +14,7 @@ const CHECKSUMMED_FIELDS = ['state', 'origin', 'beginning'] as const
 
 export interface Restored {
   readonly format: 1
-  /**
-   * False while the restore is in progress, so that a member cannot start from a partial snapshot.
-   */
+  /** Whether the restore completed. The server does not start from an incomplete restore. */
   readonly isWhole: boolean
   /**
    * A fingerprint of the restored data. Members can form a cluster only if their fingerprints

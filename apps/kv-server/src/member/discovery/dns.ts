@@ -67,7 +67,7 @@ interface Parts {
   readonly port: string
 }
 
-/** Null for a Unix socket. */
+/** Splits an HTTP or HTTPS URL into its components. Returns null for a Unix socket URL. */
 function parseUrl(url: string): Parts | null {
   const [, scheme, ipv6, name, port] =
     /^(https?):\/\/(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(url) ?? ([] as string[])

@@ -40,7 +40,10 @@ const MAX_BACKOFF_MS = 30_000
  */
 const MIN_KEEPALIVE_MS = 10_000
 
-/** Rejects with a CertificateError if files are missing or invalid. */
+/**
+ * Creates a discovery service client. Rejects with a CertificateError if a TLS file is missing or
+ * invalid.
+ */
 export async function openEndpoints(
   service: DiscoveryService,
   { log, signal }: EndpointsOptions,
@@ -119,7 +122,7 @@ function isPermanentError({ code, message }: ClientError): boolean {
   return code === Code.INVALID_ARGUMENT && message !== authOldRevision.message
 }
 
-/** Rejects with the signal's reason when it aborts. */
+/** Sleeps for `ms` milliseconds. Rejects with the signal's reason if aborted. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await setTimeout(ms, undefined, { signal }).catch(() => signal.throwIfAborted())
 }

@@ -63,7 +63,7 @@ function threshold(initial: string, help: string): Flag<number> {
   return { ...flag, substitute: (given) => flag.substitute?.(given) ?? initial }
 }
 
-/** As in etcd, the value is case-insensitive and an empty value selects the default. */
+/** Makes a flag's value case-insensitive, as in etcd. An empty value selects the default. */
 function ignoringCase<Value extends string>(flag: Flag<Value>): Flag<Value> {
   return { ...flag, parse: (given) => flag.parse(given.toLowerCase() || flag.default) }
 }

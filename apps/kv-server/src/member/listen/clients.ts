@@ -101,7 +101,10 @@ export function toPeerRequestOptions(
   return { clusterId: clusterId.toString(16), tls: security?.peerRequestTls() ?? null }
 }
 
-/** As in etcd: 5 seconds for queueing, computation and disk I/O, plus two election timeouts. */
+/**
+ * Returns the request timeout, using etcd's formula: two election timeouts plus 5 seconds for
+ * queueing, processing and disk I/O.
+ */
 export function requestTimeoutMs({ electionMs }: ServerConfig): number {
   return 5_000 + 2 * electionMs
 }

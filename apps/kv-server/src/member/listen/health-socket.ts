@@ -4,7 +4,10 @@
  */
 import type { ServerConfig } from '../config/config.ts'
 
-/** Also serves metrics and health checks on the Unix socket `$CORACLE_HEALTH_SOCKET`, if that is set. */
+/**
+ * If `$CORACLE_HEALTH_SOCKET` is set, adds that Unix socket to the metrics and health check
+ * listeners.
+ */
 export function withHealthSocket(config: ServerConfig): ServerConfig {
   const path = process.env['CORACLE_HEALTH_SOCKET'] ?? ''
   if (path === '') return config

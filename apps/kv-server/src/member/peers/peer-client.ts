@@ -97,7 +97,8 @@ export async function forwardCall(
   options: PeerRequestOptions,
 ): Promise<ForwardedAnswer | null> {
   const bases = splitPeerUrls(leader.address)
-  // Split the connect timeout, so that one unreachable URL cannot consume all of it.
+  // Divide the connect timeout among the URLs, so that an unreachable URL leaves time to try the
+  // others.
   const connectTimeoutMs = options.timeoutMs / bases.length
   const peerRequest = { method: 'POST', path: FORWARD_PATH + path, body: request } as const
   for (const base of bases) {

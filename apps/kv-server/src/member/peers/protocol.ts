@@ -60,7 +60,7 @@ export function splitCredentials(text: string): Credentials | null {
   return at < 0 ? null : { user: text.slice(0, at), password: text.slice(at + 1) }
 }
 
-/** Null if the text is not a valid response. */
+/** Parses a `/members` response. Returns null if it is invalid. */
 export function parseClusterView(text: string): ClusterView | null {
   const value: Partial<ClusterView> | null = parse(text)
   if (value === null || value.format !== 1 || !isId(value.clusterId)) return null

@@ -44,7 +44,10 @@ export interface PeerRouteContext extends PublishedSources {
  */
 export type PeerRoutes = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 
-/** Sized for the largest request, a membership change with its URLs. */
+/**
+ * The request body limit. The largest legitimate request is a membership change with a list of
+ * URLs.
+ */
 const MAX_BODY_BYTES = 64 * 1024
 
 /**
@@ -129,8 +132,8 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
 }
 
 /**
- * Takes a new snapshot and sends it. An older snapshot could leave a gap between its last index and
- * the start of the requester's log.
+ * Takes a new snapshot and sends it to a member that is being repaired. An older snapshot may be
+ * unusable, because that member may already have compacted the log entries that follow it.
  */
 async function sendNewSnapshot(
   { node, durable }: PeerRouteContext,

@@ -54,8 +54,8 @@ export async function runMember(
   config: ServerConfig,
   { log, printHint, warnings }: RunOptions,
 ): Promise<number> {
-  // Install signal handlers before logging, because a supervisor may send a signal as soon as it
-  // sees output.
+  // Install the signal handlers before logging anything. A process supervisor may send a signal as
+  // soon as the first log line appears.
   const faults = diskFaults(config, log, stopSignal(log))
   const { stop } = faults
   const stopped = (): number => {

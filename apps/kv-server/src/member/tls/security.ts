@@ -25,7 +25,10 @@ export interface Security extends Disposable {
   renewPeers(transport: Pick<TcpTransport, 'renewTls'>): void
 }
 
-/** Rejects with a CertificateError if files are missing or invalid. */
+/**
+ * Loads the client and peer certificates. Rejects with a CertificateError if a file is missing or
+ * invalid.
+ */
 export async function openSecurity(
   { clientTls, peerTls }: Pick<ServerConfig, 'clientTls' | 'peerTls'>,
   log: Log,

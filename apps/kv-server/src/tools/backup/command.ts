@@ -44,8 +44,8 @@ export async function runBackupCommand(words: readonly string[]): Promise<number
   if (words[0] !== name) acceptGlobalFlags(parser)
   if (!parseFlags(parser.description(command.description).addHelpText('after', ABOUT_S3), args))
     return OK
-  // The AWS SDK is bundled, so its warning about Node.js support in future SDK versions is
-  // irrelevant to users.
+  // Suppress the AWS SDK's Node.js deprecation warning. It concerns future SDK versions, and we
+  // bundle a fixed version.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
   try {
     using bar = progressBar(process.stderr)

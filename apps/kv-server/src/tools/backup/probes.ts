@@ -6,7 +6,7 @@ import { BACKUP_KEYS, parseBackupStatus } from '@coracle/etcd-protocol'
 import { InvalidArgumentError, Option } from 'commander'
 
 export interface ProbeAddress {
-  /** Undefined for all interfaces. */
+  /** The address to bind, or undefined to listen on all interfaces. */
   readonly host: string | undefined
   readonly port: number
 }

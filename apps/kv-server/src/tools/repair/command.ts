@@ -84,7 +84,8 @@ function parseCredentials({
 async function checkDirectory(dataDir: string): Promise<void> {
   if (!isInitialized(dataDir))
     throw new UsageError(`${dataDir} is not the data directory of a member: see --data-dir`)
-  // Require the same OS user, or the member would be unable to read the repaired files.
+  // Require that the repair runs as the OS user who owns the data. Otherwise the server could not
+  // read the new files.
   const log = await stat(storageLocation({ dataDir })).catch(() => null)
   if (log !== null && log.uid !== (process.getuid?.() ?? log.uid))
     throw new UsageError(`run repair as the user of the member, with the ID ${log.uid}`)

@@ -39,7 +39,7 @@ export async function repairState(repair: Repair): Promise<void> {
   const { dataDir } = repair
   await durableDirectory(dataDir)
   const { clusterId, origin } = await readIdentity(dataDir)
-  // Holding the log's lock prevents the member from starting.
+  // Open the Raft log to lock it, so that the server cannot start during the repair.
   await using storage = await openStorage({ dataDir, storage: 'file', fsync: true })
   const { compacted } = await storage.load()
   await checkSource(repair, origin)

@@ -75,7 +75,7 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
     process.stderr.write(`coracle: ${explain(error)}\n`)
     return FAILED
   } finally {
-    // Flush stderr before exiting, because the list of lost keys may exceed the pipe buffer.
+    // Flush stderr before exiting. A long list of unrecoverable keys could otherwise be truncated.
     await new Promise((flushed) => process.stderr.write('', flushed))
   }
 }

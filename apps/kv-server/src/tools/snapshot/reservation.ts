@@ -18,7 +18,7 @@ const LOCK = '.restoring'
 export async function reserveDirectory(dataDir: string): Promise<AsyncDisposable> {
   const location = resolve(dataDir, LOCK)
   const outermost = (await durableDirectory(resolve(dataDir))) ?? location
-  // `fileStateFiles` acquires its directory lock on first use.
+  // Use `fileStateFiles` only for its directory lock. The `names()` call acquires the lock.
   const lock = fileStateFiles({ location, fsync: false })
   await lock.names().catch((cause: unknown) => {
     if (!(cause instanceof StorageError && cause.code === 'LOCKED')) throw cause

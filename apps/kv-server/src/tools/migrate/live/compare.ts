@@ -13,7 +13,10 @@ interface Sides {
   readonly target: Cluster
 }
 
-/** Rejects with a {@link MigrationError} that names the users and roles that differ. */
+/**
+ * Compares the users and roles of both clusters. Rejects with a {@link MigrationError} that lists
+ * any differences.
+ */
 export async function compareUsers({ source, target }: Sides): Promise<void> {
   const [old, copied] = await Promise.all([fetchUsers(source), fetchUsers(target)])
   const names = new Set([...old.keys(), ...copied.keys()])
@@ -82,7 +85,8 @@ async function comparePage(
   // values could otherwise slow down production traffic.
   const copied = withinPage(found.kvs)
   const more = found.more || copied.length < found.kvs.length
-  // Bound the range to this page, because etcd scans the entire range regardless of the limit.
+  // Set the range end to the end of this page. etcd scans the entire requested range even if a
+  // limit is set.
   const end = more ? keyAfter((copied.at(-1) as KeyValue).key) : ANY_KEY
   const { kvs: old } = await source.client.raw.call(
     'etcdserverpb.KV/Range',

@@ -49,8 +49,8 @@ export async function release(target: Target, to: Access): Promise<void> {
 export async function abort(clusters: Clusters): Promise<void> {
   const { source, target } = clusters
   const { phase, state, freezes } = await fetchMigrationStatus(clusters)
-  // Fence the target before re-enabling writes on the source. Otherwise, a concurrent switchover
-  // could leave both clusters writable.
+  // Increment the target's epoch first, so that it rejects any in-flight switchover request.
+  // Otherwise both clusters could end up writable.
   if (phase === 'frozen') await follow(clusters, state)
   if (phase === 'switched' || phase === 'split') {
     const switchedAt = target.hasPhases ? state.revision : await fetchRevision(source)

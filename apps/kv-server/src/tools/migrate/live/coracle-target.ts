@@ -56,7 +56,10 @@ export function coracleTarget(cluster: Cluster): Target {
   }
 }
 
-/** Rejects with UNIMPLEMENTED if the member lacks the service. */
+/**
+ * Fetches the cluster's migration state. Rejects with UNIMPLEMENTED if the server has no migration
+ * service.
+ */
 export async function fetchMigrationState(client: EtcdClient): Promise<TargetState> {
   return toTargetState(await client.raw.call('coracle.Migration/State'))
 }

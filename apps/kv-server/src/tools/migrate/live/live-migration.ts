@@ -116,8 +116,8 @@ class LiveMigration {
   }
 
   /**
-   * Starts replication. If the target was not created with --follow, clients may have written to
-   * it, so its keys are verified first.
+   * Starts replication. If the target was created without --follow, first verifies that no client
+   * has modified its keys.
    */
   async #begin(signal: AbortSignal): Promise<void> {
     const { phase, state } = this.#status

@@ -29,7 +29,10 @@ export interface MigrationStatus {
   readonly isSourceCoracle: boolean
 }
 
-/** Rejects with a {@link MigrationError} if the clusters are not a valid source and target pair. */
+/**
+ * Queries both clusters for the migration status. Rejects with a {@link MigrationError} if they are
+ * swapped, identical or unrelated.
+ */
 export async function fetchMigrationStatus(clusters: Clusters): Promise<MigrationStatus> {
   const { source, target } = clusters
   const ofSource = await fetchMigrationState(source.client).catch(nullIf(Code.UNIMPLEMENTED))

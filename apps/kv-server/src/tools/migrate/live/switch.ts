@@ -60,8 +60,8 @@ export async function switchOver(
   try {
     await freeze(source, alarm)
     isFrozen = true
-    // Read the source's final revision. No write can follow it, because the alarm that blocks
-    // writes is already committed and this read is linearizable.
+    // Read the source's final revision. Writes are now blocked and the read is linearizable, so the
+    // result includes every write.
     const revision = await fetchRevision(source, signal)
     await alongside([deadline], signal, (ended) => follower.reached(revision, ended))
     // Check that no other client has written to an etcd target. A Coracle target performs this
