@@ -88,15 +88,12 @@ test('sorts findings by severity', () => {
 test.each([
   [300, 'ok'],
   [900, 'warning'],
-])(
-  'the Coracle quota check uses the size in use (%d bytes) instead of the file size',
-  (inUse, severity) => {
-    const reports = codecOf('coracle.ReportResponse')
-    const status = { dbSize: 1_000, dbSizeInUse: inUse, dbSizeQuota: 1_024, leader: 1, raftTerm: 2 }
-    const report = toReport(reports.decode(reports.encode({ status, version: WELL.version })))
-    expect(diagnose(cluster(report.status, {}, {}))).toMatchObject([{ severity }])
-  },
-)
+])('checks the quota against the size in use (%d bytes), not the file size', (inUse, severity) => {
+  const reports = codecOf('coracle.ReportResponse')
+  const status = { dbSize: 1_000, dbSizeInUse: inUse, dbSizeQuota: 1_024, leader: 1, raftTerm: 2 }
+  const report = toReport(reports.decode(reports.encode({ status, version: WELL.version })))
+  expect(diagnose(cluster(report.status, {}, {}))).toMatchObject([{ severity }])
+})
 
 test.for([
   [{ runners: 0 }, 'critical'],

@@ -106,7 +106,7 @@ describe.each(['tcp', 'grpc'])(
     const endpoints = (): string =>
       cluster.members.map(({ address }) => `https://${address}`).join(',')
 
-    test('serve clients with a CA-signed certificate and forward requests to each other', async () => {
+    test('replicate a write from a client with a valid certificate', async () => {
       const [a, b] = cluster.members
       await a?.client.put('key', 'value')
       expect(await listTexts(b!.client, 'key')).toEqual(new Map([['key', 'value']]))
@@ -344,7 +344,7 @@ test('keeps using a CRL after it expires', async () => {
   expect(await callApi(kept)).toMatchObject({ status: 200 })
 })
 
-test('a member whose certificate has no allowed common name is rejected', async () => {
+test('rejects a peer whose certificate common name is not allowed', async () => {
   const good = authority.issue({ commonName: 'member' })
   const bad = authority.issue({ commonName: 'other' })
   await using cluster = await startCluster({

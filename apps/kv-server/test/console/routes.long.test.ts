@@ -312,7 +312,7 @@ test('coracle du lists the largest children and aggregates the rest', async () =
 `)
 })
 
-test('coracle console connects with a client certificate and serves only its secret URL', async () => {
+test('coracle console requires the secret token in its URL', async () => {
   using authority = new Authority()
   const { certFile, keyFile } = authority.issue()
   const flags = [
