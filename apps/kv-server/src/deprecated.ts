@@ -16,7 +16,10 @@ export interface CallOptions {
   readonly timeoutMs?: number
   /** Cancels the request and rejects with the signal's reason. The request may still take effect. */
   readonly signal?: AbortSignal
-  /** Rejects immediately if the member is unreachable. Default: true, except for reads. */
+  /**
+   * Whether to fail immediately if the member is unreachable. Defaults to false for reads and true
+   * for other requests.
+   */
   readonly failsFast?: boolean
 }
 
@@ -92,10 +95,10 @@ export function memberClient(
   })
   // Make requests wait for a leader instead of failing immediately.
   const metadata: Record<string, string> = { hasleader: 'false' }
-  const call = <Answer>(
+  const call = <Result>(
     { timeoutMs = 5_000, signal, failsFast = true }: CallOptions = {},
-    request: (options: EtcdCallOptions) => Promise<Answer>,
-  ): Promise<Answer> =>
+    request: (options: EtcdCallOptions) => Promise<Result>,
+  ): Promise<Result> =>
     request({ timeoutMs, signal, metadata, retry: false, waitForReady: !failsFast }).catch(
       throwAsGrpc,
     )

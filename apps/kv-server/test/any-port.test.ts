@@ -1,4 +1,4 @@
-/** Port 0 selects a free port and advertises it. */
+/** Tests automatic port selection for URLs with port 0. */
 import { expect, test } from 'vitest'
 import { resolveConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
@@ -19,8 +19,8 @@ test('resolves port 0 in listen and advertise URLs for clients and peers', async
     '--initial-advertise-peer-urls=http://127.0.0.1:0',
     '--initial-cluster=a=http://127.0.0.1:0,b=http://127.0.0.1:1',
   )
-  const portOf = ([place]: typeof listenPeers): number =>
-    place !== undefined && 'port' in place ? place.port : 0
+  const portOf = ([endpoint]: typeof listenPeers): number =>
+    endpoint !== undefined && 'port' in endpoint ? endpoint.port : 0
   expect(portOf(listenClients)).toBeGreaterThan(0)
   expect(portOf(listenPeers)).toBeGreaterThan(0)
   expect(portOf(listenPeers)).not.toBe(portOf(listenClients))
@@ -28,10 +28,10 @@ test('resolves port 0 in listen and advertise URLs for clients and peers', async
   expect(member.peerUrls).toEqual([`http://127.0.0.1:${portOf(listenPeers)}`])
 })
 
-test('picks one port per host, shared by its http and https URLs', async () => {
+test('assigns the same port to the http and https URLs of a host', async () => {
   const both = 'http://127.0.0.1:0,https://127.0.0.1:0,http://127.0.0.2:0'
   const { listenClients } = await configOf(`--listen-client-urls=${both}`, '--auto-tls')
-  const ports = listenClients.map((place) => ('port' in place ? place.port : 0))
+  const ports = listenClients.map((endpoint) => ('port' in endpoint ? endpoint.port : 0))
   expect(ports[1]).toBe(ports[0])
   expect(ports[2]).not.toBe(ports[0])
 })

@@ -1,6 +1,6 @@
 /**
- * Runs the release archives, which bundle Node.js, in a root directory containing only a shell and
- * shared libraries.
+ * Tests the release archives in a chroot that contains only a shell and shared libraries. This
+ * verifies that they work without a system Node.js.
  */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -94,7 +94,7 @@ describe.runIf(process.platform === 'linux')('Linux release archives', () => {
     },
   )
 
-  test('the systemd unit starts with only the archive installed, and reports readiness', async () => {
+  test("the server starts with the systemd unit's environment and reports readiness", async () => {
     const installed = unpacked(process.arch, join(folder, 'here'))
     // Skip the musl build of LevelDB.
     const programs = programsIn(installed).filter((path) => !path.includes('musl'))

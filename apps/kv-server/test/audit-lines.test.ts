@@ -15,7 +15,10 @@ afterAll(() => rm(directory, { recursive: true }))
 const call = (method: string): CallRecord => ({ method, remote: 'in-process', outcome: 'ok' })
 const drained = (audit: AuditLines) => until('all is written', () => audit.pendingBytes === 0)
 
-/** Maps each log line to its method name or dropped-line count. */
+/**
+ * Parses the audit log. Returns the method name for each request line, and the count for each line
+ * that reports dropped records.
+ */
 function summarize(text: string): unknown[] {
   const lines = text.trimEnd().split('\n')
   return lines.map((line) => JSON.parse(line)).map(({ method, lost }) => lost ?? method)
@@ -27,7 +30,9 @@ function logInto(messages: string[]) {
   return { error: note, info: note } as never
 }
 
-/** Creates a log on a fake disk with `room` bytes free and no retry delay. */
+/**
+ * Creates an audit log on a fake disk with the given number of free bytes. Retries are not delayed.
+ */
 function onDisk(room: number) {
   const disk = { room, text: '', messages: [] as string[] }
   const destination = {
@@ -73,7 +78,7 @@ test('buffers up to 16 MiB while the disk is full, and logs the number of droppe
   ])
 })
 
-test('does not write a partial first line after the log file is truncated', async () => {
+test('rewrites a partially written line after the log file is truncated', async () => {
   const { disk, audit } = onDisk(10)
   audit.write(call('Put'))
   await until('it has failed', () => disk.messages.length === 1)
@@ -89,7 +94,7 @@ test('shuts down and reports the dropped lines if the disk stays full', async ()
   expect(disk.messages.at(-1)).toBe('shutting down with unwritten audit records {"lost":2}')
 })
 
-test('creates a private file and supports rotation by rename or truncation', async () => {
+test('supports log rotation by renaming or truncating the file', async () => {
   const { path, audit } = await inFile('rotated')
   for (const [method, rotate] of [
     ['Put', () => rename(path, `${path}.1`)],
@@ -106,7 +111,7 @@ test('creates a private file and supports rotation by rename or truncation', asy
   expect((await stat(path)).mode & 0o777).toBe(0o600)
 })
 
-test('starts a new line after a partial line from a previous process', async () => {
+test('appends a newline if the existing file ends with a partial line', async () => {
   await writeFile(join(directory, 'torn'), '{"ts":')
   const { path, audit } = await inFile('torn')
   audit.write(call('Put'))
@@ -129,7 +134,7 @@ test('names the flag in the error for an unwritable file', async () => {
   await expect(inFile('missing/audit')).rejects.toThrow(/^--audit-log-path: ENOENT.*missing/)
 })
 
-test('the log opens on a full volume, and writes its lines once there is space', async () => {
+test('opens the audit log even if the disk is full', async () => {
   await using torn = await open(join(directory, 'full'), 'w')
   await torn.write('{"ts":')
   const write = vi

@@ -13,7 +13,7 @@ import { builtProgram, startCluster } from './members.ts'
 
 const KEYS = 3_000
 
-test('`backup put-back` and `backup restore` recover from an accidental change, even after SIGKILL', async () => {
+test('the backup commands recover accidentally deleted keys', async () => {
   using authority = new Authority()
   const [own, root] = [authority.issue(), authority.issue({ commonName: 'root' })]
   const tls = { ca: authority.ca, cert: root.cert, key: root.key }
@@ -57,7 +57,7 @@ test('`backup put-back` and `backup restore` recover from an accidental change, 
     code: 1,
     stderr: expect.stringMatching(/permission denied|user name not found/),
   })
-  const runner = start('run', `--to=${path('archive')}`, '--interval=50ms', '--keep=1d12h')
+  const agent = start('run', `--to=${path('archive')}`, '--interval=50ms', '--keep=1d12h')
   await untilUpToDate()
   let revision = 0
   for (let at = 0; at < KEYS; at += 100) {
@@ -65,8 +65,8 @@ test('`backup put-back` and `backup restore` recover from an accidental change, 
     ;({ revision } = await etcd.txn({ success }))
   }
   await etcd.delete({ prefix: 'a/' })
-  runner.child.kill('SIGTERM')
-  expect((await runner.ended).code).toBe(0)
+  agent.child.kill('SIGTERM')
+  expect((await agent.ended).code).toBe(0)
   expect((await runInProcess(['status', ...as(root)])).stdout).toContain(
     'No backup agent is running',
   )
@@ -90,7 +90,7 @@ test('`backup put-back` and `backup restore` recover from an accidental change, 
     `--embedded-dir=${path('embedded')}`,
   )
   expect(restored.stderr).toMatch(
-    new RegExp(`^the state is that of 2\\d{3}-.*, revision ${revision}, in timeline`),
+    new RegExp(`^recovery point: 2\\d{3}-.*, revision ${revision}, in timeline`),
   )
   await using embedded = await startEmbedded({ location: path('embedded'), log() {} })
   await expect(embedded.client.get('a/0')).rejects.toThrow('user name is empty')
@@ -101,7 +101,7 @@ test('`backup put-back` and `backup restore` recover from an accidental change, 
   ])
     expect((await backup('restore', taken)).code).toBe(1)
 
-  expect(await backup('verify')).toMatchObject({ code: 0, stderr: 'all files are whole\n' })
+  expect(await backup('verify')).toMatchObject({ code: 0, stderr: 'all files are intact\n' })
   const names = (await readdir(path('archive'), { recursive: true })).filter((name) =>
     name.endsWith('.changes'),
   )
@@ -120,7 +120,7 @@ test('`backup put-back` and `backup restore` recover from an accidental change, 
   await expect(rm(path('new'), { recursive: true })).rejects.toThrow('ENOENT')
 })
 
-test('once the backup agent stops, an in-place restore offers no undo and rejects later recovery times', async () => {
+test('an in-place restore can be undone only while the backup agent is running', async () => {
   await using cluster = await startCluster({ size: 1 })
   const { url } = cluster.members[0]!
   await using etcd = etcdClient({ endpoints: url })

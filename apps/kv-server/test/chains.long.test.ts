@@ -1,6 +1,6 @@
 /**
- * Servers, peers and clients must accept exactly the certificate chains that Go or an earlier
- * release accepts.
+ * Tests certificate chain validation in servers, peers and clients. A chain must be accepted if Go
+ * or an earlier Coracle release accepts it, and rejected otherwise.
  */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -19,7 +19,7 @@ import { type Certificates, openCertificates } from '../src/member/tls/certifica
 import { clientSecurity, peerSecurity } from '../src/member/tls/connections.ts'
 import { resolvePeerTls } from '../src/member/config/tls.ts'
 import { Authority } from './authority.ts'
-import { ACCEPTED, type Chain, chainForNames, REFUSED, TOLERATED } from './chains.ts'
+import { ACCEPTED, type Chain, chainForNames, REJECTED, TOLERATED } from './chains.ts'
 import { etcdctl } from './etcdctl.ts'
 import { builtProgram } from './members.ts'
 
@@ -29,7 +29,7 @@ afterAll(() => folder[Symbol.dispose]())
 const CHAINS = [
   ...Object.entries(ACCEPTED).map(([name, chain]) => ({ name, chain, isAccepted: true })),
   ...Object.entries(TOLERATED).map(([name, chain]) => ({ name, chain, isAccepted: true })),
-  ...Object.entries(REFUSED).map(([name, chain]) => ({ name, chain, isAccepted: false })),
+  ...Object.entries(REJECTED).map(([name, chain]) => ({ name, chain, isAccepted: false })),
 ]
 
 /** Loads certificates for a member that presents the chain and trusts its CA file. */
@@ -109,14 +109,15 @@ describe.each(CHAINS)(
     })
 
     test.each([tcpTransport, grpcTransport])(
-      'the peer port validates the chain with %o',
+      'the peer port validates the chain (transport: %o)',
       async (open) => {
         using certificates = await openChain(chain)
         const security = peerSecurity(certificates)
         let decide = (_isAccepted: boolean): void => {}
         const checkCaller: typeof security.checkCaller = async (socket) => {
           const [{ status }] = await Promise.allSettled([security.checkCaller!(socket)])
-          // Node crashes if a listener is closed from within a handshake.
+          // Defer the result, because Node crashes if the test closes the listener during a
+          // handshake.
           setImmediate(decide, status === 'fulfilled')
           throw new Error('seen enough')
         }
@@ -139,7 +140,7 @@ describe.each(CHAINS)(
     )
 
     test.runIf(isInstalled('etcdctl'))(
-      'etcdctl accepts the same chains, except those allowed only for backward compatibility',
+      'etcdctl confirms the expected Go validation result',
       async () => {
         const isAcceptedByGo = name in ACCEPTED
         const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }
@@ -154,7 +155,7 @@ describe.each(CHAINS)(
   },
 )
 
-test('host name verification does not fall back to the common name when no root CA is trusted', async () => {
+test('requires a SAN if the CA file contains only an intermediate CA', async () => {
   const chain = chainForNames([], 'middle')
   using certificates = await openChain(chain)
   const { whenCalling, checkServerIdentity } = peerSecurity(certificates)
@@ -162,9 +163,9 @@ test('host name verification does not fall back to the common name when no root 
   expect(await isTrusted(chain, byClient(chain.ca))).toBe(false)
 })
 
-test('a member warns about an ignored issuer certificate', async () => {
-  using ignoring = await openChain(REFUSED['a signer that is no CA, but fit to sign']!)
-  expect(ignoring.material.remarks).toEqual([expect.stringContaining('no basic constraints')])
+test('warns about a CA certificate without basic constraints', async () => {
+  using ignoring = await openChain(REJECTED['a signer with keyCertSign but no basic constraints']!)
+  expect(ignoring.material.warnings).toEqual([expect.stringContaining('no basic constraints')])
 })
 
 test('honours NODE_EXTRA_CA_CERTS if no CA file is set', async () => {

@@ -1,6 +1,6 @@
 /**
- * The Helm chart. Its default rendering is committed as `deploy/kubernetes.yaml`. The tests start members
- * with exactly the environment of its pods.
+ * Tests the Helm chart by starting members with the environment variables of its pods.
+ * `deploy/kubernetes.yaml` is the chart rendered with default values.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -63,7 +63,9 @@ function render(settings: readonly string[] = [], release: string = 'coracle'): 
   return execFileSync('helm', args, { encoding: 'utf8', stdio: 'pipe' })
 }
 
-/** Detects stale rendered manifests without running Helm. */
+/**
+ * Hashes the chart files, so that outdated manifests can be detected even if Helm is not installed.
+ */
 function checksumOfChart(): string {
   const hash = createHash('sha256')
   const files = readdirSync(CHART, { recursive: true, encoding: 'utf8' }).filter((path) =>
@@ -88,7 +90,7 @@ async function renderAndCompare(): Promise<void> {
   await expect(HEADER + render()).toMatchFileSnapshot(MANIFESTS)
   const larger = render(['replicas=4', 'initialClusterState=existing'])
   expect(variablesOf(containerIn(larger), 3)).toEqual(joining(containerIn(render())))
-  // Changing the pod template would restart all pods.
+  // Scaling must not change the pod template, because that would restart all pods.
   expect(statefulSetIn(larger).template).toEqual(statefulSetIn(render()).template)
   expect(() => render(['replica=5'])).toThrow('replica')
   const longest = ['a', 'b'].map((last) =>
@@ -105,29 +107,22 @@ function compareChecksum(): void {
 }
 
 test.runIf(isInstalled('helm'))(
-  'helm renders the manifests from the chart, and rejects unknown values',
+  'the committed manifests match the output of `helm template`',
   renderAndCompare,
 )
 
-test.runIf(isInstalled('helm'))(
-  'backup pods receive no client traffic and have valid flags',
-  () => {
-    const settings = ['backup.to=s3://bucket/prod', 'backup.envSecret=aws', 'backup.keySecret=key']
-    const { spec } = parseAllDocuments(render([...settings, 'tls.clientSecret=tls']))
-      .find((each) => each.get('kind') === 'Deployment')!
-      .toJS()
-    expect(spec.template.metadata.labels['app.kubernetes.io/name']).toBe('coracle-backup')
-    expect(spec.strategy.rollingUpdate.maxUnavailable).toBe('100%')
-    const args: string[] = spec.template.spec.containers[0].args
-    const help = execFileSync(process.execPath, [
-      builtProgram('main'),
-      ...args.slice(0, 2),
-      '--help',
-    ])
-    for (const arg of args.slice(2)) expect(String(help)).toContain(`  ${arg.split('=')[0]} <`)
-    expect(() => render(settings.slice(0, 1))).toThrow('backup.envSecret')
-  },
-)
+test.runIf(isInstalled('helm'))('renders a valid backup Deployment', () => {
+  const settings = ['backup.to=s3://bucket/prod', 'backup.envSecret=aws', 'backup.keySecret=key']
+  const { spec } = parseAllDocuments(render([...settings, 'tls.clientSecret=tls']))
+    .find((each) => each.get('kind') === 'Deployment')!
+    .toJS()
+  expect(spec.template.metadata.labels['app.kubernetes.io/name']).toBe('coracle-backup')
+  expect(spec.strategy.rollingUpdate.maxUnavailable).toBe('100%')
+  const args: string[] = spec.template.spec.containers[0].args
+  const help = execFileSync(process.execPath, [builtProgram('main'), ...args.slice(0, 2), '--help'])
+  for (const arg of args.slice(2)) expect(String(help)).toContain(`  ${arg.split('=')[0]} <`)
+  expect(() => render(settings.slice(0, 1))).toThrow('backup.envSecret')
+})
 
 function renderBackupPod(...settings: string[]) {
   return parseAllDocuments(render(['backup.to=s3://bucket/prod', ...settings]))
@@ -161,17 +156,20 @@ test.runIf(isInstalled('helm'))('the chart renders with Helm values from release
   expect(pod.containers[0].args).toContain('--keep=14d')
 })
 
-test.runIf(isInstalled('helm'))('auto-join is enabled by default where it is supported', () => {
-  expect(render()).toContain('ETCD_AUTO_JOIN')
-  for (const setting of ['autoJoin=false', 'image.tag=0.4.0'])
-    expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')
-})
+test.runIf(isInstalled('helm'))(
+  'enables auto-join by default unless the image is too old to support it',
+  () => {
+    expect(render()).toContain('ETCD_AUTO_JOIN')
+    for (const setting of ['autoJoin=false', 'image.tag=0.4.0'])
+      expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')
+  },
+)
 
 test('the committed manifests match the chart checksum', compareChecksum)
 
 /** The environment of a pod. */
-function variablesOf({ env }: Container, place: number): Variables {
-  const name = `coracle-${place}`
+function variablesOf({ env }: Container, memberIndex: number): Variables {
+  const name = `coracle-${memberIndex}`
   // The only variable without a `value` is the pod name.
   return Object.fromEntries(
     env.map((each) => [each.name, each.value?.replace('$(ETCD_NAME)', name) ?? name]),
@@ -202,18 +200,18 @@ class Pods implements AsyncDisposable {
   }
 
   /** Maps a pod's container port to its local address. */
-  address(place: number, port: string): string {
-    return `127.0.0.1:${this.#ports[place * 3 + Number(port) - 2379]}`
+  address(memberIndex: number, port: string): string {
+    return `127.0.0.1:${this.#ports[memberIndex * 3 + Number(port) - 2379]}`
   }
 
-  start(place: number, variables: Variables): MemberProcess {
+  start(memberIndex: number, variables: Variables): MemberProcess {
     const here = (value: string): string =>
       value
         .replaceAll(/coracle-(\d)\.coracle-members\.default\.svc:(\d+)/g, (_, pod, port) =>
           this.address(Number(pod), port as string),
         )
-        .replaceAll(/0\.0\.0\.0:(\d+)/g, (_, port) => this.address(place, port as string))
-        .replace('/var/lib/etcd', join(this.#volumes, String(place)))
+        .replaceAll(/0\.0\.0\.0:(\d+)/g, (_, port) => this.address(memberIndex, port as string))
+        .replace('/var/lib/etcd', join(this.#volumes, String(memberIndex)))
     const env = Object.entries(variables).map(([name, value]) => [name, here(value)] as const)
     const pod = startMember({
       program: builtProgram('main'),
@@ -230,20 +228,22 @@ class Pods implements AsyncDisposable {
   }
 }
 
-test('the pods form a cluster and pass their probes, and a fourth member joins', async () => {
+test('the pods form a healthy cluster that a fourth pod can join', async () => {
   const stateful = statefulSetIn(readFileSync(MANIFESTS, 'utf8'))
   const container = containerIn(readFileSync(MANIFESTS, 'utf8'))
   const volumes = await mkdtemp(join(tmpdir(), 'coracle-pods-'))
   await using pods = new Pods(await freePorts(3 * (stateful.replicas + 1)), volumes)
-  const probe = async (place: number, { path }: { readonly path: string }): Promise<number> =>
-    (await fetch(`http://${pods.address(place, '2381')}${path}`)).status
+  const probe = async (memberIndex: number, { path }: { readonly path: string }): Promise<number> =>
+    (await fetch(`http://${pods.address(memberIndex, '2381')}${path}`)).status
 
   const first = pods.start(0, variablesOf(container, 0))
   // Liveness must not require a quorum, or Kubernetes would keep restarting the pod.
   await until('a member without a quorum is alive', async () =>
     (await probe(0, container.livenessProbe.httpGet).catch(() => null)) === 200 ? true : null,
   )
-  const others = [1, 2].map((place) => pods.start(place, variablesOf(container, place)))
+  const others = [1, 2].map((memberIndex) =>
+    pods.start(memberIndex, variablesOf(container, memberIndex)),
+  )
   await Promise.all([first, ...others].map(({ ready }) => ready))
   expect(await probe(0, container.readinessProbe.httpGet)).toBe(200)
   await using client = directClient(pods.address(0, '2379'))
@@ -256,6 +256,6 @@ test('the pods form a cluster and pass their probes, and a fourth member joins',
   await using another = directClient(pods.address(3, '2379'))
   expect((await listTexts(another, 'greeting')).get('greeting')).toBe('hello')
   expect((await admin.members()).map(({ name }) => name).toSorted()).toEqual(
-    [0, 1, 2, 3].map((place) => `coracle-${place}`),
+    [0, 1, 2, 3].map((memberIndex) => `coracle-${memberIndex}`),
   )
 })

@@ -23,24 +23,24 @@ async function followers(): Promise<readonly [TestMember, TestMember]> {
 const NOT_DRIVEN: Readonly<Record<string, string>> = {
   'check datascale': 'fills a server with hundreds of megabytes and reads how much memory it takes',
   'check perf': 'writes for a minute; the benchmarks do so with more care',
-  completion: 'asks no server',
-  'completion bash': 'asks no server',
-  'completion fish': 'asks no server',
-  'completion powershell': 'asks no server',
-  'completion zsh': 'asks no server',
+  completion: 'does not contact a server',
+  'completion bash': 'does not contact a server',
+  'completion fish': 'does not contact a server',
+  'completion powershell': 'does not contact a server',
+  'completion zsh': 'does not contact a server',
   'downgrade cancel': 'etcdctl 3.4 lacks it; the tests of etcd-api call its method',
   'downgrade enable': 'the same',
   'downgrade validate': 'the same',
-  help: 'asks no server',
+  help: 'does not contact a server',
   migrate: 'turns files of etcd 2 into files of etcd 3',
-  options: 'asks no server',
+  options: 'does not contact a server',
   'snapshot restore': 'makes files of etcd; coracle snapshot restore makes ours',
   'snapshot status': 'reads files of etcd; coracle snapshot status reads ours',
 }
 
 /**
- * Older etcdctl versions list all subcommands, indented by a tab. Newer versions list one level,
- * indented by two spaces.
+ * Lists all etcdctl commands by parsing `--help`. Older versions list every subcommand at once.
+ * Newer versions list only one level, so the function recurses.
  */
 async function listCommands(group: readonly string[] = []): Promise<readonly string[]> {
   const help = await etcdctl('', [...group, '--help'])
@@ -74,11 +74,11 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
   const run = async (...args: string[]): Promise<string> =>
     etcdctl((await followers())[0].address, args)
 
-  test('version', async () => {
+  test('prints the etcdctl version', async () => {
     expect(await run('version')).toMatch(/^etcdctl version: 3\./)
   })
 
-  test('leases: grant, keepalive, list, timetolive and revoke', async () => {
+  test('grants, renews, lists and revokes a lease', async () => {
     const [, id = ''] = /^lease ([0-9a-f]+) granted/.exec(await run('lease', 'grant', '600')) ?? []
     await run('put', 'leased', 'x', `--lease=${id}`)
     expect(await run('lease', 'keep-alive', '--once', id)).toContain('keepalived with TTL(600)')
@@ -178,7 +178,7 @@ describe('the etcd3 npm client against followers', () => {
     expect(await first.etcd.get('sum').number()).toBe(20)
   })
 
-  test('a watch loses no events when its member is killed', async () => {
+  test('a watch loses no events when the connected member is killed', async () => {
     const victims = await followers()
     using writer = clientOf(`http://${(await cluster.leader()).address}`)
     for (const victim of victims) {

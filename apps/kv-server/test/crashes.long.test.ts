@@ -10,7 +10,7 @@ import {
   type TestMember,
 } from './members.ts'
 
-// Every test leaves all members running.
+// The cluster is shared, so each test must restart any members that it stops.
 let cluster: TestCluster
 beforeAll(async () => {
   cluster = await startCluster({ flags: SHORT_TIMEOUTS })
@@ -31,8 +31,8 @@ describe('crash recovery after SIGKILL', () => {
       if (i === 100) leader.process.kill('SIGKILL')
       await write(1_000 + i)
     })
-    const heir = await cluster.leader()
-    expect(heir).not.toBe(leader)
+    const newLeader = await cluster.leader()
+    expect(newLeader).not.toBe(leader)
     await expectAllHold(survivorsOf(members, leader), 'test0/', acknowledged)
     await leader.restart()
     await expectAllHold(members, 'test0/', acknowledged)
@@ -51,7 +51,7 @@ describe('crash recovery after SIGKILL', () => {
     await expectAllHold(members, 'test1/', acknowledged)
   })
 
-  test('acknowledges no writes without a quorum, and recovers when it is restored', async () => {
+  test('does not acknowledge writes until quorum is restored', async () => {
     const { members } = cluster
     const leader = await cluster.leader()
     const followers = survivorsOf(members, leader)
@@ -80,7 +80,8 @@ describe('graceful leader shutdown', () => {
     await putSomewhere(others, 'after', 'the hand-over')
     const since = others.flatMap(({ log }, i) => log.slice(seen[i]))
     const elections = since.filter(({ msg }) => msg === 'starting an election')
-    // Only elections triggered by a leadership transfer skip the pre-vote.
+    // Expect one election without a pre-vote, which shows that it was started by a leadership
+    // transfer.
     expect(elections.map(({ fields }) => fields['pre-vote'])).toEqual([false])
     await leader.restart()
     await expectAllHold(members, 'after', new Map([['after', 'the hand-over']]))

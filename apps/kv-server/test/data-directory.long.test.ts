@@ -21,7 +21,7 @@ async function prepared(): Promise<{ cluster: TestCluster; member: TestMember }>
   return { cluster, member }
 }
 
-/** Recursively lists the paths that other users can access. */
+/** Lists the directory entries that other users can access. */
 async function openTo(path: string): Promise<readonly string[]> {
   const open: string[] = []
   for (const name of await readdir(path)) {
@@ -77,22 +77,22 @@ test('a data directory may have any name, and may be a symbolic link', async () 
   expect((await listTexts(member.client, 'a')).get('a')).toBe('b')
 })
 
-test('a new member killed before receiving the membership joins after a restart', async () => {
+test('a joining member can restart before it receives the cluster configuration', async () => {
   await using cluster = await startCluster({ size: 1 })
-  const [founder] = cluster.members as [TestMember]
+  const [initialMember] = cluster.members as [TestMember]
   const plan = await planMember(cluster.directory, { name: 'joined' })
-  using admin = adminOf(founder.address)
+  using admin = adminOf(initialMember.address)
   await admin.add(`http://127.0.0.1:${plan.peerPort}`, { isLearner: true })
-  const both = { members: [founder.plan, plan], flags: ['--initial-cluster-state=existing'] }
+  const both = { members: [initialMember.plan, plan], flags: ['--initial-cluster-state=existing'] }
   const line = parseCommandLine(flagsOf(both, plan), {})
   if (line.type !== 'run') throw new Error(line.type)
-  // Run only the startup steps that precede Raft participation.
+  // Simulate a crash after the data directory is initialized but before the Raft node starts.
   const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
   const { signal } = new AbortController()
   await mkdir(plan.dataDir)
   await startFirst(resolveConfig(line.settings), { log, signal, tls: () => null })
   await using member = new TestMember(both, plan)
-  await founder.client.put('a', 'b')
+  await initialMember.client.put('a', 'b')
   await until('it has what the others have', async () => {
     const found = await listTexts(member.client, 'a', { serializable: true }).catch(() => null)
     return found?.get('a') === 'b' ? true : null

@@ -39,8 +39,8 @@ function dnsOf({ services = {}, addresses = {} }: Zone): Dns {
     async lookUpServices(name) {
       const found = services[name] ?? []
       if (found instanceof Error) throw found
-      return found.map((place) => {
-        const [host = '', port] = place.split(':')
+      return found.map((endpoint) => {
+        const [host = '', port] = endpoint.split(':')
         return { host, port: Number(port) }
       })
     },
@@ -69,7 +69,7 @@ function urlsIn({ initialMembers }: ServerConfig): readonly string[] {
 }
 
 describe('--discovery-srv', () => {
-  test('yields the same cluster ID on every member as the equivalent --initial-cluster', async () => {
+  test('produces the same cluster ID as the equivalent --initial-cluster', async () => {
     const zone = { services: { [PLAIN]: THREE } }
     const found = await settle([AT_I0], zone)
     const named = configOf(
@@ -79,7 +79,7 @@ describe('--discovery-srv', () => {
     )
     expect(found.clusterId).toBe(named.clusterId)
     expect(found.member).toEqual(named.member)
-    expect(urlsIn(found)).toEqual(THREE.map((place) => `http://${place}`))
+    expect(urlsIn(found)).toEqual(THREE.map((endpoint) => `http://${endpoint}`))
     // DNS servers return records in arbitrary order.
     const shuffled = { services: { [PLAIN]: THREE.toReversed() } }
     const other = await settle(
@@ -90,7 +90,7 @@ describe('--discovery-srv', () => {
     expect(other.member.peerUrls).toEqual(['http://i1.example.com:2380'])
   })
 
-  test('matches the local member by IP address and uses the host name from the record', async () => {
+  test("finds the local member's SRV record by resolving host names", async () => {
     const found = await settle(['--initial-advertise-peer-urls=http://10.0.0.2:2380'], {
       services: { [PLAIN]: THREE },
       addresses: { 'i1.example.com': '10.0.0.2', 'i2.example.com': '10.0.0.3' },
@@ -108,10 +108,10 @@ describe('--discovery-srv', () => {
     const secure = '--initial-advertise-peer-urls=https://i0.example.com:2380'
     expect(urlsIn(await settle([secure, ...pair], zone))).toEqual([
       'http://i3.example.com:2380',
-      ...THREE.map((place) => `https://${place}`),
+      ...THREE.map((endpoint) => `https://${endpoint}`),
     ])
     expect(urlsIn(await settle([AT_I0], zone))).toEqual(
-      [...THREE, 'i3.example.com:2380'].map((place) => `http://${place}`),
+      [...THREE, 'i3.example.com:2380'].map((endpoint) => `http://${endpoint}`),
     )
   })
 
@@ -122,7 +122,7 @@ describe('--discovery-srv', () => {
         '_etcd-server-blue._tcp.example.com': THREE,
       },
     })
-    expect(urlsIn(found)).toEqual(THREE.map((place) => `http://${place}`))
+    expect(urlsIn(found)).toEqual(THREE.map((endpoint) => `http://${endpoint}`))
   })
 
   test.each<[string, Zone, RegExp]>([
@@ -131,28 +131,32 @@ describe('--discovery-srv', () => {
       {},
       /^no DNS SRV records of _etcd-server-ssl\._tcp\.example\.com or _etcd-server\._tcp\.example\.com: add them, or /,
     ],
-    ['a service that is not offered', { services: { [PLAIN]: [':0'] } }, /^no DNS SRV records of /],
     [
-      'a server that fails',
+      'the service is marked as unavailable',
+      { services: { [PLAIN]: [':0'] } },
+      /^no DNS SRV records of /,
+    ],
+    [
+      'the DNS server fails',
       { services: { [SSL]: new Error('querySrv ESERVFAIL'), [PLAIN]: THREE } },
       /^error querying DNS SRV records for _etcd-server-ssl\._tcp\.example\.com: querySrv ESERVFAIL$/,
     ],
     [
-      'records without this member',
+      'no record matches this member',
       { services: { [PLAIN]: THREE.slice(1) } },
       /^cannot find local etcd member "infra0" in SRV records: of http:\/\/i1.*, none is at --initial-advertise-peer-urls=http:\/\/i0\.example\.com:2380$/,
     ],
     [
-      'this member with another scheme',
+      'the record has a different scheme',
       { services: { [SSL]: THREE } },
       /^cannot find local etcd member "infra0" in SRV records: of https:\/\/i0/,
     ],
     [
-      'this member at another port',
+      'the record has a different port',
       { services: { [PLAIN]: ['i0.example.com:2381'] } },
       /^cannot find local etcd member "infra0"/,
     ],
-  ])('fails with %s', async (_, zone, why) => {
+  ])('reports a discovery error: %s', async (_, zone, why) => {
     await expect(settle([AT_I0], zone)).rejects.toThrow(why)
   })
 
@@ -164,7 +168,7 @@ describe('--discovery-srv', () => {
     expect(() => configOf(...OF_EXAMPLE, ...args)).toThrow(why)
   })
 
-  test('requires peer certificates for the domain, unless a CA file is set', () => {
+  test('verifies peer certificates against the discovery domain unless a CA file is set', () => {
     const pair = [AT_I0, '--peer-cert-file=c', '--peer-key-file=k']
     expect(configOf(...OF_EXAMPLE, ...pair).peerTls?.serverName).toBe('example.com')
     const trusting = [...pair, '--peer-trusted-ca-file=ca']
@@ -173,7 +177,7 @@ describe('--discovery-srv', () => {
   })
 
   test('warns about --discovery-srv-name without a domain', () => {
-    expect(configOf('--discovery-srv-name=blue').remarks).toEqual([
+    expect(configOf('--discovery-srv-name=blue').warnings).toEqual([
       '--discovery-srv-name has no effect without --discovery-srv',
     ])
   })

@@ -8,7 +8,7 @@ type Cluster = () => TestCluster
 /** Raises etcdctl's short default timeouts. Tests that expect a timeout override these flags. */
 const PATIENT = ['--dial-timeout=30s', '--command-timeout=30s']
 
-/** Resolves with stdout. Rejects with stderr. */
+/** Runs etcdctl and returns its stdout. On failure, rejects with its stderr. */
 export function etcdctl(endpoints: string, args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoints }
@@ -21,21 +21,25 @@ export function etcdctl(endpoints: string, args: readonly string[], input = ''):
       if (code === 0) resolve(printed)
       else reject(new Error(complained))
     })
-    // Commands that do not read stdin may already have exited.
+    // Ignore EPIPE, because the command may exit without reading stdin.
     child.stdin.on('error', () => {})
     child.stdin.end(input)
   })
 }
 
 export function etcdctlTests(cluster: Cluster): void {
-  describe.each([0, 1, 2])('etcdctl against member %i', (place) => {
-    atEveryMember((...args) => etcdctl(cluster().members[place]?.address ?? '', args), {
-      prefix: `m${place}`,
-      withInput: (input, ...args) => etcdctl(cluster().members[place]?.address ?? '', args, input),
+  describe.each([0, 1, 2])('etcdctl against member %i', (memberIndex) => {
+    atEveryMember((...args) => etcdctl(cluster().members[memberIndex]?.address ?? '', args), {
+      prefix: `m${memberIndex}`,
+      withInput: (input, ...args) =>
+        etcdctl(cluster().members[memberIndex]?.address ?? '', args, input),
     })
   })
-  describe.each([0, 1, 2])('cluster-wide etcdctl commands through member %i', (place) => {
-    overTheCluster((...args) => etcdctl(cluster().members[place]?.address ?? '', args), cluster)
+  describe.each([0, 1, 2])('cluster-wide etcdctl commands through member %i', (memberIndex) => {
+    overTheCluster(
+      (...args) => etcdctl(cluster().members[memberIndex]?.address ?? '', args),
+      cluster,
+    )
   })
 }
 
@@ -48,7 +52,7 @@ function atEveryMember(
     withInput,
   }: { prefix: string; withInput: (input: string, ...args: string[]) => Promise<string> },
 ): void {
-  test('put, get, del', async () => {
+  test('puts, gets and deletes a key', async () => {
     expect(await run('put', `${prefix}/a`, '1')).toBe('OK\n')
     expect(await run('put', `${prefix}/a`, '2', '--prev-kv')).toBe(`OK\n${prefix}/a\n1\n`)
     expect(await run('get', `${prefix}/a`)).toBe(`${prefix}/a\n2\n`)
@@ -57,7 +61,7 @@ function atEveryMember(
     expect(await run('del', `${prefix}/a`)).toBe('0\n')
   })
 
-  test('get with every option', async () => {
+  test('get supports sorting, limits and key ranges', async () => {
     for (const [key, value] of Object.entries({ 1: 'c', 2: 'a', 3: 'b' }))
       await run('put', `${prefix}/get/${key}`, value)
     const get = (...options: string[]): Promise<string> =>
@@ -99,7 +103,7 @@ function atEveryMember(
     )
   })
 
-  test('txn: both branches', async () => {
+  test('txn runs the success or failure branch', async () => {
     await run('put', `${prefix}/txn`, 'one')
     const txn = `value("${prefix}/txn") = "one"\n\nput ${prefix}/txn two\nget ${prefix}/txn\n\nget ${prefix}/txn\n\n`
     expect(await withInput(txn, 'txn')).toBe(`SUCCESS\n\nOK\n\n${prefix}/txn\ntwo\n`)
@@ -125,10 +129,10 @@ function overTheCluster(run: Run, cluster: Cluster): void {
   const endpointsOf = (answers: readonly Record<string, unknown>[]): Set<unknown> =>
     new Set(answers.map((answer) => answer['Endpoint'] ?? answer['endpoint']))
 
-  test('member list', async () => {
+  test('member list shows all members', async () => {
     const lines = (await run('member', 'list')).trimEnd().split('\n')
-    const column = (place: number): Set<unknown> =>
-      new Set(lines.map((line) => line.split(', ')[place]))
+    const column = (index: number): Set<unknown> =>
+      new Set(lines.map((line) => line.split(', ')[index]))
     expect(column(2)).toEqual(new Set(['infra1', 'infra2', 'infra3']))
     expect(column(4)).toEqual(urls())
     for (const line of lines) expect(line).toMatch(/^[0-9a-f]+, started, .*, false$/)
@@ -144,7 +148,7 @@ function overTheCluster(run: Run, cluster: Cluster): void {
     expect(ids).toContain(statuses[0]?.['leader'])
   })
 
-  test('endpoint health --cluster', async () => {
+  test('endpoint health --cluster reports all members as healthy', async () => {
     const answers = await ofAll('health')
     expect(endpointsOf(answers)).toEqual(urls())
     expect(answers.every(({ health }) => health === true)).toBe(true)

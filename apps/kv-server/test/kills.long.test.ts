@@ -1,4 +1,4 @@
-/** Members killed with SIGKILL during every kind of request. */
+/** Kills members with SIGKILL while different types of requests are in flight. */
 import { setTimeout } from 'node:timers/promises'
 import { until } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -13,8 +13,7 @@ import {
 
 let cluster: TestCluster
 beforeAll(async () => {
-  // Use short timeouts, because these tests trigger many elections and do not depend on their
-  // duration.
+  // Use short Raft timeouts to speed up the many elections in these tests.
   cluster = await startCluster({ flags: ['--heartbeat-interval=50', '--election-timeout=500'] })
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
@@ -73,7 +72,7 @@ interface Load {
   readonly count: number
   /** Resolves after `more` additional operations are acknowledged. */
   acknowledged(more: number): Promise<void>
-  /** Resolves with the writes of the background client. */
+  /** Stops the load and returns the acknowledged writes. */
   stop(): Promise<ReadonlyMap<string, string>>
 }
 
@@ -82,14 +81,14 @@ function startLoad(work: Work, name: string): Load {
   const written = new Map<string, string>()
   const over = new AbortController()
   let count = 0
-  let lastRefusal: unknown = null
+  let lastError: unknown = null
   const doWork = async (): Promise<void> => {
     for (let i = 0; !over.signal.aborted; i++) {
       try {
         await work.act(i)
         count += 1
       } catch (error) {
-        lastRefusal = error
+        lastError = error
         await setTimeout(5)
       }
     }
@@ -111,7 +110,7 @@ function startLoad(work: Work, name: string): Load {
       const wanted = count + more
       const isDone = (): Promise<true | null> => Promise.resolve(count >= wanted || null)
       await until(`${more} more are acknowledged`, isDone).catch((error: unknown) => {
-        throw new Error(`the last refusal: ${String(lastRefusal)}`, { cause: error })
+        throw new Error(`the last refusal: ${String(lastError)}`, { cause: error })
       })
     },
     async stop() {

@@ -1,4 +1,7 @@
-/** Console and peer routes must reject malformed request bodies cheaply. */
+/**
+ * Tests that the console and peer routes reject malformed request bodies without excessive memory
+ * use.
+ */
 import { request } from 'node:http'
 import { Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -20,8 +23,9 @@ const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
 const LENGTH = 900_000
 /**
- * The allocation limit detects whether a body was parsed. Receiving a body allocates up to 10 times
- * its size, and parsing a body with many values would allocate a further 20 times its size.
+ * The allocation limit for rejecting a request. Receiving a body allocates up to 10 times its size,
+ * and parsing it would add another 20 times. A limit of 15 times therefore fails the test if the
+ * body was parsed.
  */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 
@@ -67,7 +71,7 @@ beforeAll(async () => {
   await etcd.users.add({ name: 'root', password: 'root' })
   await etcd.users.grantRole({ user: 'root', role: 'root' })
   await etcd.auth.enable()
-  const signedIn = await askConsole('signIn', '{"user":"root","password":"root"}', '')
+  const signedIn = await postToConsole('signIn', '{"user":"root","password":"root"}', '')
   token = (JSON.parse(signedIn.body) as { token: string }).token
   return async () => {
     await member[Symbol.asyncDispose]()
@@ -81,7 +85,9 @@ interface Answer {
   readonly body: string
 }
 
-/** If `body` is omitted, the headers declare a body that is never sent. */
+/**
+ * Sends a POST request. If `body` is omitted, sends only the headers and leaves the request open.
+ */
 function post(
   port: number,
   path: string,
@@ -101,7 +107,7 @@ function post(
   })
 }
 
-function askConsole(name: string, body: string | undefined, as: string): Promise<Answer> {
+function postToConsole(name: string, body: string | undefined, as: string): Promise<Answer> {
   const headers = { 'content-type': 'application/json', ...(as && { 'x-etcd-token': as }) }
   return post(ports.clients, `/console/api/${name}`, { headers, body })
 }
@@ -154,8 +160,8 @@ describe('the console', () => {
   const kindOf = (value: unknown): string => (Array.isArray(value) ? 'array' : typeof value)
 
   /**
-   * Generates requests in which a field or the entire body has the wrong type or is expensive to
-   * parse. Expensive values are referenced by name.
+   * Generates malformed requests by replacing one field, or the entire body, with a bad value. The
+   * value is either JSON of the wrong type or the name of an entry in `COSTLY`.
    */
   function malformed(valid: object) {
     const places: [string | null, unknown][] = [[null, valid], ...Object.entries(valid)]
@@ -181,33 +187,36 @@ describe('the console', () => {
         ? wrong
         : JSON.stringify({ ...valid, [field]: '?' }).replace('"?"', () => wrong)
     return expectCheap(async () => {
-      const answer = await askConsole(name, body, token)
+      const answer = await postToConsole(name, body, token)
       expect(answer.status).toBe(400)
       expect(answer.body).toMatch(/"The request is (not valid: .{1,200}|too large)\. Nothing was/)
     })
   }
 
-  test.each(ROUTES)('$name rejects a malformed body', async ({ name, valid, seed }) => {
-    const isRefused = fc.asyncProperty(malformed(valid), ({ field, value }) =>
-      expectInvalid(name, valid, field, value),
-    )
-    await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
-  })
+  test.each(ROUTES)(
+    'the $name operation rejects a malformed body',
+    async ({ name, valid, seed }) => {
+      const isRefused = fc.asyncProperty(malformed(valid), ({ field, value }) =>
+        expectInvalid(name, valid, field, value),
+      )
+      await fc.assert(isRefused, { seed, numRuns: RUNS, endOnFailure: true })
+    },
+  )
 
   test.each([...COSTLY.keys()])('put rejects %s as a value', (what) =>
     expectInvalid('put', VALID.put, 'value', what),
   )
 
   test('the error lists every invalid field', async () => {
-    const { body } = await askConsole('children', '{"prefix":"","range":{"to":1}}', token)
-    expect(body).toContain('from must be text; range.to must be text.')
+    const { body } = await postToConsole('children', '{"prefix":"","range":{"to":1}}', token)
+    expect(body).toContain('from must be a string; range.to must be a string.')
   })
 
   test.each(ROUTES.filter(({ name }) => name !== 'signIn'))(
-    '$name rejects an unauthorised request before reading the body',
+    'the $name operation rejects an unauthenticated request before reading the body',
     async ({ name }) => {
       for (const as of ['', 'guessed.1'])
-        expect(await askConsole(name, undefined, as)).toEqual({
+        expect(await postToConsole(name, undefined, as)).toEqual({
           status: 403,
           body: expect.stringContaining('"unauthenticated"'),
         })
@@ -221,7 +230,7 @@ describe('the peer port', () => {
     ...['MoveLeader', 'Report', 'Activity', 'Unknown'].map((each) => `coracle.Inspection/${each}`),
   ].map((method) => `/forward/${method}`)
   const PATHS = ['/members', '/version', '/hashkv', '/state', '/unknown', ...FORWARDED]
-  const askPeer = (path: string, body?: string | Uint8Array, cluster = clusterId) =>
+  const postToPeer = (path: string, body?: string | Uint8Array, cluster = clusterId) =>
     post(ports.peers, path, { headers: { [CLUSTER_HEADER]: cluster }, body })
 
   /** Bodies either start with an invalid wire type or contain many empty fields. */
@@ -239,7 +248,7 @@ describe('the peer port', () => {
     async ({ path, seed }) => {
       const isRefused = fc.asyncProperty(bodies, (body) =>
         expectCheap(async () => {
-          const answer = await askPeer(path, body)
+          const answer = await postToPeer(path, body)
           expect(answer.status === 200 ? answer.body : answer.status).toBeOneOf([
             401,
             404,
@@ -253,21 +262,21 @@ describe('the peer port', () => {
   )
 
   test.each(['', ' 1', '0x1', '-1', '1e0'])('/hashkv rejects %j as a revision', async (body) => {
-    expect((await askPeer('/hashkv', body)).body).toContain('not a number')
+    expect((await postToPeer('/hashkv', body)).body).toContain('not a number')
   })
 
-  test('rejects an oversized body, with an etcd error for forwarded requests', async () => {
+  test('rejects an oversized request body', async () => {
     const body = '1'.repeat(64 * 1024 + 1)
-    expect(await askPeer('/hashkv', body)).toMatchObject({ status: 413 })
-    expect(await askPeer(FORWARDED[0]!, body)).toEqual({
+    expect(await postToPeer('/hashkv', body)).toMatchObject({ status: 413 })
+    expect(await postToPeer(FORWARDED[0]!, body)).toEqual({
       status: 422,
       body: '{"code":3,"message":"etcdserver: request is too large"}\n',
     })
   })
 
   test('rejects an unauthorised request before reading the body', async () => {
-    for (const path of PATHS) expect((await askPeer(path, undefined, 'f')).status).toBe(412)
-    expect((await askPeer('/state')).status).toBe(401)
-    expect((await askPeer('/unknown')).status).toBe(404)
+    for (const path of PATHS) expect((await postToPeer(path, undefined, 'f')).status).toBe(412)
+    expect((await postToPeer('/state')).status).toBe(401)
+    expect((await postToPeer('/unknown')).status).toBe(404)
   })
 })

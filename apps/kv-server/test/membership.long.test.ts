@@ -126,7 +126,7 @@ function loggedRemoval(member: TestMember): boolean {
 }
 
 describe('membership changes under write load', () => {
-  test('a cluster grows from one to five members and shrinks to three new ones, without losing acknowledged writes', async () => {
+  test('scaling from one to five to three members loses no acknowledged writes', async () => {
     await using cluster = await growing(1)
     const { members } = cluster
     const load = startLoad(members)
@@ -146,7 +146,7 @@ describe('membership changes under write load', () => {
     expect(names.sort()).toEqual(['infra3', 'infra4', 'infra5'])
   })
 
-  test('a failed member is removed and replaced, and cannot rejoin', async () => {
+  test('a failed member cannot rejoin after it is replaced', async () => {
     await using cluster = await growing(3)
     const { members } = cluster
     const load = startLoad(members)
@@ -165,7 +165,8 @@ describe('membership changes under write load', () => {
     const told = dead.log.map(({ msg }) => msg)
     expect(told).toContain(REMOVED)
     expect(told).toContain('data-dir used by this member must be removed')
-    // The removal is recorded in the data directory now.
+    // Pause the peers, to verify that the member now detects its removal from its own data
+    // directory.
     for (const member of members) member.pause()
     const seen = dead.log.length
     await expect(dead.restart()).rejects.toThrow(StartError)
@@ -192,13 +193,14 @@ describe('membership changes under write load', () => {
     await moved.logged(({ msg }) => msg === 'updated the peer URLs in the membership')
     const urls = (await membersOf(others[0])).map((member) => [member.name, member.peerURLs])
     expect(urls).toContainEqual([moved.plan.name, [url]])
-    // Kill one peer, so that the quorum depends on the relocated member.
+    // Kill another member, so that writes succeed only if the restarted member is reachable at its
+    // new address.
     await others[0].kill()
     await putSomewhere([moved, others[1]], 'key', 'by two of three')
     await expectAllHold([moved, others[1]], 'key', new Map([['key', 'by two of three']]))
   })
 
-  test('the leader removes itself, and the others continue', async () => {
+  test('the cluster stays available after the leader removes itself', async () => {
     await using cluster = await growing(3)
     const { members } = cluster
     const leader = await leaderOf(members)
@@ -213,7 +215,7 @@ describe('membership changes under write load', () => {
 })
 
 describe('a learner', () => {
-  test('does not vote, can be promoted once caught up, and is limited to one per cluster', async () => {
+  test('can be promoted after it catches up', async () => {
     await using cluster = await growing(3, ['--snapshot-count=50', '--snapshot-catchup-entries=5'])
     const { members } = cluster
     const [first, second] = members as [TestMember, TestMember]
@@ -240,7 +242,7 @@ describe('a learner', () => {
     await expectAllHold(members, 'a', new Map([['a', 'b']]))
   })
 
-  test('can be removed but not promoted before it starts', async () => {
+  test('cannot be promoted before it has started', async () => {
     await using cluster = await growing(1)
     const [first] = cluster.members as [TestMember]
     await concurrently(50, 10, (i) => first.client.put(`old/${i}`, 'x'))
@@ -313,21 +315,26 @@ describe('startup checks for a member without data', () => {
 
   test('rejects a member that was not added or has a mismatched member list', async () => {
     await using cluster = await growing(1)
-    const [founder] = cluster.members as [TestMember]
+    const [initialMember] = cluster.members as [TestMember]
     const [clientPort = 0, peerPort = 0] = await freePorts(2)
-    const plan = { name: 'stranger', clientPort, peerPort, dataDir: `${founder.plan.dataDir}-x` }
-    const flags = { members: [founder.plan, plan], flags: EXISTING }
+    const plan = {
+      name: 'stranger',
+      clientPort,
+      peerPort,
+      dataDir: `${initialMember.plan.dataDir}-x`,
+    }
+    const flags = { members: [initialMember.plan, plan], flags: EXISTING }
     await using stranger = new TestMember(flags, plan)
     await expect(stranger.ready()).rejects.toThrow(
       'error validating peerURLs: member count is unequal',
     )
-    await founder.kill()
+    await initialMember.kill()
     await expect(stranger.restart()).rejects.toThrow(
       'could not retrieve cluster information from the given URLs',
     )
   })
 
-  test('a joined member keeps its identity after a restart, regardless of its flags', async () => {
+  test('a member that joined the cluster ignores --initial-cluster-state on restart', async () => {
     await using cluster = await growing(1)
     const member = await cluster.grow()
     await member.client.put('a', '1')
@@ -339,8 +346,8 @@ describe('startup checks for a member without data', () => {
 
 test('a learner stays a learner when its address changes', async () => {
   await using cluster = await growing(1)
-  const [founder] = cluster.members as [TestMember]
-  using admin = adminOf(founder.address)
+  const [initialMember] = cluster.members as [TestMember]
+  using admin = adminOf(initialMember.address)
   const added = await admin.add('http://127.0.0.1:9', { isLearner: true })
   await admin.update(added.id, 'http://127.0.0.1:10')
   const found = (await admin.members()).find(({ id }) => id === added.id)
@@ -369,7 +376,7 @@ test('a member keeps its data, ID and attributes when its address changes', asyn
   await expectAllHold(members, 'moved', new Map([['moved', 'yes']]))
 })
 
-test("a member's address is updated while another member is down, without blocking writes", async () => {
+test('updating a peer URL does not block writes while another member is down', async () => {
   await using cluster = await growing(3)
   const { members } = cluster
   const leader = await leaderOf(members)

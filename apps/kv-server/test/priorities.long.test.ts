@@ -1,13 +1,13 @@
-/** `--leader-priority` on real processes. */
+/** Tests `--leader-priority` with real server processes. */
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { SHORT_TIMEOUTS, startCluster } from './members.ts'
 
-test('leadership avoids the priority-0 member and returns to the highest-priority member, with no failed writes', async () => {
+test('leadership moves to the available member with the highest priority', async () => {
   const priorities = [0, 1, 2]
   await using cluster = await startCluster({
     flags: SHORT_TIMEOUTS,
-    options: (place) => ({ flags: [`--leader-priority=${priorities[place]}`] }),
+    options: (memberIndex) => ({ flags: [`--leader-priority=${priorities[memberIndex]}`] }),
   })
   const [arbiter, second, preferred] = cluster.members
   await until('the preferred member leads', async () => (await cluster.leader()) === preferred)

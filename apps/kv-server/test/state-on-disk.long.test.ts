@@ -71,7 +71,7 @@ describe('a member with a full disk', () => {
     await member.restart({
       through: ['env', `DISK_IS_FULL=${marker}`, `NODE_OPTIONS=--import=${fixture}`],
     })
-    // After these writes, the log uses full-size segments.
+    // Write enough data for the log to reach its maximum segment size before the disk fills up.
     const acknowledged = new Map(await fill(member, 100))
     await writeFile(marker, '')
     const putMore = async (): Promise<void> => {
@@ -84,7 +84,7 @@ describe('a member with a full disk', () => {
     return { member, acknowledged, makeSpace: () => rm(marker) }
   }
 
-  test('reports the error, serves reads and recovers when space is freed', async () => {
+  test('keeps serving reads and recovers when space is freed', async () => {
     await using cluster = await startCluster({ size: 1 })
     const { member, acknowledged, makeSpace } = await fillDisk(cluster)
     await member.logged(({ level, msg }) => level === 'error' && msg.includes('the disk is full'))
@@ -107,14 +107,14 @@ describe('a member with a full disk', () => {
   })
 })
 
-test('a background fsync failure stops the member and reports the file, without data loss', async () => {
+test('a background fsync failure stops the member without data loss', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   const fixture = new URL('failing-sync.fixture.js', import.meta.url).href
   await member.kill()
   await member.restart({ through: ['env', `NODE_OPTIONS=--import=${fixture}`] })
   const acknowledged = await fill(member, 400)
-  // Fill the first file well before a checkpoint is due.
+  // Fill the first segment file, which triggers a background fsync before the next checkpoint.
   await Promise.allSettled([member.client.put('last', VALUE.repeat(30))])
   const { code, why } = await member.process.exited
   expect(code).toBe(1)
@@ -123,7 +123,7 @@ test('a background fsync failure stops the member and reports the file, without 
   await expectAllHold([member], 'key/', acknowledged)
 })
 
-test('a member stops and reports a corrupt file, and `repair` fixes it', async () => {
+test('`coracle repair` fixes a member with a corrupted state file', async () => {
   await using cluster = await startCluster({ flags: ['--snapshot-catchup-entries=5'] })
   const [damaged, other] = cluster.members as [TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)
@@ -155,7 +155,7 @@ test('a member stops and reports a corrupt file, and `repair` fixes it', async (
   await expectAllHold(cluster.members, 'key/', new Map([...acknowledged, ['key/later', '1']]))
 })
 
-test('repair reports a corrupt source member, and supports a state directory on a separate volume', async () => {
+test('`coracle repair` fails if the source member is also corrupted', async () => {
   await using cluster = await startCluster()
   const [member, damaged, sound] = cluster.members as [TestMember, TestMember, TestMember]
   const acknowledged = await fill(damaged, 100)
@@ -171,7 +171,7 @@ test('repair reports a corrupt source member, and supports a state directory on 
   await mkdir(join(disk, 'lost+found'))
 
   await expect(repair(member, damaged)).rejects.toThrow(
-    new RegExp(`the source \\S+:${damaged.plan.peerPort} .*is damaged itself`),
+    new RegExp(`the source \\S+:${damaged.plan.peerPort} .*is also corrupted`),
   )
   expect((await damaged.process.exited).why).toContain(name)
   await repair(member, sound)
@@ -181,7 +181,7 @@ test('repair reports a corrupt source member, and supports a state directory on 
   await expectAllHold([member, sound], 'key/', acknowledged)
 })
 
-test('with auth enabled and no peer certificates, repair requires the root password but no quorum', async () => {
+test('`coracle repair` requires the root password if authentication is enabled', async () => {
   await using cluster = await startCluster({ size: 2, flags: ['--bcrypt-cost=4'] })
   const [member, source] = cluster.members as [TestMember, TestMember]
   for (const name of ['root', 'guest'])

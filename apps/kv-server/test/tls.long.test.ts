@@ -106,7 +106,7 @@ describe.each(['tcp', 'grpc'])(
     const endpoints = (): string =>
       cluster.members.map(({ address }) => `https://${address}`).join(',')
 
-    test('serve clients with a CA-signed certificate and forward requests to each other', async () => {
+    test('replicate a write from a client with a valid certificate', async () => {
       const [a, b] = cluster.members
       await a?.client.put('key', 'value')
       expect(await listTexts(b!.client, 'key')).toEqual(new Map([['key', 'value']]))
@@ -158,11 +158,11 @@ describe.each(['tcp', 'grpc'])(
       async () => {
         const other = stranger.issue({ commonName: 'root', hosts: [] })
         const impatient = ['--dial-timeout=500ms', '--command-timeout=1s', 'get', 'key']
-        const ask = (flags: readonly string[]): Promise<string> =>
+        const callApi = (flags: readonly string[]): Promise<string> =>
           etcdctl(endpoints(), [...flags, ...impatient])
-        await expect(ask([`--cacert=${authority.caFile}`])).rejects.toThrow(GAVE_UP)
-        await expect(ask(by(other))).rejects.toThrow(GAVE_UP)
-        await expect(ask(by(client, stranger))).rejects.toThrow(GAVE_UP)
+        await expect(callApi([`--cacert=${authority.caFile}`])).rejects.toThrow(GAVE_UP)
+        await expect(callApi(by(other))).rejects.toThrow(GAVE_UP)
+        await expect(callApi(by(client, stranger))).rejects.toThrow(GAVE_UP)
         await expect(etcdctl(endpoints().replaceAll('https', 'http'), impatient)).rejects.toThrow(
           GAVE_UP,
         )
@@ -185,7 +185,7 @@ async function startOne(
   return { cluster, member: cluster.members[0] as TestMember }
 }
 
-/** The serial number of the server certificate; null if the connection fails. */
+/** Returns the fingerprint of the server's certificate, or null if the connection fails. */
 async function shownAt({ address }: TestMember): Promise<string | null> {
   const [host = '', port] = address.split(':')
   const socket = connect({ host, port: Number(port), ca: authority.ca, rejectUnauthorized: false })
@@ -243,7 +243,7 @@ describe('certificates on disk', () => {
   test.each([
     ['missing', '/nowhere.pem', /^\/nowhere\.pem cannot be read: ENOENT/],
     ['no certificates', null, /contains no certificate; see --cert-file/],
-  ])('fail startup with a one-line error and exit code 1 if they are %s', async (_, path, why) => {
+  ])('cause a startup error if they are invalid (%s)', async (_, path, why) => {
     const { keyFile } = authority.issue({ as: 'bad' })
     const certFile = path ?? authority.write('empty.pem', 'nothing')
     await using cluster = await createCluster({
@@ -257,7 +257,7 @@ describe('certificates on disk', () => {
 })
 
 describe('TLS clients', () => {
-  test('can use separate listeners from plaintext clients, and separate HTTP and gRPC ports', async () => {
+  test('can connect while another port serves plaintext', async () => {
     const { certFile, keyFile } = authority.issue({ as: 'mixed' })
     const [plain = 0, http = 0] = await freePorts(2)
     await using cluster = await startCluster({
@@ -324,7 +324,7 @@ describe('TLS clients', () => {
   })
 })
 
-test('rejects only revoked client certificates, even if the CRL has expired', async () => {
+test('keeps using a CRL after it expires', async () => {
   const lost = authority.issue({ commonName: 'lost', hosts: [] })
   const kept = authority.issue({ commonName: 'kept', hosts: [] })
   const old = { nextUpdate: new Date(Date.now() - 3_600_000) }
@@ -334,17 +334,17 @@ test('rejects only revoked client certificates, even if the CRL has expired', as
     { tls: { ca: authority.ca, cert: kept.cert, key: kept.key } },
   )
   await using _ = cluster
-  const ask = (files: Files): Promise<Answer> =>
+  const callApi = (files: Files): Promise<Answer> =>
     get(`https://${member.address}/health`, { ...files, ca: authority.ca })
-  expect(await ask(lost)).toMatchObject({ status: 200 })
+  expect(await callApi(lost)).toMatchObject({ status: 200 })
   await member.logged(({ msg }) => msg.startsWith(`revocation list ${list} expired at `))
   authority.revoke('revoked.pem', [lost], old)
   await member.logged(({ msg }) => msg === 'reloaded certificates')
-  await expect(ask(lost)).rejects.toThrow(HUNG_UP)
-  expect(await ask(kept)).toMatchObject({ status: 200 })
+  await expect(callApi(lost)).rejects.toThrow(HUNG_UP)
+  expect(await callApi(kept)).toMatchObject({ status: 200 })
 })
 
-test('a member whose certificate has no allowed common name is rejected', async () => {
+test('rejects a peer whose certificate common name is not allowed', async () => {
   const good = authority.issue({ commonName: 'member' })
   const bad = authority.issue({ commonName: 'other' })
   await using cluster = await startCluster({
@@ -353,7 +353,7 @@ test('a member whose certificate has no allowed common name is rejected', async 
   })
   const [first, , third] = cluster.members as [TestMember, TestMember, TestMember]
   await third.kill()
-  await expectRefused(first, third, peerFlags(bad), 'common name "other" is not allowed')
+  await expectRejected(first, third, peerFlags(bad), 'common name "other" is not allowed')
   await third.restart()
   await third.client.put('back', '1')
 })
@@ -370,10 +370,10 @@ test.each(['tcp', 'grpc'])(
     const [first, , third] = cluster.members as [TestMember, TestMember, TestMember]
     await third.kill()
     const why = `the certificate of ${named(strange)} was not signed by a CA in ${authority.caFile}`
-    await expectRefused(first, third, peerFlags(strange), why)
+    await expectRejected(first, third, peerFlags(strange), why)
     const distrusting = [...peerFlags(good), `--peer-trusted-ca-file=${stranger.caFile}`]
     const hungUp = `connection closed during the handshake: the remote side may not trust the certificate in ${good.certFile}`
-    await expectRefused(first, third, distrusting, hungUp)
+    await expectRejected(first, third, distrusting, hungUp)
   },
 )
 
@@ -490,7 +490,10 @@ test('enables peer TLS with a rolling restart and no downtime', async () => {
   await expectAllHold(members, 'with/', wanted)
 })
 
-/** Retries until the change succeeds: its outcome is unknown if the leader changes. */
+/**
+ * Updates a member's peer URL. Retries until the member list shows it, because a leader change can
+ * interrupt the request.
+ */
 async function moveTo(url: string, { plan }: TestMember, asked: TestMember): Promise<void> {
   using admin = adminOf(asked.address)
   await until(`${plan.name} is to be found at ${url}`, async () => {
@@ -503,14 +506,15 @@ async function moveTo(url: string, { plan }: TestMember, asked: TestMember): Pro
 }
 
 /** Restarts a member with the given flags and expects its peers to reject it. */
-async function expectRefused(
+async function expectRejected(
   by: TestMember,
   member: TestMember,
   flags: readonly string[],
   why: string,
 ): Promise<void> {
   const restarted = member.restart({ flags }).catch(() => {})
-  // Connections reset by the killed process are also logged as rejected, but without an address.
+  // Match on the remote address too. Connections from the previously killed process produce the
+  // same log message, but without an address.
   await by.logged(
     ({ msg, fields: { why: said, remote } }) =>
       msg === 'connection refused' &&

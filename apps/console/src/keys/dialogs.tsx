@@ -25,7 +25,7 @@ export function DeleteKeyDialog({ name, pair: { modRevision, value } }: { name: 
   )
 }
 
-export function PutBackDialog({
+export function RestoreVersionDialog({
   name,
   version,
   current,
@@ -37,8 +37,8 @@ export function PutBackDialog({
   const put = { key: name, value: version.value, modRevision: current?.modRevision ?? 0 }
   return (
     <Dialog
-      title={`Put back the value of revision ${version.modRevision}?`}
-      confirm="Put back"
+      title={`Restore the value from revision ${version.modRevision}?`}
+      confirm="Restore"
       action={() => request('put', put)}
     >
       <p class="key">{name}</p>
@@ -63,9 +63,9 @@ export function DeletePrefixDialog({ prefix }: { prefix: Key }) {
       <Loaded query={query}>
         {(preview) => (
           <>
-            <Touched {...preview} />
+            <AffectedKeys {...preview} />
             <p class="muted">
-              They can be put back from revision {revision} until it is compacted.
+              They can be restored from revision {revision} until it is compacted.
             </p>
           </>
         )}
@@ -81,8 +81,8 @@ export function RestoreDialog(props: { prefix: Key; revision: number }) {
   const count = query.data?.count ?? 0
   return (
     <Dialog
-      title="Put back deleted keys?"
-      confirm={`Put back ${counted(count, 'key')}`}
+      title="Restore deleted keys?"
+      confirm={`Restore ${counted(count, 'key')}`}
       action={count > 0 ? () => request('restore', { prefix, revision }) : null}
     >
       <p class="key">{prefix || 'All keys'}</p>
@@ -97,15 +97,15 @@ export function RestoreDialog(props: { prefix: Key; revision: number }) {
           onInput={(event) => setRevision(Number(event.currentTarget.value))}
         />
       </label>
-      <Loaded query={query}>{(preview) => <Touched {...preview} />}</Loaded>
+      <Loaded query={query}>{(preview) => <AffectedKeys {...preview} />}</Loaded>
       <p class="muted">
-        Keys that exist now stay as they are. The others return without their leases.
+        Existing keys are not changed. Deleted keys are restored without their leases.
       </p>
     </Dialog>
   )
 }
 
-function Touched({ keys, count }: Preview) {
+function AffectedKeys({ keys, count }: Preview) {
   const rest = count > keys.length ? [`… and ${number(count - keys.length)} more`] : []
   return (
     <pre class="listing" tabIndex={0}>

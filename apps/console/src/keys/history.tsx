@@ -7,7 +7,7 @@ import { keysHref, route } from '../data/route.ts'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Choice } from '../parts/layout.tsx'
 import { Empty, Loaded } from '../parts/states.tsx'
-import { PutBackDialog } from './dialogs.tsx'
+import { RestoreVersionDialog } from './dialogs.tsx'
 import { Difference } from './difference.tsx'
 import { Value } from './value.tsx'
 
@@ -95,7 +95,7 @@ function Selected({ revision, ...props }: Props & { revision: number }) {
     if (version.readAt === null)
       return (
         <Empty icon="value" title={`Deleted at revision ${version.revision}`}>
-          Choose an earlier version to put it back.
+          Choose an earlier version to restore the key.
         </Empty>
       )
     return <Change {...props} readAt={version.readAt} previous={previous} />
@@ -135,9 +135,9 @@ function Change({
                 {pair.modRevision !== current?.modRevision && (
                   <WriteButton
                     kind="small"
-                    dialog={<PutBackDialog name={name} version={pair} current={current} />}
+                    dialog={<RestoreVersionDialog name={name} version={pair} current={current} />}
                   >
-                    Put back
+                    Restore
                   </WriteButton>
                 )}
               </div>

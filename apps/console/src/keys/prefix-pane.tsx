@@ -72,8 +72,8 @@ function Changes() {
 function Deletions({ prefix }: { prefix: Key }) {
   const unsupported = (
     <Empty icon="note" title="etcd does not list deleted keys">
-      <p>If you know a revision at which they existed, they can be put back.</p>
-      <WriteButton dialog={<RestoreDialog prefix={prefix} revision={0} />}>Put back</WriteButton>
+      <p>If you know a revision at which they existed, they can be restored.</p>
+      <WriteButton dialog={<RestoreDialog prefix={prefix} revision={0} />}>Restore</WriteButton>
     </Empty>
   )
   return (
@@ -85,7 +85,7 @@ function Deletions({ prefix }: { prefix: Key }) {
           </Empty>
         ) : (
           <>
-            {deletions.length > 1 && <PutBackAll prefix={prefix} deletions={deletions} />}
+            {deletions.length > 1 && <RestoreAll prefix={prefix} deletions={deletions} />}
             <Table texts={['Deleted']} numbers={['Keys', 'Revision', 'Action']}>
               {deletions.map((deletion) => (
                 <DeletionRow key={deletion.revision} {...deletion} />
@@ -102,13 +102,13 @@ function Deletions({ prefix }: { prefix: Key }) {
  * A button that undoes several deletions at once. Kubernetes and most scripts delete keys one by
  * one, so each key is listed as a separate deletion.
  */
-function PutBackAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
+function RestoreAll({ prefix, deletions }: { prefix: Key; deletions: readonly Deletion[] }) {
   const oldest = Math.min(...deletions.map(({ revision }) => revision))
   return (
     <div class="row spread padded">
       <p class="muted">The last {deletions.length} deletions</p>
       <WriteButton kind="small" dialog={<RestoreDialog prefix={prefix} revision={oldest - 1} />}>
-        Put back all
+        Restore all
       </WriteButton>
     </div>
   )
@@ -133,7 +133,7 @@ function DeletionRow({ prefix, count, revision }: Deletion) {
             kind="small"
             dialog={<RestoreDialog prefix={prefix} revision={revision - 1} />}
           >
-            Put back
+            Restore
           </WriteButton>
         )}
       </td>

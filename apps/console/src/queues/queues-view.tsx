@@ -1,7 +1,7 @@
 import type { Jobs, Key, Queue } from '../api.ts'
 import { duration, number } from '../data/format.ts'
 import { hrefOf, route } from '../data/route.ts'
-import { Frame, Obstacle } from '../database/frame.tsx'
+import { Frame, ReadOnlyNotice } from '../database/frame.tsx'
 import { Pager, usePages } from '../database/pages.tsx'
 import { WriteButton } from '../parts/dialog.tsx'
 import { Card, Fact } from '../parts/layout.tsx'
@@ -22,7 +22,7 @@ export function QueuesView() {
     <Frame
       view="queues"
       title="Queues"
-      about="Jobs that wait, run or have failed"
+      about="Waiting, running and failed jobs"
       list={({ queues }) => queues}
       summarize={({ waiting, running, dead }) => (
         <>
@@ -30,7 +30,7 @@ export function QueuesView() {
           <span class="muted number">{number(waiting + running)}</span>
         </>
       )}
-      none="A queue is stored once it has had a job."
+      none="A queue appears here after its first job is added."
     >
       {(queue, database, { obstacle }) => (
         <QueuePane database={database} queue={queue} state={state} obstacle={obstacle} />
@@ -54,7 +54,7 @@ function QueuePane(props: { database: Key; queue: Queue; state: State; obstacle:
   )
   return (
     <>
-      <Obstacle reason={obstacle} />
+      <ReadOnlyNotice reason={obstacle} />
       <dl class="figures">
         {ORDER.map((each) => (
           <Fact label={STATES[each].title} note={STATES[each].note}>
@@ -81,7 +81,7 @@ function QueuePane(props: { database: Key; queue: Queue; state: State; obstacle:
             <>
               {jobs.length > 0 ? (
                 <JobList
-                  key={pages.trail.length}
+                  key={pages.cursors.length}
                   target={target}
                   state={state}
                   jobs={jobs}
@@ -104,13 +104,16 @@ function Oldest({ oldest }: { oldest: Jobs['oldest'] | undefined }) {
     return (
       <Fact
         label="Oldest waiting"
-        note={oldest ? `the next is due in ${duration(-oldest.ageMs)}` : ''}
+        note={oldest ? `next job due in ${duration(-oldest.ageMs)}` : ''}
       >
         –
       </Fact>
     )
   return (
-    <Fact label="Oldest waiting" note={oldest.isExact ? 'since it was due' : 'of the first groups'}>
+    <Fact
+      label="Oldest waiting"
+      note={oldest.isExact ? 'since it was due' : 'not all groups were checked'}
+    >
       {duration(oldest.ageMs)}
     </Fact>
   )

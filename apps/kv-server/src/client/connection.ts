@@ -8,7 +8,7 @@ import {
   type User,
 } from '@coracle/etcd-client'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { askLogin } from '../base/terminal/login.ts'
+import { promptLogin } from '../base/terminal/login.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
 import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
@@ -33,7 +33,9 @@ export interface ConnectionFlags {
 }
 
 const LOCAL: readonly string[] = ['127.0.0.1:2379']
-/** Servers reject more frequent pings. etcd's client has the same minimum. */
+/**
+ * The minimum keepalive interval, the same as in etcd's client. Servers reject more frequent pings.
+ */
 const MIN_KEEPALIVE_MS = 10_000
 
 export function addConnectionFlags(command: Command): Command {
@@ -97,7 +99,7 @@ export function openClient(options: EtcdClientOptions): EtcdClient {
 function addEndpoints(text: string, before: readonly string[]): readonly string[] {
   // Ignore empty items, because script-generated lists often have a trailing comma.
   const endpoints = text.split(',').filter((endpoint) => endpoint.trim() !== '')
-  if (endpoints.length === 0) throw new InvalidArgumentError('It must name a member.')
+  if (endpoints.length === 0) throw new InvalidArgumentError('At least one endpoint is required.')
   return [...(before === LOCAL ? [] : before), ...endpoints]
 }
 
@@ -122,7 +124,7 @@ async function readUser(
   if (!user) return undefined
   if (password) return { name: user, password }
   const colon = user.indexOf(':')
-  if (colon < 0) return await askLogin(user, () => openClient(options))
+  if (colon < 0) return await promptLogin(user, () => openClient(options))
   return { name: user.slice(0, colon), password: user.slice(colon + 1) }
 }
 

@@ -8,7 +8,7 @@ import type { ClientCommand } from './client-command.ts'
 import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
 import { ignoring } from './failure.ts'
 import { fieldLines, type Style } from './formats.ts'
-import { printError, printIfRead } from './output.ts'
+import { printError, printIgnoringEpipe } from './output.ts'
 
 /** Field names and order match etcdctl's JSON output. */
 interface Health {
@@ -26,7 +26,7 @@ export const health: ClientCommand<ClusterFlag> = {
   async run(context) {
     const all = (await queryEach(context, fetchAlarms)).map(toHealth)
     const unhealthy = all.filter((each) => !each.health)
-    await printIfRead(formatHealth(all, context.flags))
+    await printIgnoringEpipe(formatHealth(all, context.flags))
     if (context.flags.writeOut === 'simple')
       for (const { endpoint, error } of unhealthy)
         printError(`${endpoint} is unhealthy: failed to commit proposal: ${error}`)
@@ -38,8 +38,8 @@ export const health: ClientCommand<ClusterFlag> = {
 }
 
 async function fetchAlarms(member: EtcdClient): Promise<readonly string[]> {
-  // Ignore permission errors so that any user can run the check. Listing alarms still verifies the
-  // quorum.
+  // Ignore "permission denied", so that any user can run the health check. The alarm request below
+  // still fails if there is no quorum.
   await member.get('health').catch(ignoring(permissionDenied))
   return (await member.alarms.list()).map(({ type }) => type)
 }

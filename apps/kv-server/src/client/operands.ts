@@ -9,8 +9,8 @@ export interface RangeFlags {
 }
 
 /**
- * A lock or election name split at the last `/`, because `coordination` names cannot contain
- * slashes.
+ * A lock or election path, split at the last `/` into a key prefix and a name. The coordination
+ * library does not allow slashes in names.
  */
 export interface QueueName {
   readonly prefix: string
@@ -22,26 +22,28 @@ export function parseKeys(
   { prefix, fromKey }: RangeFlags,
 ): Keys {
   if ([prefix, fromKey, end !== undefined].filter(Boolean).length > 1)
-    throw new UsageError('--prefix, --from-key and a second key exclude each other')
+    throw new UsageError('--prefix, --from-key and a second key are mutually exclusive')
   if (prefix) return { prefix: key }
   if (fromKey) return { from: key }
-  // Reject an empty key, so that an unset shell variable cannot select every key before range_end.
+  // Reject an empty start key. If `$KEY` is unset, `del "$KEY" z` would otherwise delete every key
+  // before `z`.
   if (key.length === 0) throw new UsageError('the key is empty; "" --prefix selects all keys')
   return end === undefined ? key : { from: key, to: end }
 }
 
 export function parseId(what: 'lease' | 'member', text = ''): Int64 {
   if (/^[\da-f]{1,16}$/i.test(text)) return fromBigInt(BigInt(`0x${text}`))
-  throw new UsageError(`"${text}" is no ${what} ID, which has up to 16 hexadecimal digits`)
+  throw new UsageError(`"${text}" is not a valid ${what} ID (up to 16 hexadecimal digits)`)
 }
 
-export function parseWhole(what: string, text = ''): number {
+export function parseInteger(what: string, text = ''): number {
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)
   throw new UsageError(`the ${what} must be a whole number, not "${text}"`)
 }
 
 /**
- * Validates a user or role name. etcd reports an empty name with a misleading authentication error.
+ * Rejects an empty user or role name. The server would respond with a misleading authentication
+ * error.
  */
 export function parseName(text = ''): string {
   if (text === '') throw new UsageError('the name of a user or role must not be empty')

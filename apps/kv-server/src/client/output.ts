@@ -8,8 +8,8 @@ const BATCH_BYTES = 64 * 1024
 const NEWLINE = Buffer.from('\n')
 
 /**
- * Resolves once all lines are flushed. This applies backpressure and prevents truncated output on
- * exit.
+ * Prints lines to stdout and waits until they are flushed. Waiting provides backpressure and
+ * prevents truncated output on exit.
  */
 export async function print(lines: Iterable<Bytes>): Promise<void> {
   let batch: Uint8Array[] = []
@@ -27,7 +27,7 @@ export async function print(lines: Iterable<Bytes>): Promise<void> {
 }
 
 /** Like `print`, but ignores EPIPE so that the command can finish and return its exit code. */
-export async function printIfRead(lines: Iterable<Bytes>): Promise<void> {
+export async function printIgnoringEpipe(lines: Iterable<Bytes>): Promise<void> {
   await print(lines).catch((error: unknown) => {
     if (!isBrokenPipe(error)) throw error
   })

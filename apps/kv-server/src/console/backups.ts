@@ -1,7 +1,7 @@
 /**
- * Snapshot downloads. Browsers stream to disk only from a plain link, which cannot carry the auth
- * token. The UI therefore starts the backup with an authenticated request and receives a single-use
- * URL.
+ * Snapshot downloads. A browser streams a download to disk only when following a link, and a link
+ * cannot send the auth header. The UI therefore first makes an authenticated request, which returns
+ * a single-use download URL.
  */
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
@@ -9,7 +9,7 @@ import { SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
 import { verifySnapshot } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import type { SnapshotResponse } from '@coracle/etcd-protocol/wire'
-import { refuse, type Response } from './http.ts'
+import { sendError, type Response } from './http.ts'
 import { ConsoleError } from './operations/failure.ts'
 import type { Caller } from './operations/operation.ts'
 
@@ -29,8 +29,8 @@ export class Backups {
   async start({ etcd, options }: Caller): Promise<{ url: string }> {
     const stop = new AbortController()
     const snapshot = etcd.raw.stream(SNAPSHOT, {}, { ...options, signal: stop.signal })
-    const pieces = snapshot[Symbol.asyncIterator]()
-    const first = await pieces.next()
+    const chunks = snapshot[Symbol.asyncIterator]()
+    const first = await chunks.next()
     if (first.done) throw new ConsoleError('unavailable', 'The member returned no snapshot.')
     const url = `backup/${randomUUID()}`
     if (this.#links.size >= MAX_LINKS) {
@@ -45,7 +45,7 @@ export class Backups {
     }, LINK_MS)
     expiry.unref()
     async function* all(): AsyncIterable<SnapshotResponse> {
-      for (let next = first; !next.done; next = await pieces.next()) yield next.value
+      for (let next = first; !next.done; next = await chunks.next()) yield next.value
     }
     const { blob, remaining_bytes } = first.value
     this.#links.set(url, {
@@ -56,13 +56,15 @@ export class Backups {
   }
 
   /**
-   * Streams a snapshot, and aborts the response on failure so that the browser discards the file.
-   * `Content-Length` is needed to detect truncation behind an HTTP/1.0 proxy (nginx's default),
-   * where every response ends by closing the connection.
+   * Streams a snapshot to the browser. On failure, aborts the response so that the browser discards
+   * the partial file.
+   *
+   * Sends `Content-Length`, because otherwise a truncated download would look complete behind an
+   * HTTP/1.0 proxy (nginx's default).
    */
   async download(url: string, response: Response): Promise<void> {
     const backup = this.#links.get(url)
-    if (backup === undefined) return refuse(response, 404, 'this link was used, or has expired')
+    if (backup === undefined) return sendError(response, 404, 'this link was used, or has expired')
     this.#links.delete(url)
     const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')
     response.writeHead(200, {

@@ -6,8 +6,8 @@ import { checkCaller, checkName, checkOrigin, readRequest } from './admission.ts
 import { Backups } from './backups.ts'
 import { streamChanges } from './changes.ts'
 import { sendFile } from './files.ts'
-import type { ClusterClients } from './health/survey.ts'
-import { JSON_TYPE, refuse, type Request, type Response, send } from './http.ts'
+import type { ClusterClients } from './health/poll.ts'
+import { JSON_TYPE, sendError, type Request, type Response, send } from './http.ts'
 import { activity, writers } from './operations/activity.ts'
 import { clusterOperations } from './operations/cluster.ts'
 import { toFailure, HTTP_STATUS } from './operations/failure.ts'
@@ -24,7 +24,7 @@ import { userOperations } from './operations/users.ts'
 interface Target {
   readonly etcd: EtcdClient
   readonly connect: Connect
-  /** The size of the largest put to forward to the cluster. */
+  /** The size limit for write requests that the console forwards to the cluster. */
   readonly maxRequestBytes: number
   /** Per-member clients. Required if the target may be an etcd cluster. */
   readonly clients?: ClusterClients
@@ -89,7 +89,7 @@ export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }:
   async function serve(path: string, request: Request, response: Response): Promise<void> {
     if (path.startsWith('api/')) return operate(path.slice('api/'.length), request, response)
     if (request.method !== 'GET' && request.method !== 'HEAD')
-      return refuse(response, 405, 'Method Not Allowed')
+      return sendError(response, 405, 'Method Not Allowed')
     if (path.startsWith('backup/')) return backups.download(path, response)
     return sendFile(path || 'index.html', request, response)
   }
@@ -112,7 +112,7 @@ export function consoleRoutes({ etcd, connect, maxRequestBytes, clients, user }:
 function toCallOptions(request: Request, response: Response): Caller['options'] {
   const token = request.headers['x-etcd-token']
   const gone = new AbortController()
-  // Many concurrent RPCs share this signal.
+  // Disable the listener limit, because many concurrent RPCs share this signal.
   setMaxListeners(0, gone.signal)
   if (response.destroyed) gone.abort()
   else response.once('close', () => gone.abort())

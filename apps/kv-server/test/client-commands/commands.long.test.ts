@@ -58,10 +58,14 @@ async function outputOf(line: string, input?: string | Uint8Array): Promise<stri
 }
 
 function startAtTerminal(line: string): Program {
-  return startProgram('script', ['-qec', line, join(temporaryFolder(), 'typescript')], variables())
+  return startProgram(
+    'script',
+    ['-qec', line, join(temporaryDirectory(), 'typescript')],
+    variables(),
+  )
 }
 
-function temporaryFolder(): string {
+function temporaryDirectory(): string {
   const folder = mkdtempSync(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   return folder
@@ -71,7 +75,7 @@ function failure(code: number, text: string): object {
   return { code, stderr: expect.stringContaining(text) }
 }
 
-test('put, get and del', async () => {
+test('put, get and del write, read and delete keys', async () => {
   await server.client.put('ab', '1')
   expect(await outputOf('put -- a -1')).toBe('OK\n')
   expect(await outputOf('put --prev-kv a 2')).toBe('OK\na\n-1\n')
@@ -80,7 +84,7 @@ test('put, get and del', async () => {
   expect(await outputOf('get a --from-key --count-only')).toBe('1\n')
 })
 
-test('pipes a megabyte of binary data and tolerates a closed output pipe', async () => {
+test('reads and writes 1 MiB of binary data through pipes', async () => {
   const value = Buffer.from(Array.from({ length: 1 << 20 }, (_, i) => i % 256))
   await outputOf('put big', value)
   expect((await outputOf('get big --print-value-only')) === `${value.toString('latin1')}\n`).toBe(
@@ -107,7 +111,7 @@ test
     'del none -w json',
     'member list',
     'member list -w json',
-  ])('%s matches etcdctl output', async (line) => {
+  ])('the output of "%s" matches etcdctl', async (line) => {
   await server.client.put('b', '')
   await server.client.put('a', Buffer.from('ff1b220ac3a9', 'hex'), {
     lease: await server.client.leases.grant(600),
@@ -118,15 +122,15 @@ test
 
 test.each([
   ['get a --prefx', 'did you mean --prefix?'],
-  ['del a b --prefix', 'exclude each other'],
+  ['del a b --prefix', 'mutually exclusive'],
   ['put a', 'put needs a value'],
-  ['member remove infra1', 'is no member ID'],
+  ['member remove infra1', 'is not a valid member ID'],
   ['get a --endpoints=ftp://127.0.0.1', 'is none of host:port'],
-])('%s is a usage error', async (line, text) => {
+])('"%s" fails with a usage error', async (line, text) => {
   expect(await run(line)).toMatchObject(failure(2, text))
 })
 
-test('reports the endpoints tried and how to start a server if none is reachable', async () => {
+test('explains how to start a server if no endpoint is reachable', async () => {
   const [port] = await freePorts(1)
   const ended = await run(`put a 1 --endpoints=127.0.0.1:${port} --command-timeout=200ms`)
   expect(ended).toMatchObject(failure(1, `127.0.0.1:${port}`))
@@ -162,7 +166,7 @@ test('authenticates with certificates and passwords', async () => {
   )
 })
 
-test('watch prints changes, runs a program for each, and reports a compaction', async () => {
+test('watch prints each event and runs the given program for it', async () => {
   const { revision } = await server.client.put('a', '1')
   const watch = start(
     `watch a --rev ${revision} --prev-kv --`,
@@ -175,11 +179,11 @@ test('watch prints changes, runs a program for each, and reports a compaction', 
   expect(await watch.printed('""\n')).toBe('PUT\na\n1\n"1"\nDELETE\na\n1\na\n\n""\n')
   await server.client.compact(revision + 1)
   expect(await run(`watch a --rev ${revision}`)).toMatchObject(
-    failure(1, `is left is ${revision + 1}`),
+    failure(1, `oldest available revision is ${revision + 1}`),
   )
 })
 
-test('watch prints the resume revision if a value is too large to pass to the child process', async () => {
+test('watch reports an error if a value is too large for an environment variable', async () => {
   const { revision } = await server.client.put('a', 'x'.repeat(1_400_000))
   const { ended } = start(`watch a --rev ${revision} --`, process.execPath, '-e', '')
   expect((await ended).stderr).toMatch(new RegExp(`too long.*--rev=${revision} resumes`))
@@ -188,7 +192,7 @@ test('watch prints the resume revision if a value is too large to pass to the ch
 describe('lock', () => {
   const count = async () => (await server.client.range({ prefix: '/x/a/' })).count
 
-  test('holds the lock until interrupted, or runs a command with the fencing token and returns its exit code', async () => {
+  test('runs the command after the previous holder releases the lock', async () => {
     const first = start('lock /x/a --ttl 600')
     await first.printed('/x/a/')
     const second = start(
@@ -257,32 +261,29 @@ describe('lock', () => {
     expect(await holder.ended).toMatchObject({ code: 1, stdout: expect.stringContaining('ended') })
   })
 
-  test.runIf(hasTerminals())(
-    'keeps the script attached to the terminal and still terminates its subprocesses',
-    async () => {
-      const script = `: </dev/tty && ${SCRIPT}`
-      const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
-      const log = join(temporaryFolder(), 'typescript')
-      const terminal = startProgram('script', ['-qec', line, log], variables())
-      await terminal.printed('runs')
-      await server.client.delete({ prefix: '/x/a/' })
-      expect(await terminal.printed('is lost')).toContain('ended')
-    },
-  )
+  test.runIf(hasTerminals())('terminates descendant processes when run on a terminal', async () => {
+    const script = `: </dev/tty && ${SCRIPT}`
+    const line = `${process.execPath} ${builtProgram('main')} lock /x/a -- sh -c '${script}'; read _`
+    const log = join(temporaryDirectory(), 'typescript')
+    const terminal = startProgram('script', ['-qec', line, log], variables())
+    await terminal.printed('runs')
+    await server.client.delete({ prefix: '/x/a/' })
+    expect(await terminal.printed('is lost')).toContain('ended')
+  })
 
   test('terminates the child if the lock process is killed', async () => {
     const traps = 'trap "echo passed on" INT; trap "echo ended; exit" TERM'
     const holder = start('lock /x/a -- sh -c', `${traps}; echo runs; while :; do sleep 0.05; done`)
     await holder.printed('runs')
-    // Wait until a signal is forwarded to the child. By then the watchdog process, which starts
-    // just after the child, is also running.
+    // Make sure that the watchdog process is running before sending SIGKILL. Signal forwarding is
+    // set up after the watchdog, so wait for a forwarded signal.
     holder.child.kill('SIGINT')
     await holder.printed('passed on')
     holder.child.kill('SIGKILL')
     expect((await holder.ended).stdout).toContain('ended')
   })
 
-  test('holds the lock until descendants exit if the script traps SIGTERM', async () => {
+  test('holds the lock after SIGTERM until all descendant processes exit', async () => {
     const cleanUp = 'sleep 0.5; kill -0 $0 && echo still held; exit'
     const step = `sh -c 'trap "${cleanUp}" TERM; echo runs; while :; do sleep 0.05; done' $PPID`
     const holder = start('lock /x/a -- sh -c', `trap 'exit 3' TERM; ${step} & wait`)
@@ -314,76 +315,83 @@ test.each([
 )
 
 describe('snapshot save', () => {
-  const isWhole = (bytes: Buffer): boolean =>
+  const isIntact = (bytes: Buffer): boolean =>
     createHash('sha256').update(bytes.subarray(0, -32)).digest().equals(bytes.subarray(-32))
 
   test('follows and preserves symlinks, including dangling ones', async () => {
-    const folder = temporaryFolder()
+    const folder = temporaryDirectory()
     symlinkSync('backup.db', join(folder, 'today'))
     symlinkSync(join(folder, 'today'), join(folder, 'latest'))
     for (const _ of ['new', 'replaced']) await outputOf(`snapshot save ${join(folder, 'latest')}`)
-    expect(isWhole(readFileSync(join(folder, 'backup.db')))).toBe(true)
+    expect(isIntact(readFileSync(join(folder, 'backup.db')))).toBe(true)
     expect(readlinkSync(join(folder, 'today'))).toBe('backup.db')
     expect(readdirSync(folder).toSorted()).toEqual(['backup.db', 'latest', 'today'])
   })
 
   test('streams to a named pipe through a symlink', async () => {
-    const [pipe, link] = ['pipe', 'link'].map((name) => join(temporaryFolder(), name))
+    const [pipe, link] = ['pipe', 'link'].map((name) => join(temporaryDirectory(), name))
     execFileSync('mkfifo', [pipe!])
     symlinkSync(pipe!, link!)
     const [bytes] = await Promise.all([readFile(pipe!), outputOf(`snapshot save ${link}`)])
-    expect(isWhole(bytes)).toBe(true)
+    expect(isIntact(bytes)).toBe(true)
     expect(statSync(link!).isFIFO()).toBe(true)
   })
 
   test.runIf(process.platform === 'linux')(
     'writes only snapshot data when saving to stdout',
     async () => {
-      const link = join(temporaryFolder(), 'stdout')
+      const link = join(temporaryDirectory(), 'stdout')
       symlinkSync('/proc/self/fd/1', link)
-      expect(isWhole(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
+      expect(isIntact(Buffer.from(await outputOf(`snapshot save ${link}`), 'latin1'))).toBe(true)
       const { child, ended } = start(`snapshot save ${link}`)
       child.stdout.destroy()
-      expect(await ended).toMatchObject(failure(1, 'got no whole snapshot'))
+      expect(await ended).toMatchObject(failure(1, 'is incomplete'))
     },
   )
 })
 
-test('manages members, saves snapshots and reports quorum loss', { timeout: 120_000 }, async () => {
-  await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
-  const [first, second] = cluster.members
-  const at = `--endpoints=${first!.address}`
-  // A slow write during startup can cause a warning for up to a minute.
-  await expect
-    .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
-    .toMatch(/ leader .*The cluster is healthy/s)
+test(
+  'the member, snapshot and status commands work against a real cluster',
+  { timeout: 120_000 },
+  async () => {
+    await using cluster = await startCluster({ size: 2, flags: ['--strict-reconfig-check=false'] })
+    const [first, second] = cluster.members
+    const at = `--endpoints=${first!.address}`
+    // Poll, because one slow disk write during startup makes `status` show a warning for up to a
+    // minute.
+    await expect
+      .poll(() => outputOf(`${at} status`), { timeout: 75_000 })
+      .toMatch(/ leader .*The cluster is healthy/s)
 
-  const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
-  const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)
-  expect(added).toMatch(new RegExp(`^ETCD_INITIAL_CLUSTER=".*new=${url}`, 'm'))
-  const id = /Member +(\w+) added as learner/.exec(added)![1]
-  expect(await run(`${at} member promote ${id}`)).toMatchObject(failure(1, 'in sync with leader'))
-  expect(await outputOf(`${at} member update ${id} --peer-urls=${moved} -w json`)).toContain(moved)
-  expect(await outputOf(`${at} member remove ${id}`)).toContain(`${id} removed from cluster`)
+    const [url, moved] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+    const added = await outputOf(`${at} member add new --learner --peer-urls=${url}`)
+    expect(added).toMatch(new RegExp(`^ETCD_INITIAL_CLUSTER=".*new=${url}`, 'm'))
+    const id = /Member +(\w+) added as learner/.exec(added)![1]
+    expect(await run(`${at} member promote ${id}`)).toMatchObject(failure(1, 'in sync with leader'))
+    expect(await outputOf(`${at} member update ${id} --peer-urls=${moved} -w json`)).toContain(
+      moved,
+    )
+    expect(await outputOf(`${at} member remove ${id}`)).toContain(`${id} removed from cluster`)
 
-  const file = join(cluster.directory, 'backup.db')
-  expect(await outputOf(`${at} snapshot save ${file}`)).toBe(`Snapshot saved at ${file}\n`)
-  expect(await outputOf(`snapshot status ${file} -w json`)).toContain('"totalKey"')
-  expect(statSync(file).mode & 0o777).toBe(0o600)
-  const saved = readFileSync(file)
+    const file = join(cluster.directory, 'backup.db')
+    expect(await outputOf(`${at} snapshot save ${file}`)).toBe(`Snapshot saved at ${file}\n`)
+    expect(await outputOf(`snapshot status ${file} -w json`)).toContain('"totalKey"')
+    expect(statSync(file).mode & 0o777).toBe(0o600)
+    const saved = readFileSync(file)
 
-  await second!.kill()
-  expect(await run(`${at} status`)).toMatchObject({
-    code: 1,
-    stdout: expect.stringMatching(/no answer.*CRITICAL/s),
-  })
-  const again = await run(
-    `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
-  )
-  expect(again).toMatchObject(failure(1, 'was not written'))
-  expect(readFileSync(file).equals(saved)).toBe(true)
-  expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
-})
+    await second!.kill()
+    expect(await run(`${at} status`)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/no response.*CRITICAL/s),
+    })
+    const again = await run(
+      `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
+    )
+    expect(again).toMatchObject(failure(1, 'was not written'))
+    expect(readFileSync(file).equals(saved)).toBe(true)
+    expect(readdirSync(cluster.directory).filter((name) => name.endsWith('.part'))).toEqual([])
+  },
+)
 
 test.each([
   ['user add root --interactive=false', 'secret \n'],
@@ -402,7 +410,7 @@ test.each([
   },
 )
 
-test('status shows the leader priority, including 0, if the member reports it', async () => {
+test('status shows a leader priority of 0', async () => {
   const location = mkdtempSync(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rmSync(location, { recursive: true }))
   await using own = await startEmbedded({

@@ -34,9 +34,9 @@ function start(line: string): Program {
 test.each([
   ['txn', '\nput half done\n', 'the transaction is incomplete'],
   ['txn', 'mod("k") >= "1"\n\n\n\n', 'mod("k") >= "1": the operator must be'],
-  ['txn', 'mod("k") = "9223372036854775808"\n\n\n\n', 'is no whole number'],
+  ['txn', 'mod("k") = "9223372036854775808"\n\n\n\n', 'is not an integer'],
   ['txn', '\nput half "done\n\n\n', 'a quote is not closed'],
-  ['txn', '\nput half "\\q"\n\n\n', 'begins no escape'],
+  ['txn', '\nput half "\\q"\n\n\n', 'invalid escape sequence'],
   ['txn', '\nput half\n\n\n', 'put needs a value'],
   ['txn', '\nget k --prefx\n\n\n', 'did you mean --prefix?'],
   ['user add half', 'one\ntwo\n', 'given passwords are different'],
@@ -48,7 +48,7 @@ test.each([
   ['user g', '', 'choose one of user add, user delete'],
   ['elect e', '', 'either a proposal or --listen'],
   ['elect -l e me', '', 'either a proposal or --listen'],
-  ['get k --endpoints=,', '', 'must name a member'],
+  ['get k --endpoints=,', '', 'At least one endpoint'],
 ])(
   'command "%s" with input %j fails with a usage error and changes nothing',
   async (line, input, text) => {
@@ -88,7 +88,7 @@ test('txn compares the lease of a key', async () => {
 })
 
 test('lease keep-alive renews until the lease is revoked', async () => {
-  // Also renew the lease here, in case the command is slow to start.
+  // Keep the lease alive from the test too, so that it does not expire while the command starts.
   await using lease = await server.client.lease(6)
   const { id } = lease
   const { printed, ended } = start(`lease keep-alive ${id.toString(16)}`)
@@ -98,7 +98,7 @@ test('lease keep-alive renews until the lease is revoked', async () => {
   expect(await ended).toMatchObject({ code: 0, stdout: expect.stringMatching(/or revoked\.\n$/) })
 })
 
-test('elect runs until signalled or leadership is lost, and --listen prints each leader', async () => {
+test('elect --listen prints each new leader', async () => {
   const listener = start('elect -l /x/e')
   const first = start('elect /x/e one')
   const one = await first.printed('one\n')
@@ -118,7 +118,7 @@ test('elect runs until signalled or leadership is lost, and --listen prints each
   expect(one).toMatch(/^\/x\/e\/[\da-f]+\none\n$/)
 })
 
-test('move-leader finds the leader, and an unreachable member does not affect other endpoints', async () => {
+test('move-leader, endpoint and defrag handle multiple endpoints', async () => {
   await using cluster = await startCluster({ listen: ['127.0.0.1:0'] })
   const leader = await cluster.leader()
   const [next, third] = cluster.members.filter((member) => member !== leader)
@@ -143,8 +143,8 @@ test('move-leader finds the leader, and an unreachable member does not affect ot
     ['endpoint status', /^Failed to get the status of endpoint/],
     ['defrag', /^Failed to defragment etcd member/],
   ] as const) {
-    // Retry, because the short timeout intended for the unreachable member may also expire for the
-    // healthy member.
+    // The short timeout makes the request to the stopped member fail quickly. Retry in case the
+    // healthy member also times out.
     const ended = await until(`${line} reaches one member`, async () => {
       const result = await runInProcess(
         toArguments(`${line} --command-timeout=300ms`, `${down},${up}`),

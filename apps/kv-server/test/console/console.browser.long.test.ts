@@ -43,7 +43,7 @@ for (const target of ['a member', 'etcd'])
       return () => Promise.all([local, etcd, real].map((each) => each[Symbol.asyncDispose]()))
     })
 
-    test('opens read-only, transfers leadership, disarms an alarm and downloads a backup', async () => {
+    test('performs maintenance operations after editing is enabled', async () => {
       const page = await open(url)
       await sees(page, '3 of 3')
       expect(await page.getByRole('button', { name: 'Make leader', disabled: false }).count()).toBe(
@@ -52,7 +52,7 @@ for (const target of ['a member', 'etcd'])
       await page.getByRole('switch').check()
       const { leader } = await etcd.status()
       await press(page, 'Make leader')
-      await confirm(page, 'Move the leader')
+      await confirm(page, 'Transfer leadership')
       await etcd.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID: 1, alarm: 1 })
       expect((await etcd.status()).leader).not.toBe(leader)
       await sees(page, 'ran out of space')
@@ -85,11 +85,11 @@ for (const target of ['a member', 'etcd'])
       await press(second, 'Save')
       await sees(second, '+ first')
       expect((await etcd.get('shared'))?.text).toBe('first')
-      await confirm(second, 'Save mine anyway')
+      await confirm(second, 'Overwrite')
       expect(await etcd.get('shared')).toMatchObject({ text: 'second', lease: lease.id })
     })
 
-    test('escapes HTML and preserves non-UTF-8 bytes in URLs and edits', async () => {
+    test('displays and edits keys that contain HTML or binary data', async () => {
       const markup = '<img src=x onerror=alert(1)>&#?%'
       const binary = Buffer.from('odd/\xff\0\\', 'latin1')
       const page = await openToEdit(`${url}#/keys?search=odd/`)
@@ -112,8 +112,8 @@ for (const target of ['a member', 'etcd'])
       const page = await openToEdit(`${url}#/keys?key=app/a&tab=history`)
       await sees(page, '- "id": 9007199254740993')
       await follow(page, `rev ${old.revision}`)
-      await press(page, 'Put back')
-      await confirm(page, 'Put back')
+      await press(page, 'Restore')
+      await confirm(page, 'Restore')
       await press(page, 'New key')
       await page.getByRole('textbox', { name: 'Key' }).fill('app/b')
       await confirm(page, 'Save')
@@ -123,9 +123,9 @@ for (const target of ['a member', 'etcd'])
       const { count, revision } = await etcd.range({ prefix: 'app/' })
       expect(count).toBe(0)
       await follow(page, 'Deleted keys')
-      await press(page, 'Put back')
+      await press(page, 'Restore')
       if (target === 'etcd') await page.getByLabel('at revision').fill(String(revision - 1))
-      await confirm(page, 'Put back 2 keys')
+      await confirm(page, 'Restore 2 keys')
       expect((await etcd.range({ prefix: 'app/' })).pairs.map(({ text }) => text)).toEqual([
         '{"id":9007199254740993}',
         '',
@@ -158,10 +158,13 @@ for (const target of ['a member', 'etcd'])
       await page.getByRole('row', { name: 'Holder worker-1' }).getByRole('link').last().click()
       await sees(page, '/services/checkout/10.0.4.17')
       await follow(page, 'Activity')
-      await sees(page, target === 'etcd' ? 'keeps no statistics' : '/registry/events/production/')
+      await sees(
+        page,
+        target === 'etcd' ? 'does not collect statistics' : '/registry/events/production/',
+      )
     })
 
-    test('shows a restricted user only the permitted prefix and range', async () => {
+    test('shows only the keys that the user is allowed to read', async () => {
       await etcd.put('/ann/mine', 'hers')
       await etcd.put('/secret', 'hidden')
       for (const name of ['root', 'ann']) {
@@ -199,8 +202,8 @@ for (const target of ['a member', 'etcd'])
       await sees(page, 'permission denied')
       await press(page, 'Cancel')
       await page.goto(`${url}#/keys?key=/secret`)
-      await sees(page, 'Your roles do not include these keys')
-      await follow(page, 'from /shard/b to before /shard/m')
+      await sees(page, 'You do not have access to these keys')
+      await follow(page, 'from /shard/b to /shard/m (exclusive)')
       await follow(page, 'c')
       await sees(page, 'shard c')
       await sees(page, /^Live$/)
@@ -208,7 +211,7 @@ for (const target of ['a member', 'etcd'])
     })
   })
 
-test('restores individually deleted keys in bulk, and shows an old version in full', async () => {
+test('restores keys from several deletions in one step', async () => {
   await using etcd = connect()
   const lines = Array.from({ length: 20 }, (_, i) => `line ${i}`).join('\n')
   for (const key of ['one/a', 'one/b', 'one/c']) await etcd.put(key, lines)
@@ -220,8 +223,8 @@ test('restores individually deleted keys in bulk, and shows an old version in fu
   await sees(page, 'line 0')
   await follow(page, 'one/')
   await follow(page, 'Deleted keys')
-  await press(page, 'Put back all')
-  await confirm(page, 'Put back 3 keys')
+  await press(page, 'Restore all')
+  await confirm(page, 'Restore 3 keys')
   expect((await etcd.range({ prefix: 'one/' })).count).toBe(3)
 })
 
@@ -300,8 +303,8 @@ describe.runIf(isInstalled('nginx'))('behind nginx with a custom host name and p
   }
   let proxy: { server: string }
   /**
-   * Browsers omit Sec-Fetch-Site for insecure, non-local hosts. Using nginx as the browser's proxy
-   * avoids a DNS lookup.
+   * Use a plain HTTP host other than localhost, so that the browser omits Sec-Fetch-Site. The host
+   * name needs no DNS entry, because nginx is configured as the browser's proxy.
    */
   const openKeys = (location: keyof typeof LOCATIONS, query = '') =>
     open(`http://console.test/${location}/console/#/keys${query}`, { proxy })
@@ -329,14 +332,17 @@ describe.runIf(isInstalled('nginx'))('behind nginx with a custom host name and p
     }
   })
 
-  test.each(['plain', 'named'] as const)('shows live updates to a key: %s', async (location) => {
-    await using etcd = connect()
-    await etcd.put('proxied', 'before')
-    const page = await openKeys(location, '?key=proxied')
-    await sees(page, 'before')
-    await etcd.put('proxied', 'afterwards')
-    await sees(page, 'afterwards')
-  })
+  test.each(['plain', 'named'] as const)(
+    'shows live updates to a key (nginx configuration: %s)',
+    async (location) => {
+      await using etcd = connect()
+      await etcd.put('proxied', 'before')
+      const page = await openKeys(location, '?key=proxied')
+      await sees(page, 'before')
+      await etcd.put('proxied', 'afterwards')
+      await sees(page, 'afterwards')
+    },
+  )
 
   test('shows why a request was rejected', async () => {
     await sees(await openKeys('filtering'), 'a proxy removes that header')
@@ -345,7 +351,7 @@ describe.runIf(isInstalled('nginx'))('behind nginx with a custom host name and p
   })
 })
 
-test('consoles on the leader and a follower report a leader crash and then recover', async () => {
+test('the console reports a leader crash and recovers after the restart', async () => {
   const leader = await cluster.leader()
   const survivor = cluster.members.find((member) => member !== leader)!
   const [ofLeader, ofSurvivor] = [await open(consoleOf(leader)), await open(consoleOf(survivor))]

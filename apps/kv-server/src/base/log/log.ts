@@ -11,7 +11,9 @@ export type Log = Logger
 
 export interface LogOptions {
   readonly level: LogLevel
-  /** An empty string selects text on a terminal and JSON otherwise. */
+  /**
+   * The log format. If empty, the logger writes text to terminals and JSON to all other outputs.
+   */
   readonly format: 'json' | 'console' | ''
   /** Each output is `default`, `stderr`, `stdout` or a file path. Default: stderr. */
   readonly outputs?: readonly string[]
@@ -25,12 +27,15 @@ export interface OpenLog {
   /** Flushes buffered lines synchronously. Call before the process exits. */
   readonly flush: () => void
   /** Prints text to terminal outputs only. */
-  readonly tell: (text: string) => void
+  readonly printHint: (text: string) => void
 }
 
 const SETTLE_MS = 1_000
 
-/** Throws a {@link UsageError} if a file is not writable. */
+/**
+ * Opens the log outputs and creates the logger. Throws a {@link UsageError} if a log file is not
+ * writable.
+ */
 export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): OpenLog {
   const targets = [...new Set(outputs.map((output) => resolveOutput(output)))]
   const streams = targets.map((target) => {
@@ -58,7 +63,7 @@ export function openLog({ level, format, outputs = ['stderr'] }: LogOptions): Op
       for (let ms = 0; writing.size > 0 && ms < SETTLE_MS; ms++) await setTimeout(1)
     },
     flush: () => streams.forEach(({ stream }) => stream.flushSync()),
-    tell(text) {
+    printHint(text) {
       for (const { stream, isTerminal } of streams) if (isTerminal) stream.write(text)
     },
   }
@@ -82,7 +87,10 @@ function isJournal(target: number | string): boolean {
   return journal === `${dev}:${ino}`
 }
 
-/** The journal strips this prefix and uses it as the line's priority (sd-daemon(3)). */
+/**
+ * Returns the syslog priority prefix for a log line, such as `<4>` for a warning. journald uses the
+ * prefix as the line's priority (sd-daemon(3)).
+ */
 function syslogPrefix(line: string): string {
   return `<${PRIORITIES[parseLine(line).level] ?? PRIORITIES['info']}>`
 }
@@ -100,7 +108,7 @@ function openOutput(target: number | string): ReturnType<typeof pino.destination
     const fd = typeof target === 'number' ? target : openSync(target, 'a', 0o600)
     // Write asynchronously, so that a slow log consumer cannot block the member.
     const stream = pino.destination({ fd, sync: false })
-    // A closed pipe must not stop the member.
+    // Ignore write errors, so that a broken log pipe does not crash the server.
     stream.on('error', () => {})
     return stream
   } catch (error) {

@@ -7,13 +7,18 @@ const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
   'utf-16be': Buffer.of(0, 0x0a),
 }
 
-/** Cached per stream, because the encoding can be detected only from the first bytes. */
+/**
+ * The detected encoding of each input stream. It is cached because detection works only at the
+ * start of a stream.
+ */
 const encodings = new WeakMap<object, Encoding>()
 
 /**
- * Reads the next line from stdin as UTF-8, without the byte order mark or line ending. Returns null
- * at EOF. Invalid UTF-8 is passed through. The remaining input is left unread, because a password
- * may be followed by a value or transaction on the same pipe.
+ * Reads one line from stdin and returns it as UTF-8, without the byte order mark or line ending.
+ * Returns null at EOF. Invalid UTF-8 is returned unchanged.
+ *
+ * Does not consume input beyond the line. For example, `put` may read a password and then a value
+ * from the same pipe.
  */
 export async function readLine(): Promise<Buffer | null> {
   const { stdin } = process
@@ -23,8 +28,8 @@ export async function readLine(): Promise<Buffer | null> {
   for await (const chunk of stdin.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     encodings.set(stdin, (encoding ??= detectEncoding(chunk)))
-    // Wait for a line feed before concatenating, to avoid copying a long line repeatedly. Check the
-    // last two chunks, because a UTF-16 line feed may span both.
+    // Concatenate the chunks only after a line feed arrives, to avoid quadratic copying. Search the
+    // last two chunks, because a UTF-16 line feed may be split between them.
     if (!chunks.slice(-2).some((each) => each.includes('\n'))) continue
     const bytes = Buffer.concat(chunks)
     const end = findUnit(bytes, LINE_FEED[encoding])

@@ -6,9 +6,12 @@ import type { BackupFacts } from './backup.ts'
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[]
   readonly alarms: readonly { readonly memberId: string; readonly type: 'NOSPACE' | 'CORRUPT' }[]
-  /** Elections observed by a member. Not reported by etcd. */
+  /** Recent leader elections. Undefined for etcd clusters, which do not report them. */
   readonly elections?: readonly { readonly ageMs: number }[]
-  /** The result of the quorum probe, if it ran. */
+  /**
+   * Whether a linearizable read succeeded. Checked only if a majority of the members is unreachable
+   * from this client.
+   */
   readonly hasQuorum?: boolean
   readonly backup?: BackupFacts | null
 }
@@ -28,11 +31,11 @@ export interface MemberFacts {
 export interface StatusFacts {
   readonly leaderId: string | null
   readonly term: number
-  /** 0 if not reported. */
+  /** The Raft applied index, or 0 if the member does not report it. */
   readonly appliedIndex: number
   readonly version: string
   readonly sizeInUseBytes: number
-  /** 0 if the quota is disabled or not reported. */
+  /** The storage quota, or 0 if it is disabled or not reported. */
   readonly quotaBytes: number
   /** Bytes counted against the quota: the file size in etcd, the size in use in Coracle. */
   readonly quotaUsedBytes: number
@@ -40,33 +43,37 @@ export interface StatusFacts {
   readonly errors: readonly string[]
   /** The p99 latency of recent log writes. */
   readonly fsyncMs?: number
-  /** Not reported by etcd, or by Coracle 0.4 and earlier. */
+  /** The member's `--leader-priority`. Undefined for etcd, and for Coracle 0.4 and earlier. */
   readonly leaderPriority?: number
 }
 
 export interface Finding {
-  /** `critical`: requests fail, or data is at risk. */
+  /** A finding is `critical` if requests are failing or data is at risk. */
   readonly severity: 'ok' | 'warning' | 'critical'
   readonly text: string
   /** The suggested remedy, with commands in backticks. May be empty. */
   readonly advice: string
 }
 
-type Answering = MemberFacts & { readonly status: StatusFacts }
+type ReachableMember = MemberFacts & { readonly status: StatusFacts }
 
 /**
- * Replication lag threshold. Members are polled at slightly different times, so smaller differences
- * are noise under load.
+ * The replication lag that triggers a warning. Members are polled at slightly different times, so a
+ * smaller lag is normal under load.
  */
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
 /**
- * The threshold for the slow disk warning. It is two heartbeat intervals rather than one, because
- * the reported latency is rounded up to a histogram bucket and can be twice the actual value.
+ * The fsync latency that triggers the slow disk warning. A disk is too slow at one heartbeat
+ * interval (100 ms). The threshold is twice that, because histogram rounding can double the
+ * reported latency.
  */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
-/** Matches the threshold in the alerting rules. */
+/**
+ * The age at which a backup is considered stale. The Prometheus alerting rules use the same
+ * threshold.
+ */
 const BACKUP_AGE_MS = 300_000
 const RECENT_GAP_MS = 86_400_000
 const SEVERITIES = ['critical', 'warning', 'ok']
@@ -96,9 +103,9 @@ export function findLeader({ members }: ClusterFacts): MemberFacts | null {
 }
 
 /** Whether fewer than a quorum of voters responded. */
-export function lacksAnswers({ members }: ClusterFacts): boolean {
+export function lacksReachableQuorum({ members }: ClusterFacts): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner)
-  return voters.filter(isAnswering).length < countQuorum(voters)
+  return voters.filter(isReachable).length < countQuorum(voters)
 }
 
 function healthy(facts: ClusterFacts): Finding {
@@ -112,8 +119,8 @@ function healthy(facts: ClusterFacts): Finding {
 
 function* availability(facts: ClusterFacts): Iterable<Finding> {
   const { members } = facts
-  const silent = members.filter((member) => !isAnswering(member))
-  if (lacksAnswers(facts)) {
+  const silent = members.filter((member) => !isReachable(member))
+  if (lacksReachableQuorum(facts)) {
     yield facts.hasQuorum ? unreachable(silent) : lostQuorum(facts, silent)
     return
   }
@@ -140,8 +147,8 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
 }
 
 /**
- * Reports members that this client cannot reach, for example through a tunnel or from outside a
- * container network.
+ * Builds the warning for a cluster that has a quorum although this client cannot reach most
+ * members. This is common when connecting through a tunnel or from outside a container network.
  */
 function unreachable(silent: readonly MemberFacts[]): Finding {
   return warning(
@@ -152,8 +159,8 @@ function unreachable(silent: readonly MemberFacts[]): Finding {
 
 function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): Finding {
   const voters = members.filter(({ isLearner }) => !isLearner)
-  const answering = voters.filter(isAnswering).length
-  const count = `The cluster needs ${countQuorum(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 answers' : `${answering} answer`}.`
+  const answering = voters.filter(isReachable).length
+  const count = `The cluster needs ${countQuorum(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 is responding' : `${answering} are responding`}.`
   return critical(
     [...silent.map(silence), count].join(' '),
     'Start the missing members. If they are running, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is more recent than a backup: see "Lost quorum" in the manual.',
@@ -201,12 +208,15 @@ function* alarms(facts: ClusterFacts): Iterable<Finding> {
     )
 }
 
-/** Reports only the member closest to its quota, because all members store the same data. */
+/**
+ * Warns if storage is nearly full. All members store the same data, so only the member closest to
+ * its quota is reported.
+ */
 function* space(facts: ClusterFacts): Iterable<Finding> {
   if (facts.alarms.some(({ type }) => type === 'NOSPACE')) return
-  const share = ({ status }: Answering): number =>
+  const share = ({ status }: ReachableMember): number =>
     status.quotaBytes > 0 ? status.quotaUsedBytes / status.quotaBytes : 0
-  const [fullest] = facts.members.filter(isAnswering).sort((a, b) => share(b) - share(a))
+  const [fullest] = facts.members.filter(isReachable).sort((a, b) => share(b) - share(a))
   if (fullest === undefined || share(fullest) < QUOTA_SHARE) return
   const { quotaUsedBytes, sizeInUseBytes, quotaBytes } = fullest.status
   yield warning(
@@ -232,7 +242,7 @@ function* replication(facts: ClusterFacts): Iterable<Finding> {
 }
 
 function* disks({ members }: ClusterFacts): Iterable<Finding> {
-  for (const member of members.filter(isAnswering)) {
+  for (const member of members.filter(isReachable)) {
     const { fsyncMs = 0, errors } = member.status
     // Alarms, migrations, a missing leader and replication lag are reported separately.
     for (const error of errors.filter(
@@ -258,7 +268,7 @@ function* elections(facts: ClusterFacts): Iterable<Finding> {
 }
 
 function* versions({ members }: ClusterFacts): Iterable<Finding> {
-  const answering = members.filter(isAnswering)
+  const answering = members.filter(isReachable)
   if (new Set(answering.map(({ status }) => status.version)).size <= 1) return
   const list = answering
     .map((member) => `${formatMember(member)} ${member.status.version}`)
@@ -279,8 +289,8 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
     )
   const none = gapAgeMs === null ? 'There is no backup yet.' : 'The backup cannot be restored.'
   const age = revision === 0 ? none : `The backup is ${formatDuration(ageMs)} old.`
-  // A stale backup is critical, except in a newly restored cluster. Such a cluster inherits the old
-  // cluster's backup age, and has no archive until a backup agent starts.
+  // A stale backup is normally critical. In a newly restored cluster it is only a warning, because
+  // the backup status still describes the old cluster until a backup agent starts.
   const stalled = ageMs > BACKUP_AGE_MS && (to ?? problem) !== null ? critical : warning
   if (problem !== null)
     yield stalled(`${age} The backup agent reports: ${problem}.`, 'See its log.')
@@ -300,8 +310,8 @@ function* backups({ backup }: ClusterFacts): Iterable<Finding> {
 }
 
 /**
- * Returns how many more voter failures the cluster tolerates. Negative if fewer than a quorum of
- * voters have a leader.
+ * Returns how many more voters can fail before the cluster loses quorum. The result is negative if
+ * quorum is already lost.
  */
 function spareVoters({ members }: ClusterFacts): number {
   const voters = members.filter(({ isLearner }) => !isLearner)
@@ -312,12 +322,12 @@ function countQuorum(voters: readonly MemberFacts[]): number {
   return Math.floor(voters.length / 2) + 1
 }
 
-function isAnswering(member: MemberFacts): member is Answering {
+function isReachable(member: MemberFacts): member is ReachableMember {
   return member.status !== null
 }
 
-function isWorking(member: MemberFacts): member is Answering {
-  return isAnswering(member) && member.status.leaderId !== null
+function isWorking(member: MemberFacts): member is ReachableMember {
+  return isReachable(member) && member.status.leaderId !== null
 }
 
 function formatMember({ name, id }: MemberFacts): string {

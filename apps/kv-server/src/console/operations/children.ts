@@ -1,7 +1,8 @@
 /**
- * Lists one level of the key tree with a skip scan: each range request finds the next child, and
- * the scan resumes after that child's last key. The cost is proportional to the output, and the
- * method also works with etcd.
+ * Lists the direct children of a key prefix, like a directory listing. After finding a child such
+ * as `a/`, the scan skips all other keys under `a/`. The number of requests therefore depends on
+ * the number of children, not the number of keys. Only standard range requests are used, so this
+ * also works with etcd.
  */
 import type { Children, RequestOf } from '@coracle/console/api'
 import { intervalOf } from '@coracle/etcd-client'
@@ -39,13 +40,13 @@ export async function children(
     }
     let left = count - pairs.length
     const last = found.at(-1)
-    // The range limit may have cut off some keys under the last prefix, so count that prefix with a
-    // separate request.
+    // The last child's key count may be incomplete because of the request's limit. Fetch the exact
+    // count with a separate request.
     const ofLast = last && intersect(parseKey(last.key), request.range)
     if (left > 0 && ofLast && last.count) {
-      const whole = await etcd.range(ofLast, { ...local, countOnly: true })
-      left -= whole.count - last.count
-      last.count = whole.count
+      const total = await etcd.range(ofLast, { ...local, countOnly: true })
+      left -= total.count - last.count
+      last.count = total.count
     }
     if (count === pairs.length) return { children: found, next: null }
     if (found.length >= PAGE_CHILDREN || performance.now() > deadline)

@@ -1,36 +1,39 @@
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { fetchBackup } from '../health/backup.ts'
 import { diagnose, isFreeze, findLeader, type MemberFacts } from '../health/diagnosis.ts'
-import { type ClusterClients, survey } from '../health/survey.ts'
+import { type ClusterClients, pollMembers } from '../health/poll.ts'
 import { ConsoleError, nullIfUnsupported } from './failure.ts'
 import type { Caller, Handlers } from './operation.ts'
-import { MEMBER_TIMEOUT_MS, reportedSurvey } from './reports.ts'
+import { MEMBER_TIMEOUT_MS, pollThroughMember } from './reports.ts'
 
 /**
- * Downtime tracking resets if polls are further apart than this, because a member may have
- * recovered in between.
+ * The maximum time between two polls. After a longer pause, the downtime counters are reset,
+ * because a member may have recovered unobserved.
  */
 const MAX_GAP_MS = 15_000
 
-/** `clients` is required for etcd, whose members must be queried directly. */
+/**
+ * Creates the cluster operation handlers. For an etcd cluster, `clients` is required, because etcd
+ * cannot forward status requests to other members.
+ */
 export function clusterOperations(
   clients: ClusterClients | undefined,
 ): Handlers<'cluster' | 'moveLeader' | 'disarm'> {
   const withDowntime = downtimeTracker()
-  const surveyOfEtcd = ({ options }: Caller) => {
+  const pollEtcd = ({ options }: Caller) => {
     if (clients === undefined)
       throw new ConsoleError('unsupported', 'cannot query individual members')
-    return survey(clients, { ...options, timeoutMs: MEMBER_TIMEOUT_MS })
+    return pollMembers(clients, { ...options, timeoutMs: MEMBER_TIMEOUT_MS })
   }
   return {
     async cluster(_request, caller) {
-      const reported = await reportedSurvey(caller).catch(nullIfUnsupported)
-      const surveyed = reported ?? (await surveyOfEtcd(caller))
+      const reported = await pollThroughMember(caller).catch(nullIfUnsupported)
+      const polled = reported ?? (await pollEtcd(caller))
       const backup = await fetchBackup(caller.etcd, caller.options)
       // Do not report members as unresponsive just because the request was aborted.
       caller.options.signal?.throwIfAborted()
-      const members = withDowntime(surveyed.members).sort((a, b) => a.name.localeCompare(b.name))
-      const facts = { ...surveyed, members, backup }
+      const members = withDowntime(polled.members).sort((a, b) => a.name.localeCompare(b.name))
+      const facts = { ...polled, members, backup }
       return {
         id: facts.clusterId,
         leaderId: findLeader(facts)?.id ?? null,
@@ -50,7 +53,7 @@ export function clusterOperations(
         options,
       )
       if ((await moving.catch(nullIfUnsupported)) !== null) return null
-      const facts = await surveyOfEtcd(caller)
+      const facts = await pollEtcd(caller)
       const endpoint = facts.members.find((member) => member === findLeader(facts))?.endpoint
       if (endpoint === undefined)
         throw new ConsoleError('conflict', 'The leader is unreachable. Nothing was changed.')
@@ -65,16 +68,16 @@ export function clusterOperations(
 }
 
 /**
- * Tracks how long each member has been unresponsive. etcd does not report this, and a new leader
- * has no history.
+ * Tracks how long each member has been unresponsive. The console measures this itself, because etcd
+ * does not report it and Coracle resets it on a leader change.
  */
 function downtimeTracker() {
   let silentSince = new Map<string, number>()
-  let surveyedAt = 0
+  let polledAt = 0
   return <Member extends MemberFacts>(members: readonly Member[]): Member[] => {
     const now = performance.now()
-    if (now - surveyedAt > MAX_GAP_MS) silentSince.clear()
-    surveyedAt = now
+    if (now - polledAt > MAX_GAP_MS) silentSince.clear()
+    polledAt = now
     const silent = members.filter(({ status }) => status === null)
     silentSince = new Map(
       silent.map(({ id, silentMs = 0 }) => [

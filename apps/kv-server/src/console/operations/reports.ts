@@ -1,17 +1,20 @@
 /** Polls all members of a Coracle cluster through a single member. */
 import type { Member } from '@coracle/etcd-protocol/wire'
 import { hexId } from '../../base/text/ids.ts'
-import { type Report, toReport, type Survey, combineReports } from '../health/survey.ts'
+import { type Report, toReport, type ClusterStatus, combineReports } from '../health/poll.ts'
 import { toFailure } from './failure.ts'
 import type { Caller } from './operation.ts'
 
 /** A member is considered unresponsive after this timeout. */
 export const MEMBER_TIMEOUT_MS = 2_000
 
-/** Rejects with UNIMPLEMENTED for etcd. */
-export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey> {
+/**
+ * Collects the status of all members with the `coracle.Inspection/Report` RPC. Rejects with
+ * UNIMPLEMENTED if the server is etcd.
+ */
+export async function pollThroughMember({ etcd, options }: Caller): Promise<ClusterStatus> {
   const own = await etcd.raw.call('coracle.Inspection/Report', {}, options)
-  const ask = ({ ID }: Member): Promise<Report | null> =>
+  const fetchReport = ({ ID }: Member): Promise<Report | null> =>
     etcd.raw
       .call(
         'coracle.Inspection/Report',
@@ -21,7 +24,7 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
       .then(toReport, (error: unknown) =>
         toFailure(error).reason === 'unsupported' ? placeholderReport(ID, toReport(own)) : null,
       )
-  const reports = await Promise.all(own.members.map(ask))
+  const reports = await Promise.all(own.members.map(fetchReport))
   const members = own.members.map(({ ID, name, isLearner, clientURLs }, at) => ({
     id: hexId(ID),
     name,
@@ -39,8 +42,8 @@ export async function reportedSurvey({ etcd, options }: Caller): Promise<Survey>
 }
 
 /**
- * Builds a placeholder report for a reachable member that runs an older release during a rolling
- * upgrade.
+ * Builds a placeholder status for a member that is too old to support the Report RPC. This happens
+ * during a rolling upgrade.
  */
 function placeholderReport(id: Member['ID'], own: Report): Report {
   const { leaderId, term, revision } = own.status

@@ -14,12 +14,12 @@ import { type Destination, openDestination } from './destination.ts'
 /** The queue limit, enough for about 80,000 put records. */
 const MAX_PENDING_BYTES = 16 << 20
 /** Batching delay after each write, which reduces system calls under load. */
-const GATHER_MS = 100
+const BATCH_DELAY_MS = 100
 /**
- * Queued lines are moved off-heap in chunks of this size, so that the garbage collector does not
- * copy them.
+ * The chunk size for encoding queued lines into Buffers. Buffers are stored off-heap, which reduces
+ * garbage collection work.
  */
-const PIECE_LENGTH = 8 << 10
+const CHUNK_LENGTH = 8 << 10
 /**
  * The cap for exponential backoff. Retries start fast, because a full pipe usually drains quickly.
  */
@@ -59,8 +59,8 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   readonly #log: AuditLinesOptions['log']
   readonly #member: string
   readonly #clock: NonNullable<AuditLinesOptions['clock']>
-  /** The queue consists of these encoded chunks, followed by the lines in `#newest`. */
-  readonly #pieces: Buffer[] = []
+  /** Queued lines that are already encoded. More recent lines are still in `#newest`. */
+  readonly #chunks: Buffer[] = []
   #newest = ''
   #queuedLines = 0
   /** Total size of the queued chunks and the in-flight batch. */
@@ -68,7 +68,8 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   /** The number of records dropped since the last enqueued record. */
   #lost = 0
   /**
-   * The number of records that have been neither written nor reported in the audit log as dropped.
+   * The number of records not yet written. A dropped record counts until the audit log contains a
+   * line that reports the loss.
    */
   #unwritten = 0
   #writing: Promise<void> | null = null
@@ -105,14 +106,13 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     this.#isClosed = true
     if (this.#unwritten > 0)
       this.#log.error({ lost: this.#unwritten }, 'shutting down with unwritten audit records')
-    // Close the destination only after a successful flush, because closing would block on a hung
-    // write.
+    // Skip closing the file if the flush timed out, because `close` would wait for the hung write.
     else await this.#destination[Symbol.asyncDispose]()
   }
 
   async #untilGivingUp(): Promise<void> {
-    for (let ms = 0; ms < CLOSE_MS && this.#writing !== null; ms += GATHER_MS)
-      await this.#clock.sleep(GATHER_MS)
+    for (let ms = 0; ms < CLOSE_MS && this.#writing !== null; ms += BATCH_DELAY_MS)
+      await this.#clock.sleep(BATCH_DELAY_MS)
   }
 
   #enqueue(fields: object): void {
@@ -124,13 +124,13 @@ export class AuditLines implements AuditLog, AsyncDisposable {
       }
     this.#newest += `${this.#head.text}${JSON.stringify(fields).slice(1)}\n`
     this.#queuedLines += 1
-    if (this.#newest.length >= PIECE_LENGTH) this.#encodeNewest()
+    if (this.#newest.length >= CHUNK_LENGTH) this.#encodeNewest()
   }
 
   #encodeNewest(): void {
-    const piece = Buffer.from(this.#newest)
-    this.#pieces.push(piece)
-    this.#encodedBytes += piece.length
+    const chunk = Buffer.from(this.#newest)
+    this.#chunks.push(chunk)
+    this.#encodedBytes += chunk.length
     this.#newest = ''
   }
 
@@ -139,26 +139,27 @@ export class AuditLines implements AuditLog, AsyncDisposable {
       const records = this.#queuedLines + this.#lost
       if (this.#lost > 0) this.#enqueue({ lost: this.#lost })
       this.#encodeNewest()
-      const batch = Buffer.concat(this.#pieces.splice(0))
+      const batch = Buffer.concat(this.#chunks.splice(0))
       this.#queuedLines = 0
       this.#lost = 0
-      if (!(await this.#writeWhole(batch))) return
+      if (!(await this.#writeBatch(batch))) return
       this.#encodedBytes -= batch.length
       this.#unwritten -= records
-      await this.#clock.sleep(GATHER_MS)
+      await this.#clock.sleep(BATCH_DELAY_MS)
     }
     this.#writing = null
   }
 
   /** Writes a batch, retrying on errors. Resolves with false if the log is closed first. */
-  async #writeWhole(batch: Buffer): Promise<boolean> {
+  async #writeBatch(batch: Buffer): Promise<boolean> {
     let written = 0
     let retryMs = 1
     let hasFailed = false
     while (written < batch.length) {
       if (this.#isClosed) return false
       try {
-        // After rotation, rewind so that the new file does not start with a partial line.
+        // If the log was rotated in the middle of a line, write that entire line again to the new
+        // file.
         if (await this.#destination.refresh())
           written = batch.subarray(0, written).lastIndexOf(NEWLINE) + 1
         written += await this.#destination.write(batch.subarray(written))

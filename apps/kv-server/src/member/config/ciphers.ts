@@ -3,7 +3,7 @@ import { getCiphers } from 'node:tls'
 
 const AVAILABLE: ReadonlySet<string> = new Set(getCiphers())
 
-/** Null if OpenSSL does not support the suite. */
+/** Returns the OpenSSL name of a cipher suite, or null if OpenSSL does not support it. */
 export function openSslName(suite: string): string | null {
   const name = suite
     // TLS 1.3 suite names need no conversion.
@@ -18,7 +18,10 @@ export function openSslName(suite: string): string | null {
   return AVAILABLE.has(name.toLowerCase()) ? name : null
 }
 
-/** Weak suites that Go supports but OpenSSL disables. They are skipped rather than rejected. */
+/**
+ * Weak cipher suites that etcd supports but OpenSSL disables. They are ignored in `--cipher-suites`
+ * instead of causing an error.
+ */
 const TOO_WEAK = /^TLS_(?:RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(?:RC4_128|3DES_EDE_CBC)_SHA$/
 
 /** Whether etcd accepts a suite that OpenSSL disables. */

@@ -6,7 +6,7 @@ import { parseDuration } from '../../base/text/duration.ts'
 import { CORRUPT_CHECK } from '../flags/feature-gates.ts'
 import type { Settings } from '../flags/parse.ts'
 import { type ApiOptions, toApiOptions } from '../flags/serving.ts'
-import { type AuthToken, idleTokenOptions, parseAuthToken } from './auth-token.ts'
+import { type AuthToken, tokenOptionWarnings, parseAuthToken } from './auth-token.ts'
 import {
   checkOneSource,
   type DiscoveryService,
@@ -85,15 +85,18 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly storage: 'file' | 'level'
   readonly fsync: boolean
   /** Warnings about ignored flags. */
-  readonly remarks: readonly string[]
+  readonly warnings: readonly string[]
 }
 
-/** Same limit as in etcd: a longer timeout delays failover too much. */
+/**
+ * The maximum election timeout, the same as in etcd. A longer timeout would delay failover too
+ * much.
+ */
 const MAX_ELECTION_MS = 50_000
 
 /**
- * Throws a {@link UsageError} for conflicting settings. Bootstrap flags are not validated if the
- * data directory is already initialized.
+ * Builds the server configuration from the parsed flags. Throws a {@link UsageError} if they
+ * conflict. Bootstrap flags are validated only on first start.
  */
 export function resolveConfig(
   settings: Settings,
@@ -170,22 +173,22 @@ export function resolveConfig(
     peerTransport: settings['peer-transport'],
     storage: settings.storage,
     fsync: !settings['unsafe-no-fsync'],
-    remarks: [
+    warnings: [
       ...securityWarnings(settings, listening),
       ...discoveryWarnings(settings, { isInitialized }),
-      ...idleTokenOptions(settings['auth-token']),
+      ...tokenOptionWarnings(settings['auth-token']),
     ],
   }
 }
 
-/** Default: `<name>.coracle`. */
+/** Returns the data directory path, which defaults to `<name>.coracle`. */
 export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): string {
   return settings['data-dir'] === '' ? `${settings.name}.coracle` : settings['data-dir']
 }
 
 function resolveAuditLogPath(settings: Settings): string | null {
   const path = settings['audit-log-path']
-  // Prevent names such as `stderr` from being treated as file paths.
+  // Reject log output names such as `stderr`, which would otherwise create a file with that name.
   if (['stderr', 'default', '-', ...settings['log-outputs']].includes(path))
     throw new UsageError(
       `--audit-log-path must be stdout or a file, and none of --log-outputs, not '${path}'`,
@@ -194,10 +197,16 @@ function resolveAuditLogPath(settings: Settings): string | null {
 }
 
 const HOUR_MS = 3_600_000
-/** Unlike etcd, auto-compaction is enabled by default: otherwise history grows until the quota is exceeded. */
+/**
+ * The default history retention. Unlike etcd, Coracle compacts automatically by default, so that
+ * history does not fill the quota.
+ */
 const DEFAULT_HISTORY_MS = HOUR_MS
 
-/** A retention without a unit means hours in periodic mode and revisions in revision mode. */
+/**
+ * Parses the auto-compaction flags. A plain number is a number of hours in periodic mode, and a
+ * number of revisions in revision mode.
+ */
 function parseAutoCompaction(settings: Settings): AutoCompaction | null {
   const mode = settings['auto-compaction-mode']
   const text = settings['auto-compaction-retention']

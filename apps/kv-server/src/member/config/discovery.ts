@@ -14,7 +14,7 @@ const DOMAIN_FORM = /^[^\s./@:]+(?:\.[^\s./@:]+)*$/
 export interface DiscoveryService {
   /** Identifies the new cluster. Replaces `--initial-cluster-token`. */
   readonly token: string
-  /** Never empty. */
+  /** The discovery service endpoints. There is at least one. */
   readonly endpoints: readonly DiscoveryEndpoint[]
   readonly dialTimeoutMs: number
   readonly requestTimeoutMs: number
@@ -34,7 +34,10 @@ export interface DiscoveryEndpoint {
   readonly isSecure: boolean
 }
 
-/** Throws a {@link UsageError} if several flags define the initial members. */
+/**
+ * Throws a {@link UsageError} if more than one bootstrap method (static, DNS or discovery service)
+ * is configured.
+ */
 export function checkOneSource(settings: Settings): void {
   const sources = [
     settings['initial-cluster'] !== '',
@@ -47,7 +50,10 @@ export function checkOneSource(settings: Settings): void {
     )
 }
 
-/** Null if `--discovery-srv` is not set. Throws a {@link UsageError} if the domain is invalid. */
+/**
+ * Parses the DNS discovery flags, or returns null if `--discovery-srv` is not set. Throws a
+ * {@link UsageError} if the domain is invalid.
+ */
 export function parseSrvDomain(settings: Settings): SrvDomain | null {
   const { 'discovery-srv': given, 'discovery-srv-name': serviceName } = settings
   if (given === '') return null
@@ -61,7 +67,10 @@ export function parseSrvDomain(settings: Settings): SrvDomain | null {
   return { domain, serviceName }
 }
 
-/** Null if no endpoints are set. Throws a {@link UsageError} for invalid combinations of flags. */
+/**
+ * Parses the discovery service flags, or returns null if they are not set. Throws a
+ * {@link UsageError} if they conflict.
+ */
 export function resolveDiscoveryService(settings: Settings): DiscoveryService | null {
   const { 'discovery-token': token, 'discovery-endpoints': urls } = settings
   if ((token === '') !== (urls.length === 0))
@@ -91,8 +100,8 @@ const ENDPOINT_FORM = /^(?:(https?):\/\/)?((?:\[[^\]\s]+\]|[^\s:/?#[\]@]+):\d{1,
 const SOCKET_FORM = /^(unixs?):(?:\/\/)?(\S+)$/
 
 /**
- * As in etcd, the scheme determines whether TLS is used. `isSecure` applies to endpoints without a
- * scheme.
+ * Parses an endpoint URL. The scheme determines whether TLS is used. If there is no scheme,
+ * `isSecure` decides.
  */
 export function parseEndpoint(
   url: string,
@@ -131,19 +140,19 @@ export function discoveryWarnings(
   settings: Settings,
   { isInitialized }: { readonly isInitialized: boolean },
 ): readonly string[] {
-  const remarks: string[] = []
+  const warnings: string[] = []
   if (settings['discovery-srv'] === '' && settings['discovery-srv-name'] !== '')
-    remarks.push('--discovery-srv-name has no effect without --discovery-srv')
-  const isAsked = settings['discovery-endpoints'].length > 0
-  if (!isAsked)
+    warnings.push('--discovery-srv-name has no effect without --discovery-srv')
+  const isEnabled = settings['discovery-endpoints'].length > 0
+  if (!isEnabled)
     for (const name of OF_SERVICE)
       if (settings[name] !== '')
-        remarks.push(`--${name} has no effect without --discovery-endpoints`)
-  if (isAsked && (settings['discovery-user'] === '') !== (settings['discovery-password'] === ''))
-    remarks.push('--discovery-user and --discovery-password have no effect without each other')
-  if (isAsked && isInitialized)
-    remarks.push(
+        warnings.push(`--${name} has no effect without --discovery-endpoints`)
+  if (isEnabled && (settings['discovery-user'] === '') !== (settings['discovery-password'] === ''))
+    warnings.push('--discovery-user and --discovery-password have no effect without each other')
+  if (isEnabled && isInitialized)
+    warnings.push(
       'discovery token is ignored since cluster already initialized: --discovery-endpoints have no effect',
     )
-  return remarks
+  return warnings
 }

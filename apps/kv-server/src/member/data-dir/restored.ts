@@ -7,18 +7,19 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { InitialClusterSettings } from '../config/initial-cluster.ts'
 import { replaceFile } from './durable.ts'
-import { decodeSealed, encodeSealed } from './sealed-json.ts'
+import { decodeChecksummed, encodeChecksummed } from './checksummed-json.ts'
 
 export const RESTORED_FILE = 'restored.json'
-const SEALED = ['state', 'origin', 'beginning'] as const
+const CHECKSUMMED_FIELDS = ['state', 'origin', 'beginning'] as const
 
 export interface Restored {
   readonly format: 1
-  /**
-   * False while the restore is in progress, so that a member cannot start from a partial snapshot.
-   */
+  /** Whether the restore completed. The server does not start from an incomplete restore. */
   readonly isWhole: boolean
-  /** Identifies the restored state. Only members with the same state form a cluster. */
+  /**
+   * A fingerprint of the restored data. Members can form a cluster only if their fingerprints
+   * match.
+   */
   readonly state: string
   /** The snapshot identifier that is sent to peers. Absent in files from older releases. */
   readonly origin?: string
@@ -29,11 +30,11 @@ export interface Restored {
   readonly beginning: InitialClusterSettings | null
 }
 
-/** Null if the directory was not restored from a snapshot, or a member has started in it. */
+/** Reads `restored.json`. Returns null if the file does not exist. */
 export function readRestored(dataDir: string): Restored | null {
   const path = join(dataDir, RESTORED_FILE)
   if (!existsSync(path)) return null
-  const restored = decodeSealed<Restored>(readFileSync(path), SEALED)
+  const restored = decodeChecksummed<Restored>(readFileSync(path), CHECKSUMMED_FIELDS)
   if (restored?.format === 1) return restored as Restored
   throw new Error(
     `${RESTORED_FILE} is corrupted: empty the directory, and restore the snapshot again`,
@@ -41,7 +42,10 @@ export function readRestored(dataDir: string): Restored | null {
 }
 
 export function writeRestored(dataDir: string, restored: Omit<Restored, 'format'>): Promise<void> {
-  return replaceFile(join(dataDir, RESTORED_FILE), encodeSealed({ format: 1, ...restored }, SEALED))
+  return replaceFile(
+    join(dataDir, RESTORED_FILE),
+    encodeChecksummed({ format: 1, ...restored }, CHECKSUMMED_FIELDS),
+  )
 }
 
 export function forgetRestored(dataDir: string): Promise<void> {

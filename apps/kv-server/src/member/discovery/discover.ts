@@ -20,7 +20,10 @@ export interface DiscoveryOptions {
   readonly signal: AbortSignal
 }
 
-/** Rejects with an {@link OperatorError}, or with the signal's reason while it waits for other members. */
+/**
+ * Determines the initial cluster members. Rejects with an {@link OperatorError} if discovery fails,
+ * or with the signal's reason if aborted.
+ */
 export async function discoverInitialCluster(
   config: ServerConfig,
   { dns, log, signal }: DiscoveryOptions,
@@ -28,14 +31,14 @@ export async function discoverInitialCluster(
   const { srvDomain, discovery } = config
   if (discovery !== null) {
     const { discoverByRegistry } = await import('./registry.ts')
-    const founders = await discoverByRegistry(discovery, config.member, { log, signal })
-    return { ...config, ...parseRegistrations(discovery, config.member, founders) }
+    const entries = await discoverByRegistry(discovery, config.member, { log, signal })
+    return { ...config, ...parseRegistrations(discovery, config.member, entries) }
   }
   if (srvDomain !== null) {
-    const founders = await discoverBySrv(srvDomain, config.member, dns)
-    const items = founders.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`))
+    const entries = await discoverBySrv(srvDomain, config.member, dns)
+    const items = entries.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`))
     log.info({ domain: srvDomain.domain, members: items }, 'found members by DNS')
-    const [itself] = founders
+    const [itself] = entries
     const beginning = resolveInitialCluster({
       name: config.name,
       'initial-cluster': items.join(','),
@@ -48,20 +51,24 @@ export async function discoverInitialCluster(
   return config
 }
 
-/** Rejects invalid or contradictory registrations, because the members would form different clusters. */
+/**
+ * Builds the initial cluster from the entries in the discovery service. Throws if an entry is
+ * invalid or duplicated, because members could otherwise disagree about the membership.
+ */
 function parseRegistrations(
   { token }: DiscoveryService,
   { name, peerUrls }: InitialMember,
-  founders: readonly string[],
+  entries: readonly string[],
 ): InitialCluster {
-  const text = founders.join(',')
+  const text = entries.join(',')
   const failed = (why: string, cause?: unknown): OperatorError =>
     new OperatorError(`failed to join discovery cluster (discovery: ${why}): members are ${text}`, {
       cause,
     })
-  const names = new Set(founders.map((founder) => founder.slice(0, founder.indexOf('='))))
-  // etcd merges members with the same name, which results in a cluster that is too small.
-  if (names.size < founders.length) throw failed('duplicate member name')
+  const names = new Set(entries.map((entry) => entry.slice(0, entry.indexOf('='))))
+  // Reject duplicate names. etcd merges them into one member, which silently creates a smaller
+  // cluster.
+  if (names.size < entries.length) throw failed('duplicate member name')
   try {
     return resolveInitialCluster({
       name,

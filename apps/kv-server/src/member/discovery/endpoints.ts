@@ -15,18 +15,18 @@ import type { DiscoveryEndpoint, DiscoveryService } from '../config/discovery.ts
 
 export interface Endpoints extends AsyncDisposable {
   /**
-   * Resolves with the first successful response. As in etcd, it retries indefinitely, because the
-   * discovery service may still be starting. Rejects with an {@link OperatorError} if the service
-   * rejects this member, or with the signal's reason on abort.
+   * Sends a request, retrying indefinitely because the discovery service may still be starting.
+   * Rejects with an {@link OperatorError} on an authentication or permission error, or with the
+   * signal's reason if aborted.
    */
-  ask<Answer>(request: Request<Answer>): Promise<Answer>
+  send<Result>(request: Request<Result>): Promise<Result>
 }
 
 /** A request callback, which may be retried with a different client. */
-type Request<Answer> = (
+type Request<Result> = (
   client: EtcdClient,
   options: { readonly signal: AbortSignal },
-) => Promise<Answer>
+) => Promise<Result>
 
 export interface EndpointsOptions {
   readonly log: Log
@@ -35,10 +35,15 @@ export interface EndpointsOptions {
 
 const FIRST_BACKOFF_MS = 500
 const MAX_BACKOFF_MS = 30_000
-/** Matches etcd's client. Servers reject more frequent pings. */
+/**
+ * The minimum keepalive interval, the same as in etcd's client. Servers reject more frequent pings.
+ */
 const MIN_KEEPALIVE_MS = 10_000
 
-/** Rejects with a CertificateError if files are missing or invalid. */
+/**
+ * Creates a discovery service client. Rejects with a CertificateError if a TLS file is missing or
+ * invalid.
+ */
 export async function openEndpoints(
   service: DiscoveryService,
   { log, signal }: EndpointsOptions,
@@ -51,14 +56,14 @@ export async function openEndpoints(
     client: createClient(each, service, tls),
   }))
   return {
-    async ask(request) {
+    async send(request) {
       for (let round = 0; ; round++)
         for (const [i, { address, client }] of queue.slice().entries()) {
           try {
             return await request(client, { signal })
           } catch (error) {
             if (!(error instanceof ClientError)) throw error
-            if (isRefusal(error))
+            if (isPermanentError(error))
               throw new OperatorError(`failed to join discovery cluster (${error.message})`, {
                 cause: error,
               })
@@ -112,12 +117,12 @@ async function readTls(service: DiscoveryService): Promise<ClientTls> {
 }
 
 /** Whether the error is non-retryable, such as an authentication or permission failure. */
-function isRefusal({ code, message }: ClientError): boolean {
+function isPermanentError({ code, message }: ClientError): boolean {
   if (code === Code.PERMISSION_DENIED) return true
   return code === Code.INVALID_ARGUMENT && message !== authOldRevision.message
 }
 
-/** Rejects with the signal's reason when it aborts. */
+/** Sleeps for `ms` milliseconds. Rejects with the signal's reason if aborted. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await setTimeout(ms, undefined, { signal }).catch(() => signal.throwIfAborted())
 }

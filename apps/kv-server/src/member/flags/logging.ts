@@ -54,15 +54,16 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
 }
 
 /**
- * Defines a slow request threshold flag. An invalid value is replaced with a fallback instead of
- * failing startup, because older releases ignored these flags.
+ * Defines a flag for a slow request threshold. An invalid value produces a warning instead of an
+ * error. Older releases ignored these flags, so an error could stop a member from starting after an
+ * upgrade.
  */
 function threshold(initial: string, help: string): Flag<number> {
   const flag = duration(initial, help, { least: '1ms' })
   return { ...flag, substitute: (given) => flag.substitute?.(given) ?? initial }
 }
 
-/** As in etcd, the value is case-insensitive and an empty value selects the default. */
+/** Makes a flag's value case-insensitive, as in etcd. An empty value selects the default. */
 function ignoringCase<Value extends string>(flag: Flag<Value>): Flag<Value> {
   return { ...flag, parse: (given) => flag.parse(given.toLowerCase() || flag.default) }
 }

@@ -58,7 +58,7 @@ const COMPATIBILITY_FLAGS: Readonly<Record<string, IgnoredFlag>> = {
 }
 /** Candidates for "did you mean". */
 const SUGGESTED: readonly string[] = [CONFIG_FILE, ...NAMES]
-/** Every accepted name. */
+/** All accepted flag names, including ignored and deprecated flags. */
 const ALL_NAMES: readonly string[] = [
   CONFIG_FILE,
   ...NAMES,
@@ -84,8 +84,8 @@ interface ParseOptions {
 type Variables = Readonly<Record<string, string | undefined>>
 
 /**
- * The raw value of each explicitly set flag and its source: a flag, environment variable or config
- * file line.
+ * The explicitly configured settings. Each entry has the unparsed value (`text`) and the flag,
+ * environment variable or config file line that set it (`by`).
  */
 type Given = Map<string, { readonly text: string; readonly by: string }>
 
@@ -95,9 +95,11 @@ export function toVariableName(flag: string): string {
 }
 
 /**
- * Flags override environment variables, and a configuration file replaces both. `--help` lists the
- * essential flags on a terminal, and all flags when piped so that scripts can search them. Throws a
- * {@link UsageError} for an unknown flag or out-of-range value.
+ * Parses the server's command line. Flags take precedence over environment variables. With
+ * `--config-file`, all other flags and variables are ignored. Throws a {@link UsageError} for an
+ * unknown flag or invalid value.
+ *
+ * If stdout is not a terminal, `--help` lists all flags so that scripts can search the output.
  */
 export function parseCommandLine(
   args: readonly string[],
@@ -114,17 +116,17 @@ export function parseCommandLine(
   }
   const options: Readonly<Record<string, string | boolean | undefined>> = command.opts()
   if (options['help'] === true || options['all'] === true) {
-    const isWhole = options['all'] === true || !isTerminal
-    return { type: 'help', text: formatHelp(command, { isWhole }) }
+    const showsAll = options['all'] === true || !isTerminal
+    return { type: 'help', text: formatHelp(command, { showsAll }) }
   }
   if (options['version'] === true) return { type: 'version' }
   const [word] = command.args
   if (word !== undefined)
     throw new UsageError(explainArgument(word, args, { flags: SUGGESTED, commands }))
   const warnings: string[] = []
-  const outside = givenOutside(options, env, warnings)
+  const outside = readFlagsAndEnv(options, env, warnings)
   const path = outside.get(CONFIG_FILE)?.text
-  const given = path === undefined ? outside : givenInFile(path, outside, warnings)
+  const given = path === undefined ? outside : readFileSettings(path, outside, warnings)
   warnings.push(...checkIgnoredFlags(given))
   const settings: Record<string, unknown> = {}
   for (const name of NAMES) settings[name] = parseSetting(name, given, warnings)
@@ -135,7 +137,7 @@ export function parseCommandLine(
 }
 
 /** Collects settings from command-line flags and environment variables. */
-function givenOutside(
+function readFlagsAndEnv(
   options: Readonly<Record<string, string | boolean | undefined>>,
   env: Variables,
   warnings: string[],
@@ -157,7 +159,7 @@ function givenOutside(
 }
 
 /** As in etcd, flags and variables are ignored if there is a configuration file. */
-function givenInFile(path: string, outside: Given, warnings: string[]): Given {
+function readFileSettings(path: string, outside: Given, warnings: string[]): Given {
   for (const [name, { by }] of outside)
     if (name !== CONFIG_FILE) warnings.push(`${by} is ignored: --config-file=${path} is set`)
   const given: Given = new Map()
@@ -181,7 +183,10 @@ function findValueKind(option: string): ValueKind {
   return typeof parse(initial) === 'number' ? 'number' : 'text'
 }
 
-/** Stores a value under the flag's current name, which takes precedence over a deprecated alias. */
+/**
+ * Stores a flag value, translating a deprecated flag name to its current name. If both names are
+ * set, the current name wins.
+ */
 function keep(
   given: Given,
   name: string,
@@ -218,16 +223,16 @@ function problemWith(by: string, why: string): UsageError {
 
 /** Returns a warning for each ignored flag. Throws for unsupported flags. */
 function checkIgnoredFlags(given: Given): string[] {
-  const remarks: string[] = []
+  const warnings: string[] = []
   for (const [name, { text, by }] of given) {
     const refused = Object.hasOwn(UNSUPPORTED_FLAGS, name) ? UNSUPPORTED_FLAGS[name] : undefined
     const isHarmless = text === '' || text === 'false' || refused?.harmless.includes(text) === true
     if (refused !== undefined && !isHarmless)
       throw problemWith(by, ` is not supported: ${refused.why}`)
     const foreign = Object.hasOwn(IGNORED_FLAGS, name) ? IGNORED_FLAGS[name] : undefined
-    if (foreign !== undefined) remarks.push(`${by} has no effect: ${foreign.why}`)
+    if (foreign !== undefined) warnings.push(`${by} has no effect: ${foreign.why}`)
   }
-  return remarks
+  return warnings
 }
 
 function unknownVariables(env: Variables): string[] {
@@ -266,7 +271,10 @@ function buildCommand(): Command {
   return command
 }
 
-/** The option keeps its raw string value, which {@link parseSetting} parses later. */
+/**
+ * Creates the commander option for a flag. Its value is left as a string for {@link parseSetting}
+ * to parse.
+ */
 function createOption(name: string): Option {
   const foreign = COMPATIBILITY_FLAGS[name]
   if (foreign !== undefined)
@@ -276,7 +284,7 @@ function createOption(name: string): Option {
   return new Option(form, help + (initial === '' ? '' : ` (default: ${initial})`))
 }
 
-/** etcd's flags may also be written with one dash. */
+/** Rewrites `-flag` to `--flag`, because etcd accepts both forms. */
 function withTwoDashes(arg: string): string {
   return /^-[a-z]{2}/.test(arg) ? `-${arg}` : arg
 }

@@ -1,10 +1,13 @@
 /**
- * A Unix socket for container health checks, which have no access to the member's flags or a client
- * certificate.
+ * A Unix socket for container health checks. The health check script cannot use the client port,
+ * because it has neither the configured address nor a client certificate.
  */
 import type { ServerConfig } from '../config/config.ts'
 
-/** Also serves metrics and health checks on the Unix socket `$CORACLE_HEALTH_SOCKET`, if that is set. */
+/**
+ * If `$CORACLE_HEALTH_SOCKET` is set, adds that Unix socket to the metrics and health check
+ * listeners.
+ */
 export function withHealthSocket(config: ServerConfig): ServerConfig {
   const path = process.env['CORACLE_HEALTH_SOCKET'] ?? ''
   if (path === '') return config

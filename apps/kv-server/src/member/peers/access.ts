@@ -1,4 +1,7 @@
-/** Access control for state downloads on the peer port when authentication is enabled. */
+/**
+ * Access control for the peer endpoint from which `coracle repair` downloads a snapshot. It applies
+ * only if authentication is enabled.
+ */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
@@ -13,9 +16,9 @@ const WARNING_INTERVAL_MS = 500
 export type AccessDecision = 'allowed' | 'denied' | 'busy'
 
 /**
- * Accepts a peer certificate, or the password of a user with the root role. Passwords are verified
- * locally, because Authenticate needs a quorum, which may be unavailable until the repair
- * completes.
+ * Authorizes snapshot downloads. The caller needs a peer certificate or the password of a user with
+ * the root role. The password is verified locally, because the Authenticate RPC needs a quorum and
+ * a cluster under repair may not have one.
  */
 export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<AccessDecision> {
   // Verify one password at a time, because bcrypt is expensive and runs on the event loop.
@@ -67,7 +70,7 @@ export function warnOfOpenPort(
     clearInterval(timer)
     log.warn(
       { 'listen-peer': open.map(formatEndpoint) },
-      'authentication is enabled, but the peer port is open: whoever can connect to it can act as a member; ' +
+      'authentication is enabled, but the peer port is open: anyone who can connect to it can act as a member; ' +
         'use https peer URLs with --peer-client-cert-auth, or a firewall',
     )
   }, WARNING_INTERVAL_MS)

@@ -4,13 +4,13 @@
  */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import { type AskOptions, askCluster } from './peer-client.ts'
+import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 import type { ClusterView, RemoteMember } from './protocol.ts'
 
 /** The connect timeout is short because the other members may not be running yet. */
 const TIMEOUTS = { connectTimeoutMs: 1_000, timeoutMs: 5_000 }
 
-/** This member can neither bootstrap nor join the cluster that its flags describe. */
+/** Thrown if the member can neither bootstrap a new cluster nor join an existing one. */
 export class JoinError extends DirectoryError {}
 
 /**
@@ -19,7 +19,7 @@ export class JoinError extends DirectoryError {}
  */
 export async function fetchPeerViews(
   { initialMembers, member }: ServerConfig,
-  tls: AskOptions['tls'],
+  tls: PeerRequestOptions['tls'],
 ): Promise<readonly ClusterView[]> {
   const others = initialMembers.filter(({ id }) => id !== member.id)
   const views = await Promise.all(others.map(({ peerUrls }) => fetchView(peerUrls, tls)))
@@ -28,9 +28,9 @@ export async function fetchPeerViews(
 
 export function fetchView(
   urls: readonly string[],
-  tls: AskOptions['tls'],
+  tls: PeerRequestOptions['tls'],
 ): Promise<ClusterView | null> {
-  return askCluster(urls, { ...TIMEOUTS, tls })
+  return fetchClusterView(urls, { ...TIMEOUTS, tls })
 }
 
 /**
@@ -56,7 +56,8 @@ export function findBootstrapConflict(config: ServerConfig, view: ClusterView): 
   if (view.removed.includes(nodeId))
     return `member ${nodeId} has already been removed from the cluster`
   const isOther = view.clusterId !== config.clusterId.toString(16)
-  // A restored cluster deliberately replaces the old one, whose members may still be running.
+  // Allow a restored member to bootstrap even if the old cluster is still running, because the
+  // restore is meant to replace that cluster.
   if (!isOther || !isEstablished(view) || config.origin !== undefined) return null
   const urls = view.members.flatMap(({ peerUrls }) => peerUrls).join(',')
   return (

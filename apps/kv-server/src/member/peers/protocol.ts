@@ -1,6 +1,6 @@
 /**
- * The peer HTTP protocol, served on the peer port as in etcd. It covers the member list, request
- * forwarding, corruption check hashes and state transfer for repairs.
+ * The HTTP API on the peer port. Peers use it to list members, forward requests to the leader,
+ * compare hashes and download snapshots.
  */
 import type { ForwardedAnswer } from '@coracle/etcd-api'
 
@@ -60,7 +60,7 @@ export function splitCredentials(text: string): Credentials | null {
   return at < 0 ? null : { user: text.slice(0, at), password: text.slice(at + 1) }
 }
 
-/** Null if the text is not a valid response. */
+/** Parses a `/members` response. Returns null if it is invalid. */
 export function parseClusterView(text: string): ClusterView | null {
   const value: Partial<ClusterView> | null = parse(text)
   if (value === null || value.format !== 1 || !isId(value.clusterId)) return null
@@ -75,11 +75,13 @@ export function parseHash(text: string): RemoteHash | null {
   if (value === null) return null
   if (typeof value['refused'] === 'string') return { refused: value['refused'] }
   const { hash, compactRevision, revision } = value
-  const isWhole = [hash, compactRevision, revision].every(Number.isSafeInteger)
-  return isWhole ? (value as unknown as RemoteHash) : null
+  const isValid = [hash, compactRevision, revision].every(Number.isSafeInteger)
+  return isValid ? (value as unknown as RemoteHash) : null
 }
 
-export function parseRefusal(text: string): Extract<ForwardedAnswer, { code: number }> | null {
+export function parseErrorResponse(
+  text: string,
+): Extract<ForwardedAnswer, { code: number }> | null {
   const value: { code?: unknown; message?: unknown } | null = parse(text)
   if (value === null || !Number.isSafeInteger(value.code) || typeof value.message !== 'string')
     return null

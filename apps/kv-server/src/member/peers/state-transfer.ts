@@ -15,12 +15,15 @@ import {
 const META = 'x-coracle-snapshot'
 const BYTES = 'x-coracle-snapshot-bytes'
 const CHECKSUM = 'x-coracle-snapshot-crc32'
-/** The trailer that replaces the checksum if the sender hits a storage error. */
-const DAMAGE = 'x-coracle-snapshot-damage'
+/**
+ * The HTTP trailer that reports a storage error on the sender. It is sent instead of the checksum
+ * trailer.
+ */
+const ERROR_TRAILER = 'x-coracle-snapshot-damage'
 
 /**
- * Idle transfers are aborted after this timeout, because the files that a transfer reads cannot be
- * deleted until it finishes.
+ * The idle timeout for snapshot transfers. Without it, a stalled transfer would prevent old store
+ * files from being deleted.
  */
 export const IDLE_TIMEOUT_MS = 60_000
 
@@ -32,27 +35,34 @@ export async function sendState(
   writeSnapshotMeta(writer, meta)
   const encoded = Buffer.from(writer.finish()).toString('base64')
   response.setTimeout(IDLE_TIMEOUT_MS, () => response.destroy())
-  response.writeHead(200, { [META]: encoded, [BYTES]: bytes, trailer: `${CHECKSUM}, ${DAMAGE}` })
-  async function* sealed(): AsyncGenerator<Uint8Array> {
+  response.writeHead(200, {
+    [META]: encoded,
+    [BYTES]: bytes,
+    trailer: `${CHECKSUM}, ${ERROR_TRAILER}`,
+  })
+  async function* withTrailer(): AsyncGenerator<Uint8Array> {
     try {
       response.addTrailers({ [CHECKSUM]: yield* summed(chunks) })
     } catch (error) {
       if (!(error instanceof StorageError)) throw error
-      response.addTrailers({ [DAMAGE]: encodeURIComponent(error.message) })
+      response.addTrailers({ [ERROR_TRAILER]: encodeURIComponent(error.message) })
     }
   }
-  await pipeline(sealed(), response)
+  await pipeline(withTrailer(), response)
 }
 
-/** The returned chunk stream throws after the last chunk if the checksum does not match. */
+/**
+ * Reads a snapshot from an HTTP response. If the checksum does not match, the stream throws at the
+ * end.
+ */
 export function receiveState(response: IncomingMessage, source: string): StoredSnapshot {
   const { headers } = response
   async function* verified(): AsyncGenerator<Uint8Array> {
     const checksum = yield* summed(streamBody(response, source))
-    const damage = response.trailers[DAMAGE]
+    const damage = response.trailers[ERROR_TRAILER]
     if (damage !== undefined)
       throw new Error(
-        `the source ${source} is damaged itself, so copy from another member: its ${decodeURIComponent(damage)}`,
+        `the source ${source} is also corrupted, so copy from another member: its ${decodeURIComponent(damage)}`,
       )
     if (checksum !== response.trailers[CHECKSUM])
       throw new Error('checksum mismatch: the received state is corrupted')
@@ -66,7 +76,7 @@ async function* streamBody(response: IncomingMessage, source: string): AsyncGene
     yield* response
   } catch (cause) {
     throw new Error(
-      `the source ${source} ended the transfer; if its log says that it is damaged itself, copy from another member`,
+      `the source ${source} aborted the transfer; if its log shows that it is also corrupted, copy from another member`,
       { cause },
     )
   }

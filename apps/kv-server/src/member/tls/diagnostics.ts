@@ -44,7 +44,7 @@ function describeVerifyCode(
   if (/SELF_SIGNED/.test(code)) return `was not signed by a CA in ${authorities}`
   if (/SIGNATURE_FAILURE/.test(code))
     return `was not signed by a CA in ${authorities}, or has no authority key identifier to choose among CAs of one name`
-  // Node uses this code for OpenSSL verification errors that it does not map.
+  // Node reports UNSPECIFIED for any OpenSSL verification error that has no Node error code.
   if (code === 'UNSPECIFIED')
     return 'has a weak key or signature, an unknown critical extension or a name that its CA may not sign, or an issuer has'
   return `was rejected: ${code}`
@@ -53,7 +53,7 @@ function describeVerifyCode(
 const PURPOSES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const
 
 /** Returns warnings if clients or peers will reject this member's certificate. */
-export function remarksOn(
+export function certificateWarnings(
   certificate: X509Certificate,
   {
     file,
@@ -89,8 +89,8 @@ export function whyFailed(
   { certFile, trustedCaFile, shown }: Files & { readonly shown: X509Certificate | undefined },
 ): string {
   const code = 'code' in error ? String(error.code) : ''
-  const verdict = socket instanceof TLSSocket ? String(socket.authorizationError ?? '') : ''
-  if (verdict !== '') return explainVerifyError(shown, verdict, { trustedCaFile })
+  const verifyError = socket instanceof TLSSocket ? String(socket.authorizationError ?? '') : ''
+  if (verifyError !== '') return explainVerifyError(shown, verifyError, { trustedCaFile })
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE
   if (code === 'ERR_SSL_HTTP_REQUEST') return 'plain HTTP request on a TLS port'
   if (/ALERT_(?:UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE)/.test(code))
@@ -102,9 +102,13 @@ export function whyFailed(
   return describeOpenSslError(error)
 }
 
-/** Whether the remote side closed the connection before it was sent a certificate. */
+/**
+ * Whether the client disconnected before the server sent any handshake data, as a TCP health check
+ * does.
+ */
 export function isProbe(error: Error, socket: Socket): boolean {
-  // A TLS socket counts only plaintext bytes, and Node has no public API for the underlying socket.
+  // Use the private `_parent` field to reach the TCP socket. The TLS socket's `bytesWritten` does
+  // not include handshake data.
   const below = Reflect.get(socket, '_parent') as Socket | null | undefined
   return 'code' in error && error.code === 'ECONNRESET' && below?.bytesWritten === 0
 }

@@ -18,14 +18,17 @@ export interface Security extends Disposable {
    * Returns TLS options for peer requests using the current certificates, or null if peer TLS is
    * disabled.
    */
-  askingPeers(): ConnectionOptions | null
+  peerRequestTls(): ConnectionOptions | null
   /** Applies reloaded certificates to the client API. */
   renewClients(server: Pick<EtcdServer, 'setSecureContext'>): void
   /** Applies reloaded certificates to the transport. */
   renewPeers(transport: Pick<TcpTransport, 'renewTls'>): void
 }
 
-/** Rejects with a CertificateError if files are missing or invalid. */
+/**
+ * Loads the client and peer certificates. Rejects with a CertificateError if a file is missing or
+ * invalid.
+ */
 export async function openSecurity(
   { clientTls, peerTls }: Pick<ServerConfig, 'clientTls' | 'peerTls'>,
   log: Log,
@@ -61,11 +64,11 @@ class MemberSecurity implements Security {
     this.forPeers =
       peers === null
         ? {}
-        : // TLS is enabled per listen address.
+        : // Default to plaintext. Each HTTPS listen address enables TLS individually.
           { tls: peerSecurity(peers), mixed: { listen: 'plain' } }
   }
 
-  askingPeers(): ConnectionOptions | null {
+  peerRequestTls(): ConnectionOptions | null {
     if (this.#peers === null) return null
     const { whenCalling, checkServerIdentity, servername } = peerSecurity(this.#peers)
     const named = servername === undefined ? {} : { servername }

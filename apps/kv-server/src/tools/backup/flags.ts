@@ -9,7 +9,7 @@ import type {
 import { type Command, Option } from 'commander'
 import { UsageError } from '../../base/arguments/usage.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
-import { whole } from '../../client/flags.ts'
+import { integerOption } from '../../client/flags.ts'
 import { printError } from '../../client/output.ts'
 import { formatTime, parseTime } from './time.ts'
 
@@ -35,7 +35,10 @@ export interface MomentFlags extends SourceFlags {
   readonly timeline?: string
 }
 
-/** Allowed clock skew. A time further in the future indicates a wrong date or time zone. */
+/**
+ * How far in the future `--at` may be, to allow for clock skew. A later time probably has the wrong
+ * date or time zone.
+ */
 const FUTURE_MS = 60_000
 
 export function addArchiveFlags(command: Command, address: 'to' | 'from'): Command {
@@ -56,7 +59,7 @@ export function addMomentFlags(command: Command): Command {
         "time to restore to, such as '2026-12-24 17:59'; local time by default",
       ).conflicts('revision'),
     )
-    .addOption(whole('revision', 'revision to restore to, instead of --at'))
+    .addOption(integerOption('revision', 'revision to restore to, instead of --at'))
     .option('--timeline <name>', 'timeline to use if several contain the recovery point')
 }
 
@@ -83,7 +86,7 @@ export function toMomentOptions(flags: MomentFlags, bar: ProgressBar): MomentOpt
 /** Prints the selected recovery point and any warnings. */
 export function reportMoment({ moment, warnings }: Pick<BackupState, 'moment' | 'warnings'>): void {
   for (const warning of warnings) printError(`warning: ${warning}`)
-  printError(`the state is that of ${formatMoment(moment)}, in timeline ${moment.timeline}`)
+  printError(`recovery point: ${formatMoment(moment)}, in timeline ${moment.timeline}`)
 }
 
 export function formatMoment({ revision, time }: Moment): string {

@@ -7,7 +7,7 @@ import {
 } from '@coracle/backup'
 import { type Command, Option } from 'commander'
 import { formatBytes, formatCount } from '../../base/text/units.ts'
-import { printError, printIfRead } from '../../client/output.ts'
+import { printError, printIgnoringEpipe } from '../../client/output.ts'
 import {
   addArchiveFlags,
   type BackupCommand,
@@ -40,7 +40,7 @@ export const verify: BackupCommand<Flags & { readonly maxAge?: number }> = {
     bar[Symbol.dispose]()
     await printReport(report, flags)
     if (report.problems.length > 0) return 1
-    printError('all files are whole')
+    printError('all files are intact')
     return 0
   },
 }
@@ -54,8 +54,10 @@ function addFlags(command: Command): Command {
 }
 
 async function printReport(report: ArchiveReport, { writeOut }: Flags): Promise<void> {
-  if (writeOut === 'json') return await printIfRead([JSON.stringify(report)])
-  await printIfRead(report.timelines.flatMap((timeline) => Array.from(formatTimeline(timeline))))
+  if (writeOut === 'json') return await printIgnoringEpipe([JSON.stringify(report)])
+  await printIgnoringEpipe(
+    report.timelines.flatMap((timeline) => Array.from(formatTimeline(timeline))),
+  )
   for (const problem of report.problems) printError(problem)
 }
 

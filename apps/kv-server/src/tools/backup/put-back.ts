@@ -11,8 +11,8 @@ import {
   openClient,
   readClientOptions,
 } from '../../client/connection.ts'
-import { toggle, whole } from '../../client/flags.ts'
-import { printError, printIfRead } from '../../client/output.ts'
+import { toggle, integerOption } from '../../client/flags.ts'
+import { printError, printIgnoringEpipe } from '../../client/output.ts'
 import {
   addMomentFlags,
   type BackupCommand,
@@ -38,7 +38,7 @@ export const putBack: BackupCommand<Flags> = {
     addConnectionFlags(
       addMomentFlags(command)
         .requiredOption('--prefix <prefix>', "key prefix to restore; '' for all keys")
-        .addOption(whole('limit', 'maximum keys to preview per change type').default(20))
+        .addOption(integerOption('limit', 'maximum keys to preview per change type').default(20))
         .addOption(toggle('allow-stale', 'use an older state if the archive does not cover --at'))
         .addOption(toggle('yes', 'skip the confirmation prompt')),
     ),
@@ -49,7 +49,8 @@ export const putBack: BackupCommand<Flags> = {
       )
     const options = toMomentOptions(flags, bar)
     await using etcd = openClient(await readClientOptions(flags))
-    // Query the cluster first, to fail before a potentially long download.
+    // Contact the cluster before downloading the backup, so that connection errors are reported
+    // early.
     const { revision } = await etcd.range({ prefix: flags.prefix }, { limit: 1, keysOnly: true })
     // Wait for the backup agent to catch up, because the archive may not contain the latest writes
     // yet.
@@ -61,7 +62,7 @@ export const putBack: BackupCommand<Flags> = {
     })
     bar[Symbol.dispose]()
     reportMoment(state)
-    await printIfRead(formatPlan(plan, flags.limit))
+    await printIgnoringEpipe(formatPlan(plan, flags.limit))
     if (plan.changes.length === 0) return
     for (const database of plan.databases)
       printError(
@@ -74,7 +75,7 @@ export const putBack: BackupCommand<Flags> = {
     if (!(flags.yes ?? (await confirm())))
       return printError('nothing was changed; --yes makes these changes')
     printError(`if interrupted, rerun this command; the cluster was at revision ${plan.revision}`)
-    const count = bar.begin('putting back', plan.changes.length)
+    const count = bar.begin('restoring', plan.changes.length)
     const { revisionBefore } = await plan.apply({ count, signal: stopSignal() })
     bar[Symbol.dispose]()
     printError('the keys were restored')

@@ -1,14 +1,14 @@
 /**
- * `coracle migrate`: converts a stopped etcd's data directory, copies a running cluster, or
- * replicates a running cluster until switchover.
+ * The `coracle migrate` command. It has three modes: converting an etcd data directory, copying a
+ * snapshot of a running cluster, and live replication followed by a switchover.
  */
 import { Command, type CommanderError } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
-import { ENDING_SIGNALS } from '../../base/terminal/hang-up.ts'
+import { TERMINATION_SIGNALS } from '../../base/terminal/hang-up.ts'
 import { addMemberFlags } from '../snapshot/member-flags.ts'
 import { copyCluster } from './directory/copy.ts'
-import { takeOverDirectory, type TakeOverFlags } from './directory/take-over.ts'
+import { convertDirectory, type ConvertFlags } from './directory/convert.ts'
 import { connectTarget } from './live/connect-target.ts'
 import { finish, release } from './live/completion.ts'
 import { runStep, type Step } from './live/steps.ts'
@@ -22,7 +22,7 @@ const INTERRUPTED = 130
 
 const STEPS = ['follow', 'compare', 'switch', 'abort', 'finish'] as const
 
-type Flags = TakeOverFlags & AccessFlags & { readonly [Name in (typeof STEPS)[number]]?: boolean }
+type Flags = ConvertFlags & AccessFlags & { readonly [Name in (typeof STEPS)[number]]?: boolean }
 
 /** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
 export async function runMigrateCommand(args: readonly string[]): Promise<number> {
@@ -37,7 +37,7 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
   // Installs signal handlers for a graceful exit, so that an interrupt does not leave a cluster
   // read-only.
   const interruptible = (): AbortSignal => {
-    for (const name of ENDING_SIGNALS)
+    for (const name of TERMINATION_SIGNALS)
       process.on(name, () => interruption.abort(new Error('the command was interrupted')))
     return interruption.signal
   }
@@ -48,14 +48,14 @@ export async function runMigrateCommand(args: readonly string[]): Promise<number
     if (error instanceof UsageError) throw error
     const { aborted } = interruption.signal
     const isExpected = aborted && !(error instanceof MigrationError)
-    say(`coracle: ${isExpected ? 'interrupted; repeat the command to continue' : explain(error)}`)
+    say(`coracle: ${isExpected ? 'interrupted; rerun the command to continue' : explain(error)}`)
     return aborted ? INTERRUPTED : FAILED
   }
 }
 
 async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void> {
   const step = chooseStep(flags)
-  if (flags.from === undefined && flags.to === undefined) return takeOverDirectory(flags)
+  if (flags.from === undefined && flags.to === undefined) return convertDirectory(flags)
   const { from, to } = await loadAccess(flags)
   if (to === null) return copyCluster(from as Access, flags)
   await using target = await connectTarget(to).catch((cause: unknown) => {
@@ -70,7 +70,7 @@ async function run(flags: Flags, interruptible: () => AbortSignal): Promise<void
 function chooseStep(flags: Flags): Step | 'finish' {
   const [step = 'ask', other] = STEPS.filter((name) => flags[name] === true)
   const { from, to, dataDir } = flags
-  if (other !== undefined) throw new UsageError(`--${step} and --${other} exclude each other`)
+  if (other !== undefined) throw new UsageError(`--${step} and --${other} are mutually exclusive`)
   if (to === undefined && (step === 'finish' || step === 'abort' || step === 'compare'))
     throw new UsageError(`--${step} needs --from and --to, the endpoints of both clusters`)
   if (from === undefined && to !== undefined && step !== 'switch' && step !== 'finish')

@@ -1,6 +1,6 @@
 /**
- * Replaces a stopped member's state with a copy from a peer. The log is kept, preserving votes and
- * acknowledged entries, so this is equivalent to InstallSnapshot (Fig. 13).
+ * Replaces a stopped member's key-value store with a snapshot from a peer. The Raft log and vote
+ * are preserved, so the repair is as safe as Raft's InstallSnapshot (Fig. 13).
  */
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,12 +10,16 @@ import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 import { type Identity, readIdentity, stateLocation } from '../../member/data-dir/identity.ts'
 import { describeOrigin } from '../../member/peers/origin.ts'
-import { askCluster, type AskOptions, askState } from '../../member/peers/peer-client.ts'
+import {
+  fetchClusterView,
+  type PeerRequestOptions,
+  downloadState,
+} from '../../member/peers/peer-client.ts'
 import type { Credentials } from '../../member/peers/protocol.ts'
 import { openState } from '../../member/start/state.ts'
 import { openStorage } from '../../member/start/storage.ts'
 
-export interface Repair extends Pick<AskOptions, 'tls'> {
+export interface Repair extends Pick<PeerRequestOptions, 'tls'> {
   readonly dataDir: string
   /** The peer URL of a running member. */
   readonly from: string
@@ -25,8 +29,8 @@ export interface Repair extends Pick<AskOptions, 'tls'> {
 
 const CONNECT_TIMEOUT_MS = 5_000
 /**
- * Staging directory, ignored by the server. It is inside the state directory, which may be a
- * symlink or a separate mount.
+ * The staging directory for the download. It is inside the state directory so that both are on the
+ * same file system. The server ignores it.
  */
 const COPY = '.repair'
 
@@ -35,7 +39,7 @@ export async function repairState(repair: Repair): Promise<void> {
   const { dataDir } = repair
   await durableDirectory(dataDir)
   const { clusterId, origin } = await readIdentity(dataDir)
-  // Holding the log's lock prevents the member from starting.
+  // Open the Raft log to lock it, so that the server cannot start during the repair.
   await using storage = await openStorage({ dataDir, storage: 'file', fsync: true })
   const { compacted } = await storage.load()
   await checkSource(repair, origin)
@@ -55,8 +59,8 @@ export async function repairState(repair: Repair): Promise<void> {
  * not enough, because different restores can have the same ID.
  */
 async function checkSource({ from, tls }: Repair, origin: Identity['origin']): Promise<void> {
-  const view = await askCluster([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
-  // If the peer is unreachable, the subsequent state request reports the error.
+  const view = await fetchClusterView([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
+  // Ignore an unreachable peer here. The snapshot download reports that error.
   if (view === null || view.origin === origin) return
   throw new Error(
     `${from} ${describeOrigin(view.origin)}, but this member ${describeOrigin(origin)}`,
@@ -64,8 +68,8 @@ async function checkSource({ from, tls }: Repair, origin: Identity['origin']): P
 }
 
 /**
- * Deletes the old files first, so that a crash never mixes old and new state. After a crash, the
- * member reports that it needs another repair.
+ * Moves the downloaded files into the state directory. The old files are deleted first, so a crash
+ * cannot leave a mix of old and new files. After such a crash, the repair must be run again.
  */
 async function adoptCopy(state: string): Promise<void> {
   await using old = fileStateFiles({ location: state })
@@ -88,7 +92,7 @@ async function copyState(
   const { stateMachine } = state
   await stateMachine.loadSnapshot(new AbortController())
   const options = { clusterId, credentials, tls, timeoutMs: CONNECT_TIMEOUT_MS }
-  const snapshot = await askState(from, stateMachine.snapshotBase(), options)
+  const snapshot = await downloadState(from, stateMachine.snapshotBase(), options)
   if (snapshot.meta.position.index < minIndex)
     throw new Error(`${from} is behind this member: use the leader, or try again later`)
   await stateMachine.writeSnapshot(snapshot.meta, withProgress(snapshot, progress))

@@ -40,8 +40,8 @@ interface RestoreFlags extends MemberFlags {
 }
 
 /**
- * The arguments of `snapshot`, or null for another command. Flags may precede the command, as in
- * `etcdutl --data-dir DIR snapshot restore FILE`.
+ * Returns the arguments of the `snapshot` command, or null if the command line runs a different
+ * command. Flags may precede the command, as in `etcdutl --data-dir DIR snapshot restore FILE`.
  */
 export function snapshotArguments(args: readonly string[]): readonly string[] | null {
   const at = args.findIndex(
@@ -75,7 +75,7 @@ export async function runSnapshotCommand(args: readonly string[]): Promise<numbe
     process.stderr.write(`coracle: ${explain(error)}\n`)
     return FAILED
   } finally {
-    // Flush stderr before exiting, because the list of lost keys may exceed the pipe buffer.
+    // Flush stderr before exiting. A long list of unrecoverable keys could otherwise be truncated.
     await new Promise((flushed) => process.stderr.write('', flushed))
   }
 }
@@ -101,7 +101,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
   addMemberFlags(snapshot.command('restore <file>'))
     .description('restore a snapshot to a data directory for a new cluster')
-    .option('--bump-revision <number>', 'increase the revision by this number', whole, 0)
+    .option('--bump-revision <number>', 'increase the revision by this number', parseInteger, 0)
     .option('--mark-compacted', 'mark all revisions before the bumped revision as compacted', false)
     .option(
       '--skip-hash-check',
@@ -123,7 +123,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
   return snapshot.addHelpText('afterAll', ABOUT_FILE)
 }
 
-function whole(text: string): number {
+function parseInteger(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
   throw new InvalidArgumentError('It must be a whole number.')
 }
@@ -135,7 +135,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     ...member,
     bumpRevision,
     skipHashCheck,
-    onDamage: warn,
+    onCorruption: warn,
   })
   process.stderr.write(
     `restored snapshot: data-dir ${member.dataDir}, ${text}, revision ${revision}\n`,
@@ -145,8 +145,8 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
 /** Prints hash, revision, key count and size, in the same order as etcdutl. */
 async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlags): Promise<void> {
   const { status, damage, lacksDigest } = await withSnapshot(path, async (file) => {
-    // Call `status()` before checking the digest, because a `status()` error reports where the file
-    // is corrupt.
+    // Parse the file before verifying its digest. A parse error says where the file is corrupted,
+    // whereas a digest mismatch does not.
     const read = { ...file, status: await file.status() }
     if (!skipHashCheck && !file.lacksDigest) await file.checkDigest()
     return read
@@ -163,7 +163,7 @@ async function printStatus(path: string, { writeOut, skipHashCheck }: StatusFlag
   for (const each of damage) warn(each)
   if (damage.length > 0)
     throw new OperatorError(
-      `${path} is damaged; \`coracle snapshot restore\` restores what is intact`,
+      `${path} is corrupted; \`coracle snapshot restore\` restores the intact data`,
     )
 }
 

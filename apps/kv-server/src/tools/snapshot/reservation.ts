@@ -8,7 +8,7 @@ import { fileStateFiles, StorageError } from '@coracle/storage-file'
 import { OperatorError } from '../../base/operator-error.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 
-/** A dotfile, so that the data directory still counts as empty. */
+/** The lock's name starts with a dot, so that the check for an empty data directory ignores it. */
 const LOCK = '.restoring'
 
 /**
@@ -18,7 +18,7 @@ const LOCK = '.restoring'
 export async function reserveDirectory(dataDir: string): Promise<AsyncDisposable> {
   const location = resolve(dataDir, LOCK)
   const outermost = (await durableDirectory(resolve(dataDir))) ?? location
-  // `fileStateFiles` acquires its directory lock on first use.
+  // Use `fileStateFiles` only for its directory lock. The `names()` call acquires the lock.
   const lock = fileStateFiles({ location, fsync: false })
   await lock.names().catch((cause: unknown) => {
     if (!(cause instanceof StorageError && cause.code === 'LOCKED')) throw cause

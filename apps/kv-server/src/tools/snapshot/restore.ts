@@ -37,9 +37,9 @@ export interface RestoreOptions {
   /** The initial members. If null, they are taken from the server flags on first start. */
   readonly beginning: InitialClusterSettings | null
   /**
-   * Amount to add to the snapshot's revision, or 0 for no change. All earlier revisions are marked
-   * as compacted, so clients that saw a newer revision before the restore get an error instead of
-   * stale data.
+   * The amount to add to the snapshot's revision, or 0 to keep it. Bumping also marks all earlier
+   * revisions as compacted. Clients with data cached from before the restore then get a compaction
+   * error and reload.
    */
   readonly bumpRevision: number
   readonly skipHashCheck: boolean
@@ -47,7 +47,7 @@ export interface RestoreOptions {
   /** The initial migration phase. Default: none. */
   readonly migration?: KvContents['migration']
   /** Called for each corruption found in the source data directory. */
-  readonly onDamage?: (damage: string) => void
+  readonly onCorruption?: (damage: string) => void
   /** Existing files to allow and preserve in the directory. Default: none. */
   readonly besides?: readonly string[]
 }
@@ -63,10 +63,12 @@ const MOST_CHECKSUM_BYTES = 32
 const BEGINNING: Position = { term: 1, index: 1 }
 
 /**
- * Resolves with the restored revision. All initial members must be restored from the same file with
- * the same member list. An interrupted restore can be retried. Rejects with an
- * {@link OperatorError}, leaving the directory unchanged, if the file is corrupt or the directory
- * is not empty.
+ * Restores a snapshot to a data directory, and returns the restored revision. All members of the
+ * new cluster must be restored from the same file, with the same member list. An interrupted
+ * restore can be retried.
+ *
+ * Rejects with an {@link OperatorError} if the file is corrupted or the directory is not empty. The
+ * directory is then left unchanged.
  */
 export function restoreSnapshot(
   source: string | Download,
@@ -78,7 +80,7 @@ export function restoreSnapshot(
     const path = typeof source === 'string' ? source : scratch.makePath('snapshot.db')
     if (typeof source !== 'string') await source(path)
     const restore = async (file: SnapshotFile): Promise<number> => {
-      for (const damage of file.damage) options.onDamage?.(damage)
+      for (const damage of file.damage) options.onCorruption?.(damage)
       if (!options.skipHashCheck) await file.checkDigest()
       return await restoreInto(
         toInitialContents(await file.contents(), options),
@@ -133,7 +135,8 @@ async function checkFree({ dataDir, besides = [] }: Destination): Promise<void> 
   })
   const isFree = async (name: string): Promise<boolean> => {
     const path = join(dataDir, name)
-    // Allow empty subdirectories, which may be mount points or symlinks prepared for the member.
+    // Allow empty `raft` and `state` subdirectories, because the operator may have created them as
+    // mount points or symlinks.
     if (listPartDirectories(dataDir).includes(path)) return (await readFileNames(path)).length === 0
     return besides.includes(name) || name === toTemporaryPath(RESTORED_FILE)
   }

@@ -9,8 +9,8 @@ import { openReader } from './databases.ts'
 import { parseCursor } from './reads.ts'
 
 /**
- * Creates a client that attaches `metadata`, including the user's token, to every RPC. The console
- * cannot pass per-call options to the RPCs that a database makes internally.
+ * Creates a client that sends `metadata`, including the user's token, with every RPC. A dedicated
+ * client is needed because `@coracle/tables` does not accept per-request metadata.
  */
 export type Connect = (metadata: Readonly<Record<string, string>>) => EtcdClient
 
@@ -65,10 +65,10 @@ function checkChanged(count: number, conflict: string): null {
 function explain(error: unknown): never {
   if (error instanceof TablesError && error.code === 'OUTCOME_UNKNOWN')
     throw new ConsoleError('unavailable', 'The cluster has not confirmed the change.')
-  const isRefusal = [ConflictError, TablesError, TypeError, RangeError].some(
+  const isPermanentError = [ConflictError, TablesError, TypeError, RangeError].some(
     (type) => error instanceof type,
   )
-  if (!isRefusal) throw error
+  if (!isPermanentError) throw error
   const sentence = (error as Error).message.replace(
     /^(?:the|a) /,
     (word) => word.charAt(0).toUpperCase() + word.slice(1),

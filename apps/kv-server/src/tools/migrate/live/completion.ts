@@ -9,14 +9,14 @@ import { fetchMigrationStatus, follow } from './migration-status.ts'
 import type { Clusters, Target, TargetState } from './target.ts'
 
 export const FINISHED =
-  'The move is finished: the new cluster accepts writes, and its leases expire as usual.'
+  'The migration is finished: the new cluster accepts writes, and its leases expire as usual.'
 
 export const HOW_TO_FINISH =
-  'When all clients have moved, stop the old cluster, and repeat the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
+  'When all clients have moved, stop the old cluster, and rerun the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
 
 /**
- * Finishes the migration, so that the leases copied to the target can expire again. If `from` is
- * null, skips the check that the source is stopped.
+ * Finishes the migration, which re-enables lease expiry on the target. First checks that the source
+ * cluster is stopped, unless `from` is null.
  */
 export async function finish(target: Target, from: Access | null): Promise<void> {
   const state = await target.state()
@@ -32,7 +32,10 @@ export async function finish(target: Target, from: Access | null): Promise<void>
   say(FINISHED)
 }
 
-/** Makes the target writable after the source is lost. */
+/**
+ * Forces the target cluster to accept writes. Used if the source cluster is permanently
+ * unavailable.
+ */
 export async function release(target: Target, to: Access): Promise<void> {
   const state = await target.state()
   if (state.phase === 'following') await checkLost(target, to, state)
@@ -46,18 +49,18 @@ export async function release(target: Target, to: Access): Promise<void> {
 export async function abort(clusters: Clusters): Promise<void> {
   const { source, target } = clusters
   const { phase, state, freezes } = await fetchMigrationStatus(clusters)
-  // Fence the target before re-enabling writes on the source. Otherwise, a concurrent switchover
-  // could leave both clusters writable.
+  // Increment the target's epoch first, so that it rejects any in-flight switchover request.
+  // Otherwise both clusters could end up writable.
   if (phase === 'frozen') await follow(clusters, state)
   if (phase === 'switched' || phase === 'split') {
     const switchedAt = target.hasPhases ? state.revision : await fetchRevision(source)
     const writes = (await fetchRevision(target)) - switchedAt
     if (writes > 0 || state.phase === 'finished')
       throw new MigrationError(
-        `nothing was changed: ${state.phase === 'finished' ? 'the move is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, move back to a cluster made from its snapshot. To lose them, stop it, and run \`etcdctl alarm disarm\` at the old one`,
+        `nothing was changed: ${state.phase === 'finished' ? 'the migration is finished' : `the new cluster has ${writes} writes that the old one lacks`}. To keep the new cluster's writes, migrate back to a cluster restored from its snapshot. To discard them, stop the new cluster and run \`etcdctl alarm disarm\` on the old one`,
       )
-    // The phase change fails if the revision has changed, which detects a client write after the
-    // check above.
+    // Make the target read-only again. The request is conditional on the revision, so it fails if a
+    // client wrote to the target after the check above.
     await follow(clusters, state, switchedAt)
   }
   for (const each of freezes) await unfreeze(source, each)
@@ -66,20 +69,26 @@ export async function abort(clusters: Clusters): Promise<void> {
 
 async function checkStopped(from: Access, { source, sourceUrls }: TargetState): Promise<void> {
   const urls = new Set([...from.endpoints, ...sourceUrls])
-  const found = await Promise.all(Array.from(urls, (url) => findDoubt(url, from, source)))
-  const doubts = found.filter((doubt) => doubt !== null)
-  if (doubts.length > 0)
+  const found = await Promise.all(
+    Array.from(urls, (url) => checkEndpointStopped(url, from, source)),
+  )
+  const problems = found.filter((problem) => problem !== null)
+  if (problems.length > 0)
     throw new MigrationError(
-      `nothing was changed: the old cluster may still renew leases: ${doubts.join('; ')}. Stop its members, and repeat the command. If you know that they are stopped, leave out --from`,
+      `nothing was changed: the old cluster may still renew leases: ${problems.join('; ')}. Stop its members, and rerun the command. If you know that they are stopped, leave out --from`,
     )
 }
 
 /**
- * Checks whether the source cluster has stopped. Returns null if nothing listens at `url` or a
- * different cluster responds. Otherwise, returns the reason that the source may still be running. A
- * timeout is inconclusive, because a network partition could cause it.
+ * Checks that no member of the source cluster is running at `url`. Returns null if the connection
+ * is refused or a different cluster responds, and an error message otherwise. A timeout counts as
+ * an error, because the member may be running behind a network partition.
  */
-async function findDoubt(url: string, from: Access, source: string): Promise<string | null> {
+async function checkEndpointStopped(
+  url: string,
+  from: Access,
+  source: string,
+): Promise<string | null> {
   const answer = await fetchStatus(url, from)
   if (answer instanceof ClientError)
     return /ECONNREFUSED|ENOENT/.test(answer.message) ? null : `${url}: ${answer.message}`
@@ -87,8 +96,8 @@ async function findDoubt(url: string, from: Access, source: string): Promise<str
 }
 
 /**
- * Checks that the source cluster is really down, in case --from was omitted by accident. The check
- * works only if the source accepts the target's credentials.
+ * Throws if the source cluster is still serving requests, which suggests that the user forgot
+ * `--from`. This check is best-effort, because it connects with the target's credentials.
  */
 async function checkLost(
   target: Target,

@@ -11,7 +11,10 @@ import { splitIntoChunks } from './tasks.ts'
 
 type ReplayStream = DuplexStream<'coracle.Migration/Replay'>
 
-/** Small enough for any --max-request-bytes setting. */
+/**
+ * The maximum size of each message in the replay stream. It is small enough for any
+ * `--max-request-bytes` setting.
+ */
 const FRAGMENT_BYTES = 256 << 10
 const LEASES_PER_FRAGMENT = 8_192
 /** The finish step can be slow, because it renews every copied lease. */
@@ -53,7 +56,10 @@ export function coracleTarget(cluster: Cluster): Target {
   }
 }
 
-/** Rejects with UNIMPLEMENTED if the member lacks the service. */
+/**
+ * Fetches the cluster's migration state. Rejects with UNIMPLEMENTED if the server has no migration
+ * service.
+ */
 export async function fetchMigrationState(client: EtcdClient): Promise<TargetState> {
   return toTargetState(await client.raw.call('coracle.Migration/State'))
 }
@@ -76,7 +82,10 @@ function toTargetState({
 
 const FRAGMENTS_IN_FLIGHT = 8
 
-/** The target acknowledges each fragment and applies the batch after the final fragment. */
+/**
+ * Sends a batch as a sequence of fragments. The target acknowledges each fragment, and applies the
+ * batch once it has received them all.
+ */
 async function send(stream: ReplayStream, batch: Batch): Promise<void> {
   const fragments = [...splitIntoFragments(batch)]
   for (const window of splitIntoChunks(fragments, FRAGMENTS_IN_FLIGHT)) {
@@ -85,7 +94,7 @@ async function send(stream: ReplayStream, batch: Batch): Promise<void> {
       if ((await stream.next()) === null)
         throw new ClientError({
           code: Code.UNAVAILABLE,
-          message: 'the stream to the new cluster has ended',
+          message: 'the stream to the new cluster was closed',
         })
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Warns about a side effect of blocking writes with an alarm on etcd before 3.6. After an alarm is
- * raised or cleared, these versions stop enforcing permissions and other alarms until restarted,
- * because they replace their entire applier chain.
+ * Warns about a bug in etcd versions before 3.6. After an alarm is raised or cleared, they skip
+ * some permission checks and ignore other alarms until restarted. The switchover triggers this bug,
+ * because it uses an alarm to block writes.
  */
 import type { Cluster } from './cluster.ts'
 
@@ -9,7 +9,7 @@ import type { Cluster } from './cluster.ts'
 export async function fetchFreezeWarning({ client }: Cluster): Promise<string | null> {
   const { version } = await client.status()
   if (!/^3\.[0-5]\./.test(version)) return null
-  return `warning: the old cluster is etcd ${version}, which has two gaps while the alarm of the switch stands.
+  return `warning: the old cluster is etcd ${version}, which has two known problems while the switchover alarm is active.
 - It does not check who changes users, roles and authentication. Stop its members soon after the switch, or restart them one by one, which restores the checks.
 - A NOSPACE alarm that is raised or cleared there lets writes through, and they would be lost. Before the switch, bring it well below its quota and clear that alarm. If one appears later, leave it, and stop or restart the members.`
 }

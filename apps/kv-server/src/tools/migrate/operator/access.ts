@@ -3,7 +3,7 @@ import { etcdClient, type NetworkOptions, type User } from '@coracle/etcd-client
 import { UsageError } from '../../../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../../../base/certificates/files.ts'
 import { reloadingTls } from '../../../base/certificates/reloading.ts'
-import { askLogin } from '../../../base/terminal/login.ts'
+import { promptLogin } from '../../../base/terminal/login.ts'
 import { parseEndpoint } from '../../../member/config/discovery.ts'
 
 export interface AccessFlags {
@@ -19,7 +19,7 @@ export interface AccessFlags {
 }
 
 export interface Access {
-  /** Never empty. */
+  /** The cluster's endpoints. There is at least one. */
   readonly endpoints: readonly string[]
   readonly tls: NetworkOptions['tls']
   readonly user: User | undefined
@@ -53,7 +53,7 @@ async function loadTls(flags: AccessFlags, side: Side): Promise<Access['tls']> {
   const prefix = side === 'from' ? '' : 'dest-'
   if ((certFile === undefined) !== (keyFile === undefined))
     throw new UsageError(
-      `a client certificate needs its key, and a key its certificate: set both --${prefix}cert and --${prefix}key`,
+      `a client certificate and its key must be given together: set both --${prefix}cert and --${prefix}key`,
     )
   const pair = certFile === undefined || keyFile === undefined ? null : { certFile, keyFile }
   if (caFile === undefined && pair === null) return undefined
@@ -74,5 +74,5 @@ async function resolveUser(text: string, cluster: Access): Promise<User | undefi
   if (at > 0) return { name: text.slice(0, at), password: text.slice(at + 1) }
   const password = process.env['ETCDCTL_PASSWORD']
   if (password !== undefined) return { name: text, password }
-  return await askLogin(text, () => etcdClient(cluster))
+  return await promptLogin(text, () => etcdClient(cluster))
 }

@@ -21,14 +21,17 @@ import { MigrationError } from '../operator/error.ts'
 import { say } from '../operator/say.ts'
 import { type EtcdDirectory, inspectDirectory } from './etcd-directory.ts'
 
-export interface TakeOverFlags extends MemberFlags {
+export interface ConvertFlags extends MemberFlags {
   readonly walDir?: string
   readonly skipLogCheck: boolean
   readonly forceNewCluster: boolean
 }
 
-/** Writes the converted data alongside etcd's files, leaving them unmodified. */
-export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
+/**
+ * Converts an etcd data directory. Coracle's files are written next to etcd's files, which are not
+ * modified.
+ */
+export async function convertDirectory(flags: ConvertFlags): Promise<void> {
   const { text, ...member } = resolveNewMember(flags)
   const { dataDir } = member
   const etcd = await inspectDirectory(dataDir, flags.walDir)
@@ -46,9 +49,9 @@ export async function takeOverDirectory(flags: TakeOverFlags): Promise<void> {
   await copyOwnership(database, dataDir)
   if (etcd.hasV2Keys)
     say(
-      'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not taken over',
+      'warning: clients have written keys with the v2 API. Coracle serves v3 only, so these keys were not migrated',
     )
-  say(`took over the data of etcd: data-dir ${dataDir}, ${text}, revision ${revision}
+  say(`migrated the etcd data: data-dir ${dataDir}, ${text}, revision ${revision}
 ${howToStart(dataDir)}. etcd's own files are in ${join(dataDir, ETCD_MEMBER)}.`)
 }
 
@@ -61,11 +64,11 @@ function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: Et
     'If etcd was killed, start it again and stop it with SIGTERM. --skip-log-check takes the database as it is'
   if (!hasLog)
     throw new MigrationError(
-      `the log of etcd is not in ${log}. If etcd ran with --wal-dir, give the same flag here; if it stopped gracefully, --skip-log-check does without the log`,
+      `the etcd WAL is not in ${log}. If etcd ran with --wal-dir, give the same flag here; if it stopped gracefully, use --skip-log-check`,
     )
   if (missingWrites > 0)
     throw new MigrationError(
-      `the database of etcd in ${dataDir} may lack the last ${missingWrites} writes of the log. ${remedy}`,
+      `the etcd database in ${dataDir} may lack the last ${missingWrites} writes of the log. ${remedy}`,
     )
   if (!isStopped)
     throw new MigrationError(
@@ -77,7 +80,7 @@ function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: Et
  * Rejects a directory from a multi-member cluster unless --force-new-cluster or --initial-cluster
  * is set.
  */
-function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
+function checkMembers(flags: ConvertFlags, { members }: EtcdDirectory): void {
   if (members <= 1) return
   const problem = `${flags.dataDir} belongs to one of ${members} members, which may lack the last writes of the others, and etcd and Coracle cannot share a cluster`
   if (flags.forceNewCluster || flags.initialCluster !== undefined) return say(`warning: ${problem}`)
@@ -86,7 +89,10 @@ function checkMembers(flags: TakeOverFlags, { members }: EtcdDirectory): void {
   )
 }
 
-/** Lists the existing files to preserve. Rejects if they would prevent the member from starting. */
+/**
+ * Lists the non-Coracle files in the data directory. Rejects if the directory already contains data
+ * from Coracle or another database.
+ */
 async function listOtherFiles(dataDir: string): Promise<readonly string[]> {
   const names = await readFileNames(dataDir)
   const others = names.filter((name) => !MEMBER_FILES.includes(name))
@@ -95,7 +101,7 @@ async function listOtherFiles(dataDir: string): Promise<readonly string[]> {
       ? `Nothing was changed, and etcd has not run there since. ${howToStart(dataDir)}`
       : howToChooseData(dataDir, names)
     throw new MigrationError(
-      `data-dir "${dataDir}" not empty: it has data of Coracle already. ${advice}`,
+      `data-dir "${dataDir}" not empty: it already contains Coracle data. ${advice}`,
     )
   }
   const reason = await findDirectoryConflict(

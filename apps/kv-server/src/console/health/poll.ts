@@ -1,4 +1,7 @@
-/** Polls the status of every member. Only authentication requires a quorum. */
+/**
+ * Polls the status of every member. Polling works without a quorum, unless the client has to log in
+ * first.
+ */
 import {
   type CallOptions,
   ClientError,
@@ -13,24 +16,24 @@ import type { ReportResponse, StatusResponse } from '@coracle/etcd-protocol/wire
 import { hexId } from '../../base/text/ids.ts'
 import {
   type ClusterFacts,
-  lacksAnswers,
+  lacksReachableQuorum,
   findLeader,
   type MemberFacts,
   type StatusFacts,
 } from './diagnosis.ts'
 
-export interface Survey extends ClusterFacts {
+export interface ClusterStatus extends ClusterFacts {
   readonly clusterId: string
-  readonly members: readonly SurveyedMember[]
+  readonly members: readonly PolledMember[]
   readonly elections: readonly Election[]
 }
 
-export interface SurveyedMember extends MemberFacts {
+export interface PolledMember extends MemberFacts {
   readonly clientUrls: readonly string[]
   readonly status: (StatusFacts & { readonly revision: number; readonly sizeBytes: number }) | null
   /** The endpoint that responded. */
   readonly endpoint?: string
-  /** The errors from the member's client URLs, if the member was unreachable. */
+  /** The connection errors, if the member was unreachable. */
   readonly failure?: string
 }
 
@@ -43,13 +46,13 @@ interface Election {
 /** A member's self-reported state. */
 export interface Report {
   readonly id: string
-  readonly status: NonNullable<SurveyedMember['status']>
+  readonly status: NonNullable<PolledMember['status']>
   readonly elections: readonly Election[]
   /** Time since each peer last responded. Reported only by the leader. */
   readonly silences: readonly { readonly id: string; readonly ms: number }[]
 }
 
-type Answer = Report | ClientError
+type PollResult = Report | ClientError
 
 const QUORUM_TIMEOUT_MS = 2_000
 
@@ -83,7 +86,10 @@ export class ClusterClients implements AsyncDisposable {
 /**
  * Polls all members. Rejects with a ClientError if no endpoint responds or permission is denied.
  */
-export async function survey(clients: ClusterClients, options: CallOptions = {}): Promise<Survey> {
+export async function pollMembers(
+  clients: ClusterClients,
+  options: CallOptions = {},
+): Promise<ClusterStatus> {
   const { clusterId, members } = await clients.any.members.list({ ...options, serializable: true })
   // Include the configured endpoints, because advertised URLs may be unreachable through a tunnel
   // or from outside a container.
@@ -92,14 +98,16 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
   )
   const answers = new Map(
     await Promise.all(
-      [...endpoints].map(async (url) => [url, await ask(clients.at(url), options)] as const),
+      [...endpoints].map(
+        async (url) => [url, await fetchReport(clients.at(url), options)] as const,
+      ),
     ),
   )
   const facts = combineReports(
     members.map((member) => toMemberFacts(member, answers)),
     [...answers.values()].flatMap((answer) => (answer instanceof ClientError ? [] : answer)),
   )
-  const isInDoubt = lacksAnswers(facts) && findLeader(facts) !== null
+  const isInDoubt = lacksReachableQuorum(facts) && findLeader(facts) !== null
   return {
     clusterId: clusterId.toString(16),
     ...facts,
@@ -109,9 +117,9 @@ export async function survey(clients: ClusterClients, options: CallOptions = {})
 
 /** Merges peer liveness, alarms and election history into a cluster-wide view. */
 export function combineReports(
-  members: readonly SurveyedMember[],
+  members: readonly PolledMember[],
   reports: readonly Report[],
-): Omit<Survey, 'clusterId'> {
+): Omit<ClusterStatus, 'clusterId'> {
   const silences = reports.flatMap((report) => report.silences)
   // Use the longest election history, because a member loses its history on restart.
   const [elections = []] = reports.map((each) => each.elections).sort((a, b) => b.length - a.length)
@@ -126,8 +134,9 @@ export function combineReports(
 }
 
 /**
- * Probes for a quorum with MemberList, the only linearizable read that needs no permission. etcd
- * 3.4 serves it locally, so the caller must also check for a leader.
+ * Checks for a quorum by sending a linearizable MemberList request, which needs no permissions. On
+ * etcd 3.4 the request succeeds even without a quorum, so the caller must also check that there is
+ * a leader.
  */
 async function hasQuorum(etcd: EtcdClient, options: CallOptions): Promise<boolean> {
   try {
@@ -139,7 +148,7 @@ async function hasQuorum(etcd: EtcdClient, options: CallOptions): Promise<boolea
   }
 }
 
-async function ask(etcd: EtcdClient, options: CallOptions): Promise<Answer> {
+async function fetchReport(etcd: EtcdClient, options: CallOptions): Promise<PollResult> {
   try {
     return await requestReport(etcd, options)
   } catch (error) {
@@ -168,8 +177,8 @@ async function requestReport(etcd: EtcdClient, options: CallOptions): Promise<Re
 
 function toMemberFacts(
   { id, name, isLearner, clientUrls }: Member,
-  answers: ReadonlyMap<string, Answer>,
-): SurveyedMember {
+  answers: ReadonlyMap<string, PollResult>,
+): PolledMember {
   const member = { id: id.toString(16), name, isLearner, clientUrls }
   for (const [endpoint, answer] of answers)
     if (!(answer instanceof ClientError) && answer.id === member.id)

@@ -1,0 +1,32 @@
+/**
+ * Checksummed JSON files. Validation alone cannot detect a bit flip, because a corrupted ID may
+ * still be well-formed.
+ */
+import { crc32 } from 'node:zlib'
+import { decodeText } from '../../base/text/text-file.ts'
+
+/** Serializes `value` as JSON, and adds a checksum of the listed fields. */
+export function encodeChecksummed<Value>(value: Value, covered: readonly (keyof Value)[]): string {
+  return `${JSON.stringify({ ...value, checksum: computeChecksum(value, covered) }, null, 2)}\n`
+}
+
+/**
+ * Returns null if the file is corrupted. Accepts files from older releases, which have no checksum.
+ */
+export function decodeChecksummed<Value>(
+  bytes: Uint8Array,
+  covered: readonly (keyof Value)[],
+): Partial<Value> | null {
+  try {
+    const { checksum, ...fields } = JSON.parse(decodeText(bytes)) as { checksum?: unknown }
+    const isIntact =
+      checksum === undefined || checksum === computeChecksum(fields as Value, covered)
+    return isIntact ? fields : null
+  } catch {
+    return null
+  }
+}
+
+function computeChecksum<Value>(value: Value, covered: readonly (keyof Value)[]): string {
+  return crc32(JSON.stringify(covered.map((field) => value[field]))).toString(16)
+}
