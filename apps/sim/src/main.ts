@@ -14,6 +14,12 @@ const OK = 0
 const FAILED = 1
 const USAGE_ERROR = 2
 
+/**
+ * Minimum number of seeds for the fault coverage check, which fails the run if some fault type was
+ * never injected.
+ */
+const MIN_COVERAGE_SEEDS = 200
+
 process.exitCode = await main()
 
 async function main(): Promise<number> {
@@ -41,12 +47,6 @@ async function main(): Promise<number> {
     console.error(`${failures.length} failing seeds: ${failures.map(({ seed }) => seed).join(' ')}`)
   return FAILED
 }
-
-/**
- * Minimum number of seeds for the fault coverage check, which fails the run if some fault type was
- * never injected.
- */
-const MIN_COVERAGE_SEEDS = 200
 
 interface Outcome {
   readonly failures: readonly Report[]
