@@ -29,8 +29,8 @@ const shared = {
   },
   // Strip whitespace to speed up startup, because Node reads and hashes the entire source even with
   // the compile cache. Do not mangle names, and limit the line length, so that stack traces stay
-  // readable.
-  minifyWhitespace: true,
+  // readable. Profiling needs the source path comments, which minification removes.
+  minifyWhitespace: !process.argv.includes('--profile'),
   lineLimit: 120,
   metafile: true,
 }
