@@ -95,6 +95,16 @@ describe('--auto-join', () => {
     await expectThreeVoters([single, ...added])
   })
 
+  test('a member with a different cluster token does not join', async () => {
+    await using cluster = await createStoppedCluster()
+    const [single, added] = cluster.members as Three
+    await startAlone(single)
+    added.start({ flags: ['--auto-join', '--initial-cluster-token=staging'] })
+    await logged(added, 'a different --initial-cluster-token')
+    const view: unknown = await (await fetch(`${single.peerUrl}/members`)).json()
+    expect(view).toMatchObject({ members: [{ name: single.plan.name }] })
+  })
+
   test('a member that lost its data rejoins as a new member', async () => {
     await using cluster = await createCluster({ size: 3, options: () => AUTO_JOIN })
     const [emptied, lagging, intact] = cluster.members as Three

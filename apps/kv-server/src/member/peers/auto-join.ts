@@ -21,7 +21,7 @@ import {
 } from './bootstrap-rules.ts'
 import { haveSameUrls, toJoinedConfig } from './joining.ts'
 import { type PeerRequestOptions, forwardCall } from './peer-client.ts'
-import type { ClusterView } from './protocol.ts'
+import { type ClusterView, hashClusterToken } from './protocol.ts'
 
 const RETRY_MS = 1_000
 const REQUEST_TIMEOUT_MS = 10_000
@@ -73,6 +73,7 @@ async function register(
   const tls = currentTls()
   const [view] = views
   if (view === undefined) throw new Error('no member of an existing cluster responds')
+  checkToken(config, views)
   await checkUnambiguous(config, views, tls)
   const removed = views.flatMap((each) => each.removed)
   const members = views.flatMap((each) => each.members).filter(({ id }) => !removed.includes(id))
@@ -98,6 +99,19 @@ async function register(
   const id = nodeIdOf(toUnsigned(added.member.ID))
   log.info({ 'member-id': id, 'cluster-id': view.clusterId }, 'joined the cluster as a learner')
   return toJoinedConfig(config, cluster, id)
+}
+
+/**
+ * Prevents a member with a copied peer list from joining another cluster. One matching peer is
+ * enough, because manually added members need no token. The error is retried, because the matching
+ * peer may be temporarily down.
+ */
+function checkToken({ clusterToken }: ServerConfig, views: readonly ClusterView[]): void {
+  const own = hashClusterToken(clusterToken)
+  if (views.every(({ tokenHash = own }) => tokenHash !== own))
+    throw new Error(
+      'the running members have a different --initial-cluster-token; correct the token or --initial-cluster',
+    )
 }
 
 async function checkUnambiguous(

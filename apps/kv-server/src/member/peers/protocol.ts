@@ -2,6 +2,7 @@
  * The HTTP API on the peer port. Peers use it to list members, forward requests to the leader,
  * compare hashes and download snapshots.
  */
+import { createHash } from 'node:crypto'
 import type { ForwardedAnswer } from '@coracle/etcd-api'
 
 /** Carries the cluster ID in every response and every POST request. */
@@ -21,6 +22,8 @@ export interface ClusterView {
   readonly clusterId: string
   /** Identifies the snapshot that the cluster was restored from, if any. */
   readonly origin?: string | undefined
+  /** The hash of the member's `--initial-cluster-token`. Older releases omit it. */
+  readonly tokenHash?: string | undefined
   readonly members: readonly RemoteMember[]
   /** The IDs of removed members, which must not rejoin. */
   readonly removed: readonly string[]
@@ -58,6 +61,11 @@ export function parseCredentials(header: string = ''): Credentials | null {
 export function splitCredentials(text: string): Credentials | null {
   const at = text.indexOf(':')
   return at < 0 ? null : { user: text.slice(0, at), password: text.slice(at + 1) }
+}
+
+/** Hashes a cluster token, because operators may treat the token as a secret. */
+export function hashClusterToken(token: string): string {
+  return createHash('sha256').update(token).digest('hex')
 }
 
 /** Parses a `/members` response. Returns null if it is invalid. */

@@ -31,6 +31,7 @@ export interface PeerRouteContext extends PublishedSources {
   /** The cluster ID in hexadecimal. */
   readonly clusterId: string
   readonly origin?: string | undefined
+  readonly tokenHash?: string | undefined
   readonly node: Pick<RaftNode, 'status' | 'snapshot'>
   readonly stateMachine: KvStateMachine
   /** Provides access to on-disk snapshots. Undefined if the state machine is in memory. */
@@ -147,7 +148,7 @@ async function sendNewSnapshot(
 }
 
 async function toClusterView(context: PeerRouteContext): Promise<ClusterView> {
-  const { clusterId, origin, node } = context
+  const { clusterId, origin, tokenHash, node } = context
   const { membership } = node.status()
   const urls = ({ address }: { readonly address: string }): readonly string[] =>
     splitPeerUrls(address)
@@ -155,6 +156,7 @@ async function toClusterView(context: PeerRouteContext): Promise<ClusterView> {
     format: 1,
     clusterId,
     origin,
+    tokenHash,
     members: describeMembers(membership, await readPublished(context), urls).map(
       ({ nodeId, name, peerUrls, clientUrls, isLearner }) => ({
         id: nodeId,

@@ -30,6 +30,7 @@ import { toInitialMembership } from '../peers/addresses.ts'
 import { BootstrapGate } from '../peers/bootstrap-gate.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
 import type { PeerServer } from '../peers/peer-server.ts'
+import { hashClusterToken } from '../peers/protocol.ts'
 import type { Security } from '../tls/security.ts'
 import { remindOfMigration } from './migration-reminder.ts'
 import { toMemberAttributes, checkPublishable, publishMember } from './publish.ts'
@@ -122,6 +123,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     peers?.serve({
       clusterId: config.clusterId.toString(16),
       origin: config.origin,
+      tokenHash: hashClusterToken(config.clusterToken),
       node,
       stateMachine,
       storage,
