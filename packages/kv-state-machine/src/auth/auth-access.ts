@@ -77,8 +77,8 @@ class UserAccess implements Access {
   }
 
   /**
-   * Attaching a key to a lease also requires write permission on the lease's other keys, because
-   * revoking the lease deletes all of its keys.
+   * Checks permission for a put. If the put attaches a lease, the user also needs write permission
+   * on every key already attached to that lease, because revoking a lease deletes all of its keys.
    */
   put({ key, lease, prevKv }: PutRequest): Refusal {
     const bounds = toBounds({ key, rangeEnd: NO_END })
@@ -134,12 +134,13 @@ class UserAccess implements Access {
       case 'lease-grant':
         return this.user()
       case 'lease-revoke':
-        // A non-zero `renewal` means that the leader is revoking an expired lease. No permission is
-        // needed in that case.
+        // Only clients need permission to revoke a lease. The leader also revokes leases when they
+        // expire, and marks those requests with a non-zero `renewal`.
         return command.request.renewal === 0 ? this.keysOfLease(command.request.id, 'write') : null
       case 'auth':
         return command.request.type === 'authenticate' ? null : this.root()
-      // Internal commands carry no identity. Lease renewals are authorized before they are batched.
+      // These commands are proposed by the server itself, so there is no user to authorize. For
+      // lease renewals, the API layer has already checked each client's permissions.
       case 'publish-member':
       case 'lease-renew':
       case 'lease-checkpoint':

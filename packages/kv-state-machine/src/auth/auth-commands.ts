@@ -19,7 +19,8 @@ export function changeAuth(
   if (request.type === 'authenticate') {
     const code = checkAuthentication(auth, request)
     if (code !== null) return { code }
-    // Embed the log index, so that a member can wait for that entry before validating the token.
+    // The token includes its Raft log index. A lagging member can then wait until it has applied
+    // that entry, instead of rejecting the token as unknown.
     const token = `${request.secret}.${index}`
     observer.authenticated(request.user, token, index)
     return { code, token }

@@ -7,7 +7,7 @@ interface Interval {
   readonly to: Key | null
 }
 
-/** A union of intervals: disjoint, ordered and not adjacent. */
+/** A set of keys, stored as a sorted list of non-overlapping ranges. Adjacent ranges are merged. */
 class IntervalUnion {
   readonly #intervals: readonly Interval[]
 

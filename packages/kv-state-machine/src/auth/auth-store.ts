@@ -17,7 +17,9 @@ import { TokenStore } from './token-store.ts'
 
 type Change = AuthErrorCode | null
 
-/** Users and roles. Every change returns an error code, or null on success. */
+/**
+ * Stores users and roles. Methods that modify the store return an error code, or null on success.
+ */
 export class AuthStore implements Auth {
   enabled = false
   revision = 1
@@ -61,9 +63,7 @@ export class AuthStore implements Auth {
     return permissions
   }
 
-  /**
-   * As in etcd, enabling does not increase the auth revision, so existing identities stay valid.
-   */
+  /** Enables authentication. As in etcd, this does not increment the auth revision. */
   enable(): Change {
     if (this.enabled) return null
     const root = this.user(ROOT)
@@ -100,7 +100,7 @@ export class AuthStore implements Auth {
     return this.#setUser(user.noPassword ? user : { ...user, passwordHash })
   }
 
-  /** The root role can be granted before it exists. */
+  /** Grants a role to a user. The role must exist, unless it is the built-in `root` role. */
   grantRole(name: string, role: string): Change {
     const user = this.user(name)
     if (user === null) return 'USER_NOT_FOUND'

@@ -9,9 +9,9 @@ import type { KeptToken } from '../commands/auth-types.ts'
 const PREFIX = 'token '
 
 /**
- * Encodes tokens as member attributes for a snapshot. The previous release rejects unknown record
- * types but ignores attributes of unknown members, so this keeps snapshots compatible during a
- * rolling upgrade.
+ * Adds the auth tokens to a snapshot by encoding each token as a dummy cluster member. This keeps
+ * the snapshot readable during a rolling upgrade: the previous release would reject a new record
+ * type, but it ignores unknown members.
  */
 export function withTokens(cluster: ClusterState, { tokens, revision }: AuthStore): ClusterState {
   const records = tokens.all().map(({ digest, user, until }): MemberAttributes => {
@@ -22,7 +22,9 @@ export function withTokens(cluster: ClusterState, { tokens, revision }: AuthStor
   return { ...cluster, members: new Map([...cluster.members, ...entries]) }
 }
 
-/** Extracts the tokens from the member attributes of a snapshot. */
+/**
+ * Reverses {@link withTokens}: moves the tokens from a snapshot's member list into the token store.
+ */
 export function takeTokens(cluster: ClusterState, { tokens, revision }: AuthStore): ClusterState {
   const members = new Map(cluster.members)
   const kept: KeptToken[] = []
@@ -32,8 +34,8 @@ export function takeTokens(cluster: ClusterState, { tokens, revision }: AuthStor
     const [until, writtenAt] = clientUrls.map(Number)
     if (until === undefined || !Number.isSafeInteger(until))
       throw new CodecError('a token without an expiry time')
-    // Discard the token if the auth revision changed after it was written. The password may have
-    // changed, and the previous release does not delete tokens in that case.
+    // Discard the token if users or roles changed after it was saved. The user's password may have
+    // changed on a member running the previous release, which does not revoke saved tokens.
     if (writtenAt === revision) kept.push({ digest: id.slice(PREFIX.length), user, until })
   }
   tokens.keep(kept, 0)

@@ -2,8 +2,8 @@ const BLOCK_BYTES = 8192
 const LARGEST = BLOCK_BYTES / 8
 
 /**
- * Allocates small arrays from shared blocks to avoid per-ArrayBuffer overhead. Blocks are small
- * because any live array retains its entire block.
+ * Allocates small byte arrays from shared blocks, which is cheaper than one ArrayBuffer per array.
+ * Blocks are kept small, because a block cannot be freed while any array in it is still referenced.
  */
 export class BytePool {
   #block = new Uint8Array(0)

@@ -17,7 +17,7 @@ import type {
 /** The cluster metadata. It is immutable, so snapshots can reference it without copying. */
 export interface ClusterState {
   readonly members: ReadonlyMap<string, MemberAttributes>
-  /** Ordered by {@link byMember}, without duplicates. */
+  /** Active alarms, sorted by member id and type, without duplicates. */
   readonly alarms: readonly Alarm[]
   /** The target version of a downgrade; empty if there is none. */
   readonly downgradeTarget: string

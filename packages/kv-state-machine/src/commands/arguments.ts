@@ -36,7 +36,8 @@ import type {
  */
 export const MAX_TXN_DEPTH = 256
 
-// These lists are append-only, because their indexes are persisted in the log.
+// Only append to these lists. The Raft log stores each value as its array index, so reordering
+// would break existing data.
 export const OPERATIONS: readonly Operation['type'][] = ['range', 'put', 'delete-range', 'txn']
 export const SORT_TARGETS: readonly SortTarget[] = ['key', 'version', 'create', 'mod', 'value']
 export const SORT_ORDERS: readonly SortOrder[] = ['none', 'ascend', 'descend']

@@ -21,7 +21,10 @@ const REQUESTS = [
 ] as const
 const TYPES: readonly PermissionType[] = ['read', 'write', 'readwrite']
 
-/** Minimum encoded sizes, used to validate list lengths. */
+/**
+ * The minimum encoded size of each list item. The decoder uses these sizes to reject item counts
+ * that are too large for the input.
+ */
 const LEAST_PERMISSION_BYTES = 9
 const LEAST_NAME_BYTES = 4
 const LEAST_TOKEN_BYTES = 16
@@ -152,7 +155,10 @@ function writeInterval(writer: Writer, interval: KeyInterval): void {
   writer.bytes(interval.rangeEnd)
 }
 
-/** Copies the keys, because views would retain the entire log entry. */
+/**
+ * Reads a key range. The keys are copied, because a view into the input would keep the entire log
+ * entry in memory.
+ */
 function readInterval(reader: Reader): KeyInterval {
   return { key: reader.bytes().slice(), rangeEnd: reader.bytes().slice() }
 }

@@ -9,7 +9,10 @@ import type { KeyInterval } from '../engine/key-interval.ts'
 /** The authenticated user of a request. */
 export interface Identity {
   readonly user: string
-  /** The {@link Auth.revision} at which the user was authenticated, or 0 if unauthenticated. */
+  /**
+   * The value of {@link Auth.revision} when the user was authenticated, or 0 for an unauthenticated
+   * request.
+   */
   readonly revision: number
 }
 
@@ -49,7 +52,7 @@ export interface AuthState {
 /** The name of the superuser, and of the role with all permissions. */
 export const ROOT = 'root'
 
-/** The replicated record of a valid token. */
+/** An auth token as stored in the replicated state. */
 export interface KeptToken {
   /** A one-way hash of the token. */
   readonly digest: string
@@ -72,13 +75,17 @@ export type AuthRequest =
       /** The random part of the token. */
       readonly secret: string
     }
-  /** Replicates tokens in use, so that restarted and new members accept them. */
+  /**
+   * Saves active tokens in the replicated state, so that they stay valid after a restart and on
+   * newly added members.
+   */
   | {
       readonly type: 'keep-tokens'
       /** The auth revision at which the tokens were validated. */
       readonly revision: number
       /**
-       * The proposer's time, in milliseconds since the Unix epoch. Used to delete expired tokens.
+       * The current time on the proposing member, in milliseconds since the Unix epoch. Tokens that
+       * expired by this time are deleted.
        */
       readonly now: number
       readonly tokens: readonly KeptToken[]
@@ -138,8 +145,8 @@ export interface Auth {
   /** Whether requests must be authenticated. */
   readonly enabled: boolean
   /**
-   * The auth revision: starts at 1, and increases with every change to users and roles, and when
-   * {@link enabled} becomes false.
+   * The auth revision. It starts at 1, and is incremented whenever a user or role changes or
+   * authentication is disabled.
    */
   readonly revision: number
   user(name: string): AuthUser | null

@@ -10,7 +10,10 @@ import type {
   TxnRequest,
 } from './types.ts'
 
-/** Error codes for request validation, which runs before proposal as in etcd. */
+/**
+ * Error codes for invalid requests. As in etcd, requests are validated before they are proposed to
+ * Raft.
+ */
 export type KvCheckCode =
   | 'KEY_EMPTY'
   | 'VALUE_PROVIDED'
@@ -60,8 +63,10 @@ interface TxnLimits extends CheckOptions {
 }
 
 /**
- * Validates a transaction's structure. Nested transactions share the parent's operation limit: the
- * parent uses up the length of `compare`, `success` or `failure`, whichever is longest.
+ * Validates a transaction's size, depth and operations. The size is the length of `compare`,
+ * `success` or `failure`, whichever is longest. It is subtracted from the limit for nested
+ * transactions: with a limit of 128 and a size of 100, each nested transaction may have 28
+ * operations.
  */
 function checkShape(request: TxnRequest, room: TxnLimits): KvCheckCode | null {
   const { compare, success, failure } = request
@@ -102,10 +107,12 @@ interface Interval {
 }
 
 /**
- * Collects the written keys, or returns null if a key is put twice or both put and deleted. As in
- * etcd, deletes are processed first, then nested transactions, then puts. A nested put may
- * therefore precede a nested delete of the same key, but not follow it. The success and failure
- * branches may put the same key.
+ * Collects the keys that the operations write. Returns null on a conflict, which means that a key
+ * is put twice, or is both put and deleted.
+ *
+ * As in etcd, deletes are checked first, then nested transactions, then puts. As a result, a nested
+ * transaction may delete a key that an earlier nested transaction put, but the reverse order is a
+ * conflict. The two branches of a transaction never conflict with each other.
  */
 function* collectWrittenKeys(operations: readonly Operation[]): Task<Keys | null> {
   const puts = new Set<Key>()

@@ -1,6 +1,6 @@
 /**
- * Decoding of a command's format, type and flag codes. Encoders use fixed lists, so an unknown code
- * can only come from a newer release.
+ * Helpers that decode the version, type and flag bytes of a command. This release never writes an
+ * unknown value, so such a value indicates a command from a newer release.
  */
 import { CodecError, type Reader } from '@coracle/raft-core/codec'
 
@@ -25,9 +25,9 @@ export function readFlags(reader: Reader, known: number): number {
 export type OnUnknownCode = (error: CodecError) => void
 
 /**
- * Decodes a command, or returns null if decoding fails. If the cause is an unknown format, type or
- * flag, the command may come from a newer release, and `onUnknownCode` is called. Every release
- * treats other malformed commands as no-ops.
+ * Decodes a command, or returns null if decoding fails. Also calls `onUnknownCode` if the command
+ * has an unknown version, type or flag, which suggests that a newer release wrote it. Other
+ * malformed commands are safe to skip, because every release skips them.
  */
 export function tryDecode<Decoded>(
   decode: (bytes: Uint8Array) => Decoded,

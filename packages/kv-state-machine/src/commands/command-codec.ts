@@ -517,8 +517,8 @@ export function readLease(reader: Reader): bigint {
 }
 
 /**
- * Reads a length-prefixed list. Throws if the remaining input is too short to hold two bytes per
- * item.
+ * Reads a length-prefixed list. Every item takes at least two bytes, so a length that is too large
+ * for the remaining input is rejected up front.
  */
 export function list<T>(reader: Reader, readItem: () => T): T[] {
   return Array.from({ length: reader.count(2) }, readItem)

@@ -16,7 +16,10 @@ export type PutInit = Init<PutRequest, 'key' | 'value'>
 export type DeleteRangeInit = Init<DeleteRangeRequest, 'key'>
 export type CompareInit = Init<Compare, 'key' | 'operator' | 'target'>
 
-/** All three lists are required, so that misspelling `compare` cannot make writes unconditional. */
+/**
+ * A transaction request. All three fields are required: if `compare` were optional, a typo in its
+ * name would silently skip the conditions.
+ */
 export interface TxnInit {
   readonly compare: readonly CompareInit[]
   readonly success: readonly OperationInit[]

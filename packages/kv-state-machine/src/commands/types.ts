@@ -25,7 +25,10 @@ export interface RangeRequest extends KeyInterval {
   readonly sortTarget: SortTarget
   readonly keysOnly: boolean
   readonly countOnly: boolean
-  /** Revision filters, each disabled when 0. Filters do not affect `count`. */
+  /**
+   * Skips keys last modified before this revision. This filter and the three below are disabled
+   * when 0, and do not affect `count`.
+   */
   readonly minModRevision: number
   readonly maxModRevision: number
   readonly minCreateRevision: number
@@ -82,13 +85,16 @@ export interface DeleteRangeResult extends Deferrable {
 
 export type CompareOperator = 'equal' | 'greater' | 'less' | 'not-equal'
 
-/** The compared attribute, and the value to compare it with. */
+/** The field of a key to compare, such as its version, and the value to compare it with. */
 export type CompareTarget =
   | { readonly type: 'version' | 'create' | 'mod'; readonly value: number }
   | { readonly type: 'value'; readonly value: Uint8Array }
   | { readonly type: 'lease'; readonly value: bigint }
 
-/** A transaction condition. True if `stored <operator> given` holds for every key in the range. */
+/**
+ * A transaction condition, such as "version equals 3". For a key range, the condition must hold for
+ * every key.
+ */
 export interface Compare extends KeyInterval {
   readonly operator: CompareOperator
   readonly target: CompareTarget
@@ -177,9 +183,11 @@ export interface DowngradeResult {
 }
 
 /**
- * Reinitializes the data for a new cluster by clearing member attributes, alarms, the downgrade
- * target and tokens. Bumping the revision also compacts all earlier history, so watchers from the
- * old cluster cannot silently resume.
+ * Prepares existing data for use in a new cluster. Clears member attributes, alarms, the downgrade
+ * target and tokens.
+ *
+ * If the revision is bumped, all earlier history is compacted. Clients that resume a watch from the
+ * old cluster then get a compaction error instead of missing events.
  */
 export interface NewClusterRequest {
   /** Amount to add to the revision. 0 preserves the revision and history. */
@@ -204,9 +212,9 @@ export interface LeaseGrantResult {
 export interface LeaseRevokeRequest {
   readonly id: bigint
   /**
-   * Makes the revocation conditional: it is skipped unless the lease's `renewal` number still has
-   * this value. The leader sets this field when it revokes an expired lease. Use 0 to revoke
-   * unconditionally.
+   * If non-zero, the lease is revoked only if its `renewal` counter still equals this value. The
+   * leader uses this check when expiring a lease, so that it does not revoke a lease that was just
+   * renewed.
    */
   readonly renewal: number
 }

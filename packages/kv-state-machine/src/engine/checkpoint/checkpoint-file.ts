@@ -14,7 +14,8 @@ export interface SegmentInfo {
   readonly file: number
   readonly at: number
   /**
-   * Number of records. Any further records in the file are ignored and replayed from the Raft log.
+   * The number of records that the checkpoint includes. The file may contain newer records, which
+   * recovery ignores because it replays those changes from the Raft log.
    */
   readonly count: number
   /** Bitmap of compacted records, or null if there are none. */
@@ -27,7 +28,9 @@ export interface Checkpoint {
   readonly index: FileInfo
   readonly files: readonly FileInfo[]
   readonly segments: readonly SegmentInfo[]
-  /** Revisions, members, alarms, leases and users, encoded as a snapshot with no key history. */
+  /**
+   * All state other than keys (revisions, members, alarms, leases and users), in snapshot format.
+   */
   readonly rest: Uint8Array
 }
 
@@ -69,7 +72,7 @@ export function writeKeysInfo(writer: Writer, { numbering, end, sweep, keyBytes 
   writer.u64(end)
   writer.u64(sweep.next)
   writer.u64(sweep.end)
-  // Add 1, because the compacted revision can be -1.
+  // The revision can be -1, so add 1 to store it as an unsigned integer.
   writer.u64(sweep.revision + 1)
   writer.u64(keyBytes)
 }

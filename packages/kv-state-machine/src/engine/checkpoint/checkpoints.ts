@@ -31,8 +31,9 @@ export interface StoredCheckpoint {
 }
 
 /**
- * Minimum cost of a checkpoint, in bytes per segment. Cheaper checkpoints are taken more often, so
- * this minimum prevents excessive checkpoints when values are large and the index is small.
+ * Lower bound on the checkpoint size reported to Raft, in bytes per segment. Raft takes checkpoints
+ * more often when they are small. Without this bound, a store with few keys and large values would
+ * be checkpointed too often.
  */
 const COST_PER_SEGMENT = 1024
 
@@ -57,8 +58,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
   /** The latest durable checkpoint, which recovery would use. */
   #newest: StoredCheckpoint | null = null
   /**
-   * Serializes flushes and the scan for unused files. A new file is registered before segments
-   * reference it, so a concurrent scan could mistake it for garbage.
+   * Prevents the scan for unused files from running during a flush. A newly flushed file is briefly
+   * unreferenced, so the scan could otherwise delete it.
    */
   readonly #mutex = new Mutex()
 
@@ -78,11 +79,11 @@ export class Checkpoints<State extends HasStore = HasStore> {
   /** Loads the latest checkpoint into an empty store. Returns null if there is no checkpoint. */
   async open(store: Store, run: Run): Promise<State | null> {
     const file = await this.#directory.open()
-    // No checkpoint was found, but it may have been lost. Keep the other files until the next
-    // checkpoint so that an operator can recover their data.
+    // There is no checkpoint file. In case it was deleted by accident, leave the data files alone
+    // until the next checkpoint, so that an operator can still salvage them.
     if (file === null) return null
-    // Do not fall back to an older checkpoint on corruption, because the Raft log may already be
-    // compacted past it.
+    // If this checkpoint is corrupt, fail instead of loading an older one. The Raft log may no
+    // longer contain the entries needed to catch up from an older checkpoint.
     await checkHeader(file)
     const { content } = await readBlock(file, FILE_HEADER.byteLength)
     const { meta, rest, ...checkpoint } = decodeCheckpoint(content)
@@ -102,8 +103,9 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /**
-   * Writes a checkpoint of the current state. Resolves with its cost in bytes once it is durable.
-   * The previous checkpoint's files are kept until {@link removeUnused}.
+   * Writes a checkpoint of the current state. Once the checkpoint is durable, resolves with a size
+   * estimate in bytes, which is used to schedule the next one. Call {@link removeUnused} afterwards
+   * to delete the old files.
    */
   async write(meta: SnapshotMeta, of: State, run: Run): Promise<number> {
     const { scheduler, signal } = run
@@ -114,8 +116,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const pages = indexFile(store.freezeKeys().root, scheduler)
     const { view: keys } = state
     const { files, segments } = await this.#flushing(store, async () => {
-      // Check invariants before persisting. Unlike in-memory corruption, a bad checkpoint survives
-      // a restart.
+      // Check invariants before writing. A restart clears corruption in memory, but cannot fix a
+      // corrupt checkpoint.
       assert(keys.sweep.next <= keys.end && keys.sweep.end <= keys.end, 'a sweep is within the log')
       await scheduler.run(assertLog(keys.log, keys.revision))
       await this.#flusher.flushAll(keys.log, run)
@@ -129,13 +131,14 @@ export class Checkpoints<State extends HasStore = HasStore> {
       files.every((file) => !file.isRemoved && !this.#directory.obsolete.has(file)),
       'a checkpoint references no obsolete files',
     )
-    // Commit point. Recovery uses the previous checkpoint until this file exists.
+    // Writing this file commits the checkpoint. After a crash before this point, recovery uses the
+    // previous checkpoint.
     const file = await this.#directory.create('checkpoint', [FILE_HEADER, content], signal)
     this.#newest = { meta, state, index, rest, files: [file, ...files] }
     return Math.max(index.bytes + file.bytes, segments.length * COST_PER_SEGMENT)
   }
 
-  /** Flushes all complete segments, so that their memory can be released. */
+  /** Writes all full segments to disk, so that their memory can be freed. */
   flush(store: Store, run: Run): Promise<void> {
     const log = store.freezeLog()
     return this.#flushing(store, () => this.#flusher.flushComplete(log, run))
@@ -149,7 +152,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
     for (const { records } of segments) records.evict()
   }
 
-  /** Returns the size of on-disk records that the live log no longer references. */
+  /** Returns the number of bytes on disk that belong to segments that are no longer in use. */
   unusedBytes({ segments }: LogView): number {
     let bytes = this.#directory.recordBytes
     for (const { records } of segments) bytes -= records.findExtent(0)?.length ?? 0
@@ -157,9 +160,9 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /**
-   * Deletes files not referenced by the latest checkpoint or the log returned by `live`. Pinned
-   * files are deleted when their last pin is released. Must not run while a checkpoint is being
-   * written or received.
+   * Deletes files that neither the latest checkpoint nor the current log references. If a reader
+   * has pinned a file, deletion waits until the file is unpinned. Do not call this while a
+   * checkpoint is being written or received.
    */
   async removeUnused(live: () => LogView, { scheduler, signal }: Run): Promise<void> {
     await this.#mutex.run(async () => {
@@ -202,8 +205,8 @@ function* filesInUse(
   newest: StoredCheckpoint | null,
 ): Task<ReadonlySet<StoredFile>> {
   const used = new Set(newest === null ? [] : [newest.index, ...newest.files])
-  // Snapshot transfers read the checkpoint's segments, and a later flush may have moved those
-  // segments to new files. Keep the new files as well.
+  // Also keep the files that currently hold the checkpoint's segments, because snapshot transfers
+  // read them. These can differ from `newest.files` if a later flush moved a segment.
   for (const { segments } of newest === null ? [live] : [live, newest.state.view.log])
     yield* forEach(segments, ({ records }) => {
       const extent = records.findExtent(0)

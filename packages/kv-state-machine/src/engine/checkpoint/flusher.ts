@@ -13,8 +13,8 @@ export interface DiskSizes {
 }
 
 /**
- * Flushes log segments to files and caches the most recent segments in memory. A segment is evicted
- * only after its file is durable, so records are always readable. Calls must not overlap.
+ * Writes log segments to disk and caches the most recent ones in memory. A segment stays in memory
+ * at least until its file is synced. Methods must not be called concurrently.
  */
 export class Flusher {
   readonly #directory: StateDirectory
@@ -77,7 +77,10 @@ export class Flusher {
   }
 }
 
-/** Returns the part of each segment that is visible in the log view. */
+/**
+ * Returns each segment with its record count, excluding records appended after the view was
+ * created.
+ */
 export function* listSlices({ segments, end }: LogView): Task<SegmentSlice[]> {
   const parts = yield* mapped(segments, (segment) => ({ segment, count: segment.slotFrom(end) }))
   return yield* filtered(parts, ({ count }) => count > 0)
@@ -94,9 +97,11 @@ export function countBytes({ segment, count }: SegmentSlice): number {
 }
 
 /**
- * Selects the slices a checkpoint must write: unflushed data, plus small files to merge so that
- * they do not accumulate. A file is merged only if the result is at least 1.5 times its size, which
- * keeps write amplification logarithmic.
+ * Selects the data that a checkpoint must write. This includes all unflushed records, and the
+ * contents of small files, which are merged to keep the file count low.
+ *
+ * A small file is merged only if the new file will be at least 1.5 times as large. Each record is
+ * therefore rewritten only O(log n) times.
  */
 function* slicesToFlush(log: LogView, fileBytes: number): Task<SegmentSlice[]> {
   const parts = yield* listSlices(log)
@@ -105,11 +110,13 @@ function* slicesToFlush(log: LogView, fileBytes: number): Task<SegmentSlice[]> {
   const files = yield* mapped(parts, (part) => {
     const file = findExtent(part)?.file
     if (file !== undefined) usedBytes.set(file, (usedBytes.get(file) ?? 0) + countBytes(part))
-    // Exclude the active segment, which every checkpoint rewrites.
+    // Do not count the last segment as new data. It is still growing, so every checkpoint writes it
+    // again.
     else if (part !== parts.at(-1)) bytes += countBytes(part)
     return file
   })
-  // Unflushed slices have no file, so `undefined` represents them in this set.
+  // The files whose contents will be written. `undefined` stands for data that is not in any file
+  // yet.
   const toFlush = new Set<StoredFile | undefined>([undefined])
   for (const [file, used] of [...usedBytes].sort(([, a], [, b]) => a - b)) {
     if (used > 2 * bytes || used + bytes > fileBytes / 2) break

@@ -35,8 +35,8 @@ export async function openSegments(
     const next = segments.at(-1)
     // Ignore records written after the checkpoint. They are replayed from the Raft log.
     let columns = stored.columns(count)
-    // Read the records only if the revision span is large enough to have overflowed (see
-    // wrapped-revisions.ts).
+    // Version 0.1 stored wrong revisions for segments that span 2^31 or more revisions. If this
+    // segment could be affected, recover the revisions from its records (see wrapped-revisions.ts).
     if ((next?.main(0) ?? revision) - columns.firstRevision >= MAX_DISTANCE) {
       const records = await file.read(offset, stored.end - offset)
       const lastRevision = next === undefined ? revision : await revisionBeforeSegment(next)

@@ -1,8 +1,10 @@
 /**
- * Repairs a revision overflow in files written by version 0.1. That version could merge records
- * 2^31 or more revisions apart into one segment, storing their revisions modulo 2^31. Negative
- * deltas were truncated to one byte, which can look like the start of a longer varint. The records
- * themselves are intact, so the columns are rebuilt from them.
+ * Repairs segment metadata affected by an integer overflow in version 0.1.
+ *
+ * That version could merge records that were 2^31 or more revisions apart into one segment, and
+ * their revisions then wrapped around. The resulting negative deltas were written as a single byte,
+ * which a decoder can mistake for the start of a longer varint. The records themselves are intact,
+ * so the metadata is rebuilt from them.
  */
 import { skipVarint, VarintReader } from '../../bytes/varint.ts'
 import { readRestOfRow } from '../log/columns-codec.ts'
@@ -19,7 +21,10 @@ export interface OverflowCandidate {
   readonly records: Uint8Array
   /** Upper bound on the revision of the segment's last change. */
   readonly lastRevision: number
-  /** Compaction progress. Changes at or after `sweep.end` are newer than the compacted revision. */
+  /**
+   * The progress of the last compaction. `sweep.end` is the sequence number of the first change
+   * after the compacted revision.
+   */
   readonly sweep: Sweep
 }
 
@@ -27,7 +32,10 @@ interface Parsed extends Pick<Row, 'sequence' | 'ancestry' | 'end'> {
   readonly record: Uint8Array
 }
 
-/** Returns the repaired columns, or the stored columns if they are correct or cannot be rebuilt. */
+/**
+ * Rebuilds a segment's metadata from its records. Returns the stored metadata unchanged if it is
+ * already correct or cannot be rebuilt.
+ */
 export function unwrappedColumns(candidate: OverflowCandidate): Columns {
   const { stored, count, sweep } = candidate
   const written = stored.columns(count)
@@ -46,8 +54,8 @@ export function unwrappedColumns(candidate: OverflowCandidate): Columns {
 }
 
 /**
- * Returns the revision of the change before `record`. If compaction removed that change, the result
- * is an upper bound.
+ * Returns the highest revision that the preceding record can have. `main` is the revision of
+ * `record` itself.
  */
 export function revisionBefore(record: Uint8Array, main: number): number {
   return readSub(record) > 0 ? main : main - 1
@@ -70,8 +78,8 @@ function withRevisions(parsed: readonly Parsed[], lastRevision: number): Row[] {
 }
 
 /**
- * Parses rows by backtracking over both possible lengths of each revision field. Record checksums
- * identify the correct parse.
+ * Parses metadata rows whose revision field may be either a single byte or a full varint. The
+ * parser tries both lengths, and backtracks when a record's checksum does not match.
  */
 function parseRows(
   { stored: { encoded }, count, records }: OverflowCandidate,

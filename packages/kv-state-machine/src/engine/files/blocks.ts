@@ -30,12 +30,13 @@ export async function readBlock(
   const length = header.u32()
   const start = offset + BLOCK_HEADER_BYTES
   const content = await readExactly(file, start, length)
-  // Reject empty blocks. They are never written, and a zeroed region would pass the checksum.
+  // Treat an empty block as corruption. Empty blocks are never written, but a run of zero bytes
+  // would parse as one with a valid checksum.
   if (length === 0 || crc32(content) !== header.u32()) throw file.corruptedAt(start)
   return { content: new Reader(content), end: start + length }
 }
 
-/** Rejects unless the file has the current format. */
+/** Validates the file header. Throws if the header is corrupt or has a newer format version. */
 export async function checkHeader(file: StoredFile): Promise<void> {
   const found = await readExactly(file, 0, FILE_HEADER.byteLength)
   if (FILE_HEADER.every((byte, at) => found[at] === byte)) return

@@ -14,8 +14,8 @@ export interface DiskFault {
   readonly file: string | null
   readonly error: Error
   /**
-   * Whether the member should shut down. Write errors, internal bugs and corruption of uncompacted
-   * data are fatal. Other faults fail only the affected operation.
+   * Whether the member should shut down. True for write errors, internal bugs and corruption of
+   * data that is still in use. Other errors only fail the affected operation.
    */
   readonly isFatal: boolean
 }
@@ -24,13 +24,14 @@ export interface DiskHealth {
   /** The number of faults since the store was created. */
   readonly faults: Readonly<Record<DiskFaultKind, number>>
   /**
-   * Retries failed reads and deletions. Resolves with any fatal or persistent fault, or null if the
-   * disk is healthy.
+   * Checks whether the disk has recovered, by retrying the reads and deletions that failed.
+   * Resolves with null if the disk is healthy, or with the fault otherwise. Fatal faults are never
+   * cleared.
    */
   check(): Promise<DiskFault | null>
   /**
-   * Counts a fault and passes it to `onFault`. Use it for files outside the store, such as the Raft
-   * log.
+   * Reports a fault that occurred outside the store, for example in the Raft log. The fault is
+   * counted and passed to `onFault`.
    */
   report(fault: DiskFault): void
 }

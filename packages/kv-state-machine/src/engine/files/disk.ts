@@ -5,7 +5,7 @@ import type { DiskFault, DiskFaultKind, DiskHealth } from './disk-health.ts'
 
 export interface DiskOptions {
   readonly onFault?: (fault: DiskFault) => void
-  /** Returns whether a change has been compacted. Defaults to always false. */
+  /** Returns whether a record has been compacted. If omitted, all records are treated as live. */
   readonly isCompacted?: (sequence: Sequence) => boolean
 }
 
@@ -60,7 +60,10 @@ export class Disk implements DiskHealth {
     return this.#files.names()
   }
 
-  /** Reads synchronously, or asynchronously if the disk is slow. */
+  /**
+   * Reads part of a file. Normally returns the bytes synchronously, but returns a promise when the
+   * disk is slow.
+   */
   read(name: string, offset: number, length: number, into?: Uint8Array): MaybePromise<Uint8Array> {
     try {
       const bytes = this.#files.read(name, offset, length, into)
@@ -123,7 +126,10 @@ export class Disk implements DiskHealth {
     this.#onFault(fault)
   }
 
-  /** Reports a background task's error as a bug, unless it was already reported as a disk fault. */
+  /**
+   * Handles an error from a background task. Disk errors have already been reported, so any other
+   * error is reported as an internal bug.
+   */
   backgroundFailed(error: unknown): void {
     if (error instanceof Error && this.#reported.has(error)) return
     this.#fault(error, { kind: 'defect', file: null, isFatal: true })

@@ -22,14 +22,18 @@ export class StateDirectory {
     this.#disk = disk
   }
 
-  /** Scans the directory. Returns the latest checkpoint file (with unknown size), or null. */
+  /**
+   * Lists the directory and returns the latest checkpoint file, or null if there is none. File
+   * sizes are not known at this stage.
+   */
   async open(): Promise<StoredFile | null> {
     let newest: StoredFile | null = null
     for (const name of await this.#disk.names()) {
       const file = this.#add({ name, bytes: Infinity, blocksAt: FILE_HEADER.byteLength })
       const { number } = file
       if (name.startsWith('checkpoint-') && number > (newest?.number ?? 0)) newest = file
-      // Include unreferenced files, so that new file names never collide with them.
+      // Track the highest number of any file, even an unused one, so that new files get unique
+      // names.
       this.#lastNumber = Math.max(this.#lastNumber, number)
     }
     return newest
@@ -56,8 +60,8 @@ export class StateDirectory {
   }
 
   /**
-   * Writes a file and resolves once it is durable. `layout.blocksAt` is read after `chunks` is
-   * consumed.
+   * Writes a file and resolves once it is durable. The `chunks` generator may fill in `layout` as
+   * it runs.
    */
   async create(
     kind: FileKind,
@@ -97,8 +101,9 @@ export class StateDirectory {
   /** Deletions are serialized so that they do not starve the Raft log of disk I/O. */
   #remove(file: StoredFile): Promise<void> {
     return this.#removals.run(async () => {
-      // A reader may have pinned the file while this call was queued. The check and the update of
-      // `obsolete` are synchronous, so they cannot race with a new pin.
+      // Check for pins again, because a reader may have pinned the file while this call waited for
+      // the mutex. Nothing is awaited between this check and the start of the deletion, so there is
+      // no race.
       if (this.#isClosed || file.isPinned || !this.obsolete.delete(file)) return
       // If deletion fails, keep tracking the file so that the next checkpoint retries it.
       if (await file.remove()) this.#existing.delete(file.name)

@@ -6,7 +6,7 @@ import type { Disk } from './disk.ts'
 export interface FileInfo {
   readonly name: string
   readonly bytes: number
-  /** Offset of the first block that is loaded at startup. */
+  /** The file offset at which the metadata blocks start. These blocks are loaded at startup. */
   readonly blocksAt: number
 }
 
@@ -19,7 +19,7 @@ export class StoredFile implements FileInfo {
   readonly number: number
   readonly #disk: Disk
   #pins = 0
-  /** Deferred deletion, called when the last pin is released. */
+  /** A callback that deletes the file once no reader has it pinned. */
   #onUnpinned: (() => void) | null = null
   #isRemoved = false
 
@@ -31,7 +31,10 @@ export class StoredFile implements FileInfo {
     this.blocksAt = blocksAt
   }
 
-  /** Reads synchronously, or asynchronously if the disk is slow. */
+  /**
+   * Reads part of the file. Normally returns the bytes synchronously, but returns a promise when
+   * the disk is slow.
+   */
   read(offset: number, length: number, into?: Uint8Array): Uint8Array | Promise<Uint8Array> {
     return this.#disk.read(this.name, offset, length, into)
   }
@@ -44,7 +47,10 @@ export class StoredFile implements FileInfo {
     return this.corrupted(`cannot be read at byte ${offset}`)
   }
 
-  /** Reports a corrupt record. The fault is fatal unless the record is already compacted. */
+  /**
+   * Reports a corrupt record. The error is fatal, unless the record has been compacted and is no
+   * longer needed.
+   */
   corruptedRecord(offset: number, sequence: Sequence): Pick<DiskFault, 'error' | 'isFatal'> {
     if (!this.#disk.isCompacted(sequence)) return { error: this.corruptedAt(offset), isFatal: true }
     const how = `cannot be read at byte ${offset}, in a compacted record`

@@ -64,12 +64,15 @@ export class BackgroundWork {
       this.#gc = { name: 'running', done: this.#collectAfterCompaction(run) }
   }
 
-  /** A promise that the next command must await if background work is lagging, otherwise null. */
+  /**
+   * A promise to await before applying the next command, if flushing or garbage collection has
+   * fallen behind. Otherwise null.
+   */
   get backpressure(): Promise<void> | null {
     if (this.#isFlushingBehind) return whenDone(this.#flushing)
     if (!this.#isGcBehind) return null
-    // Wait for a single segment rather than the whole pass, so that writes slow down instead of
-    // stalling.
+    // Wait only until the current segment has been rewritten. Waiting for the entire garbage
+    // collection pass would stall writes for too long.
     for (const { state } of this.#passes) if (state.name === 'rewriting') return state.done
     return null
   }
@@ -87,7 +90,7 @@ export class BackgroundWork {
     await Promise.allSettled([whenDone(this.#flushing), whenDone(this.#gc), ...rewrites])
   }
 
-  /** Amount of unflushed data, as a multiple of the file size. */
+  /** The number of files that the unflushed data would fill. */
   get #unflushedFiles(): number {
     const { writtenBytes, flushedBytes } = this.#machine.store
     return (writtenBytes - flushedBytes) / this.#checkpoints.sizes.fileBytes
@@ -108,13 +111,14 @@ export class BackgroundWork {
   }
 
   async #collectAfterCompaction(run: Run): Promise<void> {
-    // Record the revision first, so that a concurrent compaction triggers another pass and a failed
-    // pass is not retried in a loop.
+    // Save the compacted revision before the pass starts. If another compaction happens during the
+    // pass, the revisions will differ and a new pass will follow. Saving it first also prevents a
+    // failed pass from being retried in a loop.
     this.#lastGcRevision = this.#machine.store.compactRevision
     await this.#inBackground(this.#collectGarbage(MAX_DEAD_SHARE, run), run)
     this.#gc = IDLE
-    // Start any pending work now. Commands normally trigger background work, but the store may be
-    // idle.
+    // Check for more work now. The check normally runs when a command is applied, but an idle store
+    // receives no commands.
     this.start(run)
   }
 
@@ -137,9 +141,9 @@ export class BackgroundWork {
   }
 
   /**
-   * Starts a flush if needed. Returns a promise if garbage collection must wait for the flush.
-   * Garbage collection waits at a quarter of the limit on unflushed data, so that its own output
-   * does not stall client writes.
+   * Starts a flush if needed, and returns a promise if garbage collection must wait for it. Client
+   * writes stall when unflushed data reaches a limit, so garbage collection pauses early, at 25% of
+   * that limit.
    */
   #keepFlushing(run: Run): Promise<void> | null {
     this.start(run)

@@ -20,30 +20,35 @@ interface PassParts {
   readonly throttle: Throttle
   /** Starts flushing rewritten records. Returns a promise if the pass must wait for the flush. */
   readonly keepFlushing: () => Promise<void> | null
-  /** Whether commands are under backpressure, in which case the pass runs unthrottled. */
+  /**
+   * Returns true if writes are waiting for background work. Garbage collection is not throttled in
+   * that case.
+   */
   readonly isUrgent: () => boolean
 }
 
 /**
+ * The states of a garbage collection pass.
+ *
  * ```text
- * choosing ──► rewriting ◄──► resting ──► ended
+ * selecting ──► rewriting ◄──► paused ──► done
  * ```
  *
- * An error, an abort or a store replacement can end the pass from any state.
+ * A pass stops early if it fails, is aborted, or a snapshot replaces the store.
  */
 type PassState =
   /** Waiting for compaction to finish, then selecting the files to rewrite. */
   | { readonly name: 'choosing' }
   /** Rewriting one segment's live records. */
   | { readonly name: 'rewriting'; readonly done: Promise<void> }
-  /** Paused between segments for a flush or for throttling. */
+  /** Waiting for a flush or a throttling delay before rewriting the next segment. */
   | { readonly name: 'resting' }
   | { readonly name: 'ended' }
 
 /**
- * A garbage collection pass, which copies live records out of selected files. It modifies only the
- * in-memory log, and old files are kept until no checkpoint references them, so a crash cannot lose
- * data.
+ * A garbage collection pass. It copies the live records out of files that contain garbage, so that
+ * those files can be deleted. The pass is crash-safe: it only modifies the in-memory log, and the
+ * old files are kept as long as a checkpoint references them.
  */
 export class GcPass {
   readonly #parts: PassParts
@@ -61,8 +66,9 @@ export class GcPass {
   }
 
   /**
-   * Rewrites segments until garbage takes up at most the fraction `maxDeadShare` of the stored
-   * bytes. Unreadable segments are skipped, and the first read error is thrown at the end.
+   * Rewrites segments until the garbage ratio (garbage bytes / total bytes) is at most
+   * `maxGarbageRatio`. Unreadable segments are skipped, and the first read error is thrown at the
+   * end.
    */
   async collect(maxDeadShare: number): Promise<void> {
     assert(this.#state.name === 'choosing', 'a garbage collection pass runs only once')
@@ -85,7 +91,7 @@ export class GcPass {
     const pace = new JobThrottler(store.counts, throttle)
     try {
       for (const segment of await scheduler.run(selectGcSegments(log, maxDeadShare))) {
-        // Stop if the store was replaced, since its files are now obsolete.
+        // Stop if a snapshot has replaced the store. The old store's files will be deleted anyway.
         if (machine.store !== store) return
         const done = this.#rewrite(store, segment)
         this.#state = { name: 'rewriting', done }
@@ -107,12 +113,14 @@ export class GcPass {
     const [read] = await Promise.allSettled([segment.sealed(segment.count)])
     // Yield explicitly, because the read may have completed synchronously.
     await this.#run.scheduler.run(pause())
-    // The log must not change mid-command. Loop because another command may start immediately, and
-    // do not await anything after this check.
+    // Wait until no command is being applied, because rewriting modifies the log. Use a loop, since
+    // the next command can start before this function resumes. Do not add an `await` between here
+    // and the rewrite.
     while (machine.commandInProgress !== null) await machine.commandInProgress
-    // Defer the error so that the remaining files are still collected.
+    // Save a read error for later, so that one unreadable file does not stop the entire pass.
     if (read.status === 'rejected') this.#readErrors.push(read.reason)
-    // Skip the segment if it grew during the read, or its newest records would be lost.
+    // Rewrite the segment only if nothing was appended to it during the read. Otherwise, the
+    // rewrite would lose the new records.
     else if (read.value.length === segment.usedBytes) store.rewrite(segment, read.value)
   }
 }

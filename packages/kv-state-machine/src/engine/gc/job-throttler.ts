@@ -7,7 +7,8 @@ import type { KvCounts } from '../mvcc/counts.ts'
 export type Throttle = () => Promise<void> | undefined
 
 /**
- * Minimum ratio of garbage collection throughput to write throughput, so that collection keeps up.
+ * Garbage collection is throttled only if it runs at least this many times faster than client
+ * writes, so that it does not fall behind.
  */
 const GC_THROUGHPUT_RATIO = 2
 /**
@@ -42,8 +43,8 @@ export class JobThrottler {
     const before = this.#operations
     this.#operations = countOperations(this.#counts)
     this.#bytes += bytes
-    // Throttle only if clients were active since the last step and the job is outpacing their
-    // writes.
+    // Pause only if there were client requests since the last call, and the job has processed much
+    // more data than clients have written.
     const isAhead = this.#bytes >= this.#minRatio * (this.#counts.putBytes - this.#putBytesAtStart)
     return isAhead && this.#operations > before ? this.#throttle() : undefined
   }

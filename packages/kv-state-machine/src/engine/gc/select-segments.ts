@@ -12,9 +12,8 @@ interface Usage {
 }
 
 /**
- * Selects segments to rewrite, so that garbage takes up at most the fraction `maxDeadShare` of the
- * stored bytes. Files with the highest proportion of garbage are selected first, to minimize write
- * amplification.
+ * Selects the segments to rewrite in order to reduce the garbage ratio to `maxGarbageRatio`. Files
+ * with the highest proportion of garbage are selected first, to minimize write amplification.
  */
 export function* selectGcSegments(log: LogView, maxDeadShare: number): Task<Segment[]> {
   // Select by file, because disk space is reclaimed only when an entire file is deleted.
@@ -22,7 +21,8 @@ export function* selectGcSegments(log: LogView, maxDeadShare: number): Task<Segm
   yield* forEach(log.segments, (segment) => {
     const file = segment.records.findExtent()?.file
     if (file === undefined) return
-    // Use the file's size, which includes segments already dropped from the log.
+    // Use the file's total size instead of adding up its segments. Segments that were removed from
+    // the log still take up space in the file.
     const usage = byFile.get(file) ?? { file, bytes: countRecordBytes(file), liveBytes: 0 }
     byFile.set(file, usage)
     usage.liveBytes += segment.liveBytes

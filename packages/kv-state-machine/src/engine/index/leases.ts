@@ -11,8 +11,8 @@ const ATTACHMENT_BYTES = 40
 const NO_KEYS: ReadonlySet<Key> = new Set()
 
 /**
- * The replicated state of a lease. The state machine has no clock, so each member measures elapsed
- * time locally, starting when it applies the grant or renewal identified by {@link Lease.renewal}.
+ * The replicated state of a lease. It has no expiry time, because the state machine has no clock.
+ * Instead, each member starts a local timer when it applies a grant or renewal.
  */
 export interface Lease {
   /** The lease id: any non-zero signed 64-bit integer. */
@@ -43,8 +43,9 @@ export class Leases {
   #renewals = 0
   #attachments = 0
   /**
-   * An undo log of the keys that the current command attached to or detached from each lease. Null
-   * unless the command's changes are being hidden from readers.
+   * An undo log for the current command: for each lease and modified key, whether the key was
+   * attached before the command started. Concurrent readers use it to see the old state. Null when
+   * no isolation is needed.
    */
   #before: Map<bigint, Map<Key, boolean>> | null = null
 
@@ -88,8 +89,8 @@ export class Leases {
   }
 
   /**
-   * Until {@link show} is called, readers keep seeing the keys that are currently attached to each
-   * lease.
+   * Starts hiding changes from readers. Until {@link show} is called, `keysOf` keeps returning the
+   * keys that are attached now.
    */
   hide(): void {
     this.#before = new Map()
@@ -99,7 +100,7 @@ export class Leases {
     this.#before = null
   }
 
-  /** Allocates the next renewal number. */
+  /** Returns a new sequence number for a lease grant or renewal. */
   nextRenewal(): number {
     return ++this.#renewals
   }

@@ -11,11 +11,14 @@ import { toBytes, type Key, toKey } from '../key.ts'
 import { isLive, NO_REF, type Ref, toSequence } from '../ref.ts'
 
 /**
- * Metadata of a key's latest version, sufficient to create the next version without a disk read.
+ * The metadata of a key's latest version. It is kept in the index, so that updating a key needs no
+ * disk read.
  */
 export interface Newest {
   readonly ref: Ref
-  /** Both `createRevision` and `version` are 0 for a tombstone. */
+  /**
+   * The revision at which the key was created. For a deleted key, this field and `version` are 0.
+   */
   readonly createRevision: number
   readonly version: number
   readonly lease: bigint
@@ -27,8 +30,8 @@ const STEP_SLOTS = 16
 
 const REF_BYTES = 6
 /**
- * The smallest record reference that does not fit in six bytes. From this value upwards, the six
- * bytes hold only the tombstone flag, and the sequence number follows as a varint.
+ * Record references below this value are stored in a fixed six-byte field. For larger references,
+ * the field holds only the tombstone flag and is followed by the sequence number as a varint.
  */
 const LONG_REF = 2 ** (8 * REF_BYTES)
 const HAS_LEASE = 1
@@ -45,9 +48,11 @@ const cursor = new VarintReader()
 const encoded = new Uint8Array(REF_BYTES + 8 + 8 + 8 + 10)
 
 /**
- * A prefix-compressed index leaf that holds each key's latest version, in key order, in one
- * off-heap buffer. Entry layout: suffix length, key suffix, ref, create revision, version (with a
- * has-lease bit) and optional lease id.
+ * A leaf page of the B+tree index. Entries are sorted by key and packed into one buffer outside the
+ * JavaScript heap. The prefix common to all keys is stored only once.
+ *
+ * Each entry contains the suffix length, key suffix, record reference, create revision, version and
+ * optional lease id. The lowest bit of the version field indicates whether there is a lease id.
  */
 export class Page {
   readonly owner: object
@@ -73,8 +78,9 @@ export class Page {
     page.#bytes = reader.bytes().slice()
     page.#offsets = new Uint32Array(page.#count + 1)
     const bytes = page.#bytes
-    // Avoid decoding the varints, because startup loads millions of entries. Only the flag in the
-    // lowest bit is needed here.
+    // Find the offset of each entry. Varints are skipped rather than decoded, because startup loads
+    // millions of entries. The lease flag can be read directly from the first byte of the version
+    // field.
     for (let slot = 0; slot < page.#count; slot++) {
       const ref = page.ref(slot)
       const versionAt = skipVarint(bytes, cursor.at)
@@ -113,12 +119,12 @@ export class Page {
     return this.#live
   }
 
-  /** The most recent change that created or deleted a key in this page. */
+  /** A reference to the last log record that created or deleted a key in this page. */
   get stableSince(): Ref {
     return this.#stableSince
   }
 
-  /** Counts live entries in slots [from, to). */
+  /** Counts the entries in the index range [from, to) that are not tombstones. */
   liveBetween(from: number, to: number): number {
     if (this.#live === this.#count) return to - from
     if (to - from === this.#count) return this.#live
@@ -140,8 +146,8 @@ export class Page {
     const length = key.length - from
     let low = 0
     let high = this.#count
-    // Track how many leading bytes the key shares with the lower and upper search bounds.
-    // Comparisons can skip the bytes shared with both.
+    // Track the length of the prefix that `key` shares with the entries at each end of the search
+    // range. All entries in between share the shorter prefix, so comparisons can skip it.
     let lowShared = 0
     let highShared = 0
     while (low < high) {
@@ -182,7 +188,7 @@ export class Page {
     return this.#prefix.length + this.#enter(slot)
   }
 
-  /** Returns an upper bound on the total key length in slots [from, to). */
+  /** Returns an upper bound on the total size of the keys in the index range [from, to). */
   maxKeyBytes(from: number, to: number): number {
     return (to - from) * this.#prefix.length + this.#offset(to) - this.#offset(from)
   }
@@ -271,7 +277,9 @@ export class Page {
     return { page: this, from: 0, to: this.#count }
   }
 
-  /** Builds a page from adjacent entry ranges. All keys must start with `prefix`. */
+  /**
+   * Builds a new page by concatenating slices of existing pages. All keys must start with `prefix`.
+   */
   static #of(owner: object, parts: readonly Part[], prefix: Key = findCommonPrefix(parts)): Page {
     const page = new Page(owner)
     page.#prefix = prefix
@@ -385,7 +393,7 @@ function flat(key: Key): Key {
   return toKey(toBytes(key, pool))
 }
 
-/** Encodes a version into {@link encoded}, and returns its length. */
+/** Encodes a key's metadata into the scratch buffer, and returns the number of bytes written. */
 function encode({ ref, createRevision, version, lease }: Newest): number {
   const isLong = ref >= LONG_REF
   for (

@@ -99,7 +99,9 @@ export class Tree {
     this.#root = sibling === null ? root : inner(this.#owner, [this.#separator], [root, sibling])
   }
 
-  /** Appends a page to a subtree. Returns the node's new right sibling, if one was created. */
+  /**
+   * Appends a page to a subtree. Returns a new right sibling if `node` had no space for the page.
+   */
   #appendBelow(node: TreeNode, page: Page): TreeNode | null {
     if (node.children === null) {
       this.#separator = page.separator()
@@ -110,7 +112,7 @@ export class Tree {
     return this.#addSibling(node, at, this.#appendBelow(childAt(node, at), page))
   }
 
-  /** Returns the new right sibling if the node was split. */
+  /** Inserts or updates a key in a subtree. Returns the new right sibling if `node` was split. */
   #setBelow(node: TreeNode, key: Key, next: Successor): TreeNode | null {
     if (node.children === null) return this.#setInPage(node, key, next)
     const before = node.live
@@ -123,8 +125,8 @@ export class Tree {
   }
 
   /**
-   * Inserts the sibling created by a child's split, if any. If `node` then splits too, returns its
-   * new right sibling.
+   * Adds `sibling` to `node` after the child at index `at` was split. If `node` overflows, it is
+   * split as well and its new right half is returned.
    */
   #addSibling(node: Inner, at: number, sibling: TreeNode | null): Inner | null {
     if (sibling === null) return null
@@ -134,8 +136,9 @@ export class Tree {
   }
 
   /**
-   * Inserts or updates a key in a leaf. If a new last key overflows the page, only that key moves
-   * to the new page, so sequential inserts leave pages full.
+   * Inserts or updates a key in a leaf page, splitting the page if it overflows. Pages normally
+   * split in half. If the key was added at the end, only that key moves to the new page, so that
+   * sequential inserts produce full pages.
    */
   #setInPage(page: Page, key: Key, next: Successor): Page | null {
     const slot = page.find(key)
@@ -229,8 +232,9 @@ export function scan(
 }
 
 /**
- * Like {@link scan}, but calls `visit` once per page with a non-empty slot range [from, to). Visits
- * pages in reverse if `descends` is set.
+ * Like {@link scan}, but calls `visit` once per page, passing the index range of the matching
+ * entries. Pages without matches are skipped. If `descending` is true, pages are visited in reverse
+ * order.
  */
 export function scanPages(
   node: Root,

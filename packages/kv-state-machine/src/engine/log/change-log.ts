@@ -25,8 +25,9 @@ export interface Located {
 }
 
 /**
- * The log of all uncompacted changes, in revision order. It holds the data for every version, and
- * the index points into it. Segments are copy-on-write.
+ * The store's history: every put and delete that has not been compacted, in revision order. Values
+ * are stored here, and the key index points to them. The log is divided into copy-on-write
+ * segments.
  */
 export class ChangeLog implements LogView {
   #owner: object = {}
@@ -43,8 +44,8 @@ export class ChangeLog implements LogView {
   #releasedBytes = 0
   #writtenBytes = 0
   /**
-   * The first sequence number of each segment that is at least half garbage. {@link reclaim}
-   * rewrites these segments.
+   * Segments that contain at least 50% garbage and are waiting for {@link reclaim}. Each segment is
+   * identified by its first sequence number.
    */
   readonly #reclaimable = new Set<Sequence>()
   readonly #segmentBytes: number
@@ -53,7 +54,7 @@ export class ChangeLog implements LogView {
     this.#segmentBytes = segmentBytes
   }
 
-  /** Builds a log ending at `end` from unsorted segments. */
+  /** Builds a log from segments given in any order. `end` is the next sequence number to assign. */
   static of(segments: readonly Segment[], end: Sequence, segmentBytes: number): ChangeLog {
     const log = new ChangeLog(segmentBytes)
     log.#segments = segments.toSorted((a, b) => a.first - b.first)
@@ -90,15 +91,18 @@ export class ChangeLog implements LogView {
     return this.#freeBytes
   }
 
-  /** The portion of {@link freeBytes} in the active segment, which cannot be reclaimed. */
+  /**
+   * Free space in the last segment. It is included in {@link freeBytes}, but cannot be reclaimed
+   * while the segment is being appended to.
+   */
   get reservedBytes(): number {
     const tail = this.#segments.at(-1)
     return tail === undefined ? 0 : tail.allocatedBytes - tail.liveBytes
   }
 
   /**
-   * Cumulative size of the buffers that the log has released. Readers of older views may still
-   * reference some of these buffers.
+   * Total size of all segment buffers that the log has discarded so far. Slow readers may still be
+   * keeping some of these buffers in memory.
    */
   get releasedBytes(): number {
     return this.#releasedBytes
@@ -116,7 +120,10 @@ export class ChangeLog implements LogView {
     return { segments: this.#segments, firsts: this.#firsts, end: this.#end }
   }
 
-  /** Appends a change. `previous` is the newest version of its key, or NO_REF. */
+  /**
+   * Appends a put or delete to the log. `previous` points to the key's previous version, or is
+   * `NO_REF` for a new key.
+   */
   append(change: Change, previous: Ref): void {
     const tail = this.#tailFor(change)
     const allocated = tail.allocatedBytes
@@ -133,7 +140,10 @@ export class ChangeLog implements LogView {
     return locate(this, ref)
   }
 
-  /** Walks back from `newest` to find the key's oldest version at or after `from`. */
+  /**
+   * Returns the oldest version of a key whose sequence number is at least `from`. The search
+   * follows the key's version chain backwards from `newest`.
+   */
   oldestFrom(newest: Ref, from: Sequence): Located | null {
     let found: Located | null = null
     for (let ref = newest; ref !== NO_REF && toSequence(ref) >= from;) {
@@ -159,8 +169,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Frees the links to older key versions in every segment that ends in (from, to]. The older
-   * versions have been compacted, so the links are no longer needed.
+   * Frees memory by dropping pointers to key versions that have been compacted. Applies to the
+   * segments that end after sequence number `from` and no later than `to`.
    */
   dropLinks(from: Sequence, to: Sequence): void {
     const end = segmentIndex(this.#firsts, to)
@@ -179,13 +189,13 @@ export class ChangeLog implements LogView {
 
   /** Whether {@link reclaim} has work to do. */
   get hasReclaimable(): boolean {
-    // The last segment is still growing, and is reclaimed later.
+    // Ignore the last segment, which cannot be rewritten while it is being appended to.
     return this.#reclaimable.size > Number(this.#reclaimable.has(this.#firsts.at(-1) ?? 0))
   }
 
   /**
-   * Rewrites a few segments that are at least half garbage, and merges them with small neighbours.
-   * Memory usage and the segment count therefore stay proportional to the live data.
+   * Frees memory by rewriting a few segments that contain at least 50% garbage. Small adjacent
+   * segments are merged at the same time, to keep the number of segments low.
    */
   reclaim(): void {
     let left = SEGMENTS_AT_ONCE
@@ -214,8 +224,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Defragments the first segment with unused space at or after `from`, merging small neighbours.
-   * Returns the next cursor position, or 0 when done.
+   * Runs one defragmentation step. Starting at sequence number `from`, finds the next segment with
+   * unused space and rewrites it. Returns the `from` value for the next call, or 0 when done.
    */
   defragment(from: Sequence): Sequence {
     const last = this.#segments.length - 1
@@ -229,7 +239,10 @@ export class ChangeLog implements LogView {
     return 0
   }
 
-  /** Returns the range of adjacent small segments that can be merged with the segment at `at`. */
+  /**
+   * Finds small neighbouring segments that can be merged with the given segment. Returns the index
+   * range to merge.
+   */
   #rangeAround(at: number): [from: number, to: number] {
     const last = this.#segments.length - 1
     let from = at
@@ -256,8 +269,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Whether segments `first` to `last` can be merged. The merged segment's sequence numbers and
-   * revisions must fit in 32-bit deltas.
+   * Whether the segments from index `first` to `last` can be merged without overflow. A segment
+   * stores sequence numbers and revisions as 32-bit offsets from its first record.
    */
   #isNarrow(first: number, last: number): boolean {
     const { columns } = this.#segments[first] as Segment
@@ -270,7 +283,8 @@ export class ChangeLog implements LogView {
     const merged = Segment.merged(old, this.#owner)
     for (const segment of old) {
       this.#reclaimable.delete(segment.first)
-      // Eviction is safe, because readers of older views can load the segment from disk.
+      // Free the old segment's buffer if it has been flushed. Readers that still need the segment
+      // will read it from disk.
       segment.records.evict()
       this.#allocatedBytes -= segment.allocatedBytes
       this.#releasedBytes += segment.allocatedBytes
@@ -297,8 +311,9 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Computes a version's predecessor link and skip pointer. They form a skew-binary list (Myers
-   * 1983), so any earlier version is reachable in O(log n) steps.
+   * Computes the pointers from a new key version to its older versions. One points to the previous
+   * version, and the other skips further back. This structure (a skew-binary list, Myers 1983) lets
+   * a lookup reach any version in O(log n) steps.
    */
   #ancestry(previous: Ref): Ancestry {
     const found = previous === NO_REF ? null : this.locate(previous)
@@ -351,7 +366,10 @@ export function locate(view: LogView, ref: Ref): Located | null {
   return slot < 0 ? null : { segment, slot }
 }
 
-/** Walks back from `newest` to find the key's latest version before `end`. */
+/**
+ * Returns the latest version of a key whose sequence number is less than `end`. The search follows
+ * the key's version chain backwards from `newest`.
+ */
 export function newestBefore(view: LogView, newest: Ref, end: Sequence): Ref {
   let ref = newest
   while (ref !== NO_REF && toSequence(ref) >= end) {

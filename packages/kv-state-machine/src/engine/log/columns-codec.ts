@@ -1,6 +1,6 @@
 /**
- * On-disk encoding of segment columns. Delta encoding takes 2 to 15 bytes per record, compared with
- * 8 to 36 in memory.
+ * The on-disk encoding of segment metadata. Fields are delta-encoded, so each record's metadata
+ * takes 2 to 15 bytes on disk, compared with 8 to 36 bytes in memory.
  */
 import { VarintReader, writeVarint } from '../../bytes/varint.ts'
 import { NO_REF, type Sequence } from '../ref.ts'
@@ -13,8 +13,8 @@ const HAS_LINKS = 2
 const MAX_ROW_BYTES = 48
 
 /**
- * Scratch buffer, reused because a snapshot transfer encodes every segment twice. Safe to share,
- * since encoding is synchronous.
+ * A scratch buffer that avoids an allocation for every encoded segment. Sharing it is safe, because
+ * encoding is synchronous.
  */
 let scratch = new Uint8Array(0)
 
@@ -37,7 +37,8 @@ export function encodeColumns(columns: Columns, count: number): Uint8Array {
     next = sequence + 1
     if (!hasLinks) continue
     const previous = columns.previous(slot)
-    // Links always point backwards, so deltas are positive and 0 can mean "no link".
+    // Store the distance back to the key's previous version. A real distance is always positive, so
+    // 0 means that there is no previous version.
     at = writeVarint(bytes, at, previous === NO_REF ? 0 : 2 * sequence - previous)
     if (previous === NO_REF) continue
     at = writeVarint(bytes, at, 2 * sequence - columns.jump(slot))
@@ -70,7 +71,9 @@ export function decodeColumns(
 }
 
 /**
- * Reads the fields after a row's revision. `next` is the previous row's sequence number plus one.
+ * Reads the remaining fields of a metadata row: the sequence number and the pointers to older
+ * versions. The sequence number is stored relative to `next`, which is the previous row's number
+ * plus one.
  */
 export function readRestOfRow(
   reader: VarintReader,

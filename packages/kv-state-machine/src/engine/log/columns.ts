@@ -17,7 +17,7 @@ export interface Row {
   readonly main: number
   readonly tombstone: boolean
   readonly ancestry: Ancestry
-  /** The offset of the next record. */
+  /** The offset at which the record ends. */
   readonly end: number
 }
 
@@ -37,11 +37,15 @@ export class Columns {
   /** Start offset of each record, followed by the end offset of the last record. */
   #offsets: Uint32Array
   /**
-   * Revision deltas shifted left by one, with the tombstone flag in the low bit. A Float64Array is
-   * needed only for version 0.1 segments that exceed {@link MAX_DISTANCE}.
+   * Each record's revision and tombstone flag, packed as
+   * `2 * (revision - firstRevision) + tombstone`. Segments written by version 0.1 can overflow 32
+   * bits, and then use a Float64Array.
    */
   #revisions: Uint32Array | Float64Array
-  /** Sequence number deltas, or null if the numbers are consecutive. */
+  /**
+   * Each record's sequence number, relative to `first`. Null if the sequence numbers are
+   * consecutive and need not be stored.
+   */
   #sequences: Uint32Array | null = null
   /**
    * Links to older versions of each record's key, stored as (previous, jump, span) triples.
@@ -98,8 +102,8 @@ export class Columns {
   }
 
   /**
-   * Returns a read-only copy that omits the links to older key versions. The links use most of the
-   * memory.
+   * Returns a read-only copy without the pointers to older key versions, which account for most of
+   * the memory usage.
    */
   withoutLinks(): Columns {
     const columns = new Columns(this.first, this.firstRevision, 0)

@@ -7,9 +7,12 @@ import { toSequence } from '../ref.ts'
 import type { RecordList } from './record-list.ts'
 import { isIntact, view } from './record.ts'
 
-/** Reads separated by at most this gap are coalesced to save a system call. */
+/** Two reads that are at most this many bytes apart are merged into one, to save a system call. */
 const MAX_GAP_BYTES = 4096
-/** Maximum reads before yielding, because synchronous reads block the event loop. */
+/**
+ * The number of disk reads to perform before yielding to the event loop. Reads may be synchronous,
+ * so batches must be small.
+ */
 const READS_PER_BATCH = 128
 /**
  * Maximum number of concurrent reads. The limit leaves one of libuv's four threads free for the
@@ -17,7 +20,7 @@ const READS_PER_BATCH = 128
  */
 const READS_IN_FLIGHT = 3
 
-/** A record's location on disk and its index in the list. */
+/** A record that must be read from disk. `at` is its index in the requested list. */
 interface Stored {
   readonly at: number
   readonly file: StoredFile
@@ -63,8 +66,8 @@ export function* fetchRecords(list: RecordList, into?: Uint8Array): IoTask<Uint8
 }
 
 /**
- * Fills `records` from memory, leaving placeholders for the rest. Returns the records that need a
- * disk read.
+ * Adds the in-memory records to `records`, and a placeholder for each record that is only on disk.
+ * Returns the disk locations to read.
  */
 function takeFromMemory(list: RecordList, records: Uint8Array[]): Stored[] {
   const stored: Stored[] = []
@@ -99,8 +102,8 @@ function mergeIntoExtents(stored: Stored[]): Extent[] {
 }
 
 /**
- * Reads all extents. If any read is asynchronous, returns a promise that settles after all
- * in-flight reads.
+ * Reads all of the given file ranges. If any read is asynchronous, returns a promise. Even on
+ * failure, the promise settles only when no reads are in flight.
  */
 function readAll(extents: readonly Extent[], into?: Uint8Array): MaybePromise<void> {
   for (let at = 0; at < extents.length; at++) {

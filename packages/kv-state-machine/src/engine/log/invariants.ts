@@ -5,7 +5,10 @@ import type { LogView } from './change-log.ts'
 import type { Columns } from './columns.ts'
 import { isDeletion, isIntact, pairOfChange, view } from './record.ts'
 
-/** Asserts that the first `count` rows are ordered and link only to earlier changes. */
+/**
+ * Asserts that the first `count` records are in order, and that their version pointers only point
+ * backwards.
+ */
 export function assertColumns(columns: Columns, count: number): void {
   let sequence = columns.first - 1
   let main = columns.firstRevision
@@ -25,8 +28,8 @@ export function assertColumns(columns: Columns, count: number): void {
 }
 
 /**
- * Asserts that the last record matches its metadata. The last row has the largest deltas, so it
- * would be the first to overflow.
+ * Asserts that a segment's last record matches its metadata. Revisions are stored relative to the
+ * first record, so an integer overflow would always affect the last one.
  */
 export function assertLastRecord(columns: Columns, count: number, records: Uint8Array): void {
   assert(records.length === columns.offset(count), 'the columns cover all records')
@@ -35,14 +38,18 @@ export function assertLastRecord(columns: Columns, count: number, records: Uint8
   const agrees = (): boolean =>
     isDeletion(record) === columns.isTombstone(count - 1) &&
     pairOfChange(record, main).modRevision === main
-  // Skip records with a bad checksum, since corruption is tolerated in compacted records.
+  // Skip the check if the record's checksum is invalid. The record may have been compacted, in
+  // which case corruption is harmless.
   assert(
     record.length > MAX_COMPARED_BYTES || !isIntact(record) || agrees(),
     'the columns agree with the records',
   )
 }
 
-/** Larger records are not checked, to avoid an extra checksum on every large put. */
+/**
+ * Records above this size are not compared with their metadata, because verifying the checksum
+ * would slow down large puts.
+ */
 const MAX_COMPARED_BYTES = 32 * 1024
 
 /** Asserts that the segments are in order and contain no change newer than `revision`. */

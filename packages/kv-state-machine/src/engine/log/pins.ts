@@ -12,9 +12,11 @@ interface Pin {
 }
 
 /**
- * Prevents the deletion of files that readers are using. Readers pin segments rather than files,
- * because a flush can move a segment to another file. A segment's file is looked up only when files
- * are awaiting deletion, so pinning is usually O(1).
+ * Prevents files from being deleted while readers use them.
+ *
+ * Readers pin segments rather than files, because a flush can move a segment to another file.
+ * Pinning is usually O(1): pinned segments are mapped to their files only when there are files to
+ * delete.
  */
 export class Pins {
   readonly #pins = new Set<Pin>()
@@ -33,7 +35,8 @@ export class Pins {
     return () => {
       if (!this.#pins.delete(pin)) return
       for (const file of pin.files) file.unpin()
-      // Drop the references, because a stalled request may retain this closure for a long time.
+      // Let the segments be garbage-collected. A stalled request can keep this function, and
+      // therefore `pin`, alive for a long time.
       pin.segments = []
     }
   }

@@ -16,8 +16,8 @@ export interface FileExtent {
 const NONE = new Uint8Array(0)
 
 /**
- * A segment's record data, held in memory, on disk or both, and shared between copies of the
- * segment. Append-only, so views remain valid.
+ * The raw bytes of a segment's records, stored in memory, on disk or both. All copies of a segment
+ * share one instance. Bytes are only ever appended, so slices returned earlier remain valid.
  */
 export class RecordBytes {
   /** The size of all records. */
@@ -28,7 +28,10 @@ export class RecordBytes {
   #memory: Uint8Array | null
   #extent: FileExtent | null = null
 
-  /** Size used for store accounting, whether or not the records are in memory. */
+  /**
+   * The number of bytes that this segment contributes to the store's reported size. Evicting the
+   * segment from memory does not change this value.
+   */
   allocatedBytes: number
 
   private constructor(memory: Uint8Array | null, allocatedBytes: number) {
@@ -60,7 +63,10 @@ export class RecordBytes {
     return this.#memory !== null
   }
 
-  /** Returns the on-disk extent if it covers the first `end` bytes, otherwise null. */
+  /**
+   * Returns the location of the records on disk, or null if fewer than `end` bytes have been
+   * flushed.
+   */
   findExtent(end: number = this.length): FileExtent | null {
     return this.#extent !== null && this.#extent.length >= end ? this.#extent : null
   }
@@ -88,8 +94,8 @@ export class RecordBytes {
   }
 
   /**
-   * Sets the on-disk location of the records, after the first `extent.length` bytes have been
-   * persisted.
+   * Records where the data was written on disk. The file may hold only the first part of the
+   * segment.
    */
   storedAt(extent: FileExtent): void {
     assert(extent.length <= this.length, 'a file has no more records than its segment')

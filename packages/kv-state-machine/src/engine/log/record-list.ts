@@ -2,7 +2,9 @@ import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Ref } from '../ref.ts'
 import type { Segment } from './segment.ts'
 
-/** A read plan: the list of records to fetch, built without disk I/O. */
+/**
+ * A list of log records to read. It holds only their locations, so building it needs no disk I/O.
+ */
 export class RecordList {
   /**
    * Segments and slots are stored in parallel arrays to avoid allocating one object per record. A
@@ -56,5 +58,8 @@ export class RecordList {
   }
 }
 
-/** Target batch size, which bounds a reader's memory usage. A batch can exceed it by one record. */
+/**
+ * The approximate number of bytes to read per batch, which limits a reader's memory usage. The last
+ * record in a batch may exceed the limit.
+ */
 export const FETCH_BYTES: number = 256 * 1024

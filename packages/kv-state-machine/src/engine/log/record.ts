@@ -10,7 +10,10 @@ import type { Key } from '../key.ts'
 /** A single put or delete. */
 export interface Change {
   readonly key: Key
-  /** `main` is the revision, and `sub` is the change's zero-based index within it. */
+  /**
+   * The revision of the change. As in etcd, `sub` numbers the changes within one revision, starting
+   * at 0.
+   */
   readonly main: number
   readonly sub: number
   readonly tombstone: boolean
@@ -107,7 +110,8 @@ export function readPair(record: Uint8Array): KeyValue {
 }
 
 /**
- * Decodes a put or delete record. For a delete, only the key and `modRevision` (`main`) are set.
+ * Decodes a put or delete record into a key-value pair. A delete record contains only the key, so
+ * the caller passes its revision as `main`.
  */
 export function pairOfChange(record: Uint8Array, main: number): KeyValue {
   if (!isDeletion(record)) return readPair(record)
@@ -153,8 +157,8 @@ export function encodedPair(record: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns the offset of the encoded key-value pair: 5, unless the sub-revision is a multi-byte
- * varint.
+ * Returns the offset of the key-value pair within a record. This is usually 5: four bytes for the
+ * checksum and one for the sub-revision.
  */
 export function pairOffset(record: Uint8Array): number {
   return skipVarint(record, CHECKSUM_BYTES)

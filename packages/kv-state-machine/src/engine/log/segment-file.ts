@@ -1,6 +1,6 @@
 /**
- * Segment file format: all records, followed by one block of metadata columns. Only that block is
- * loaded at startup.
+ * The segment file format. A file contains the records, followed by a metadata block. Only the
+ * metadata is loaded at startup.
  */
 import { Writer } from '@coracle/raft-core/codec'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
@@ -22,11 +22,11 @@ export interface SegmentSlice {
 export interface Layout {
   /** Start offset of each segment's records. */
   readonly offsets: number[]
-  /** Offset of the columns block. */
+  /** The offset of the metadata block. */
   blocksAt: number
 }
 
-/** Writes a file, one segment at a time, and fills in its layout. */
+/** Generates the contents of a segment file, and records the offset of each segment in `layout`. */
 export async function* segmentFile(
   parts: readonly SegmentSlice[],
   layout: Layout,
@@ -55,9 +55,9 @@ export interface StoredSegment {
   readonly offset: number
   /** File offset just past the last record. */
   readonly end: number
-  /** The encoded columns. */
+  /** The segment's encoded metadata. */
   readonly encoded: Uint8Array
-  /** Decodes the columns for the first `count` records. */
+  /** Decodes the metadata of the first `count` records. */
   columns(count: number): Columns
 }
 

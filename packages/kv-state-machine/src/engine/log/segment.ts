@@ -4,12 +4,15 @@ import { type Ancestry, Columns } from './columns.ts'
 import { RecordBytes } from './record-bytes.ts'
 import { type Change, isIntact, maxRecordBytes, sealRecord, view, writeRecord } from './record.ts'
 
-/** Initial size of the first segment, so that a small store stays small. */
+/**
+ * Initial buffer size of the first segment. It is small so that a nearly empty store uses little
+ * memory.
+ */
 const FIRST_BYTES = 4096
 
 /**
- * Consecutive changes packed into one buffer. One object per change would double the memory used by
- * small values. The buffer is append-only, so existing views into it remain valid.
+ * A section of the log, with its records packed into one buffer. For small values, this takes half
+ * as much memory as one object per record. The buffer is append-only, so slices of it remain valid.
  */
 export class Segment {
   readonly owner: object
@@ -32,7 +35,7 @@ export class Segment {
     return new Segment(owner, new Columns(first, change.main), RecordBytes.ofSize(bytes))
   }
 
-  /** Creates a segment from stored columns and records. */
+  /** Creates a segment from previously saved metadata and records. */
   static stored(columns: Columns, records: RecordBytes, dead: Uint8Array | null): Segment {
     const segment = new Segment({}, columns, records)
     if (dead === null) return segment
@@ -206,8 +209,9 @@ export class Segment {
   }
 
   /**
-   * Returns the first `count` records with checksums, for a flush or snapshot transfer. Corruption
-   * in compacted records is tolerated.
+   * Returns the bytes of the first `count` records, including checksums, ready to be flushed or
+   * sent to another member. Records read from disk are verified, but a corrupt record causes an
+   * error only if it has not been compacted.
    */
   async sealed(count: number): Promise<Uint8Array> {
     const { columns, records } = this

@@ -1,6 +1,6 @@
 /**
- * Operation counters since the state machine was created, defined like etcd's storage metrics. They
- * are not replicated and may differ between members.
+ * Counts operations since the state machine was created. The counters match etcd's storage metrics.
+ * They are local to each member.
  */
 export interface KvCounts {
   /** Number of puts, including those in transactions. */
@@ -13,7 +13,7 @@ export interface KvCounts {
   readonly txns: number
   /** Total size of keys and values in puts. */
   readonly putBytes: number
-  /** Changes removed by compaction. */
+  /** Number of key versions removed by compaction. */
   readonly compactedChanges: number
   /** Number of snapshots currently being read. */
   readonly openSnapshots: number
@@ -34,8 +34,8 @@ export class Counts implements KvCounts {
   #counted = 0
 
   /**
-   * Ends a group of operations. As in etcd's metrics, the group counts as a transaction if more
-   * than one operation ran since the previous call.
+   * Marks the end of a request. As in etcd's metrics, a request counts as a transaction if it
+   * performed more than one operation.
    */
   endTxn(): void {
     const counted = this.puts + this.deletes + this.ranges
@@ -44,7 +44,7 @@ export class Counts implements KvCounts {
   }
 }
 
-/** Passes the chunks through, and counts the snapshot as open while they are read. */
+/** Wraps a snapshot stream so that it is counted in `openSnapshots` until it finishes. */
 export async function* countedSnapshot<Chunk>(
   counts: Counts,
   chunks: AsyncIterable<Chunk>,

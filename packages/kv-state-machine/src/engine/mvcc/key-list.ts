@@ -11,21 +11,21 @@ import { view } from '../log/record.ts'
 import { isLive } from '../ref.ts'
 import { KeyEncoder, keyElementBytes, MAX_KEY_OVERHEAD_BYTES } from './pair-encoding.ts'
 
-/** The live entries of a page in [from, to). */
+/** A range of consecutive entries in an index page. Tombstones in the range are skipped. */
 interface Run {
   readonly page: Page
   readonly from: number
   to: number
   /**
-   * A historical version to return instead of the latest version. Set only if the range contains a
-   * single entry.
+   * For a read at a past revision, the key's metadata at that revision. If set, the range contains
+   * exactly one key.
    */
   readonly older: Newest | null
 }
 
 /**
- * A group of index entry ranges that are encoded together. `entries` and `keyBytes` are upper
- * bounds.
+ * A batch of keys that are encoded together. Its counters include deleted keys, so they may
+ * overestimate the output size.
  */
 interface Batch {
   readonly runs: Run[]
@@ -45,23 +45,24 @@ const NO_VALUE = new Uint8Array(0)
 const pool = new BytePool()
 
 /**
- * The keys selected by a keys-only read. The list stores ranges of index entries, so a whole index
- * page takes no more memory than a single key.
+ * The result of a keys-only read. To save memory, it stores ranges of index entries instead of
+ * copying the keys.
  *
- * The list references the store's mutable pages to avoid copying them. Either consume it
- * synchronously, or call {@link freeze} before the store changes.
+ * Later writes can modify those index entries. Either consume the list synchronously, or call
+ * {@link freeze} before the next write.
  */
 export class KeyList {
   length = 0
   readonly #log: LogView
   /**
-   * Varint size of the highest revision. Revisions are padded to this width, so the encoded size
-   * can be computed without looking them up.
+   * The number of bytes used to encode each key's mod revision. All revisions are padded to the
+   * same width, so that the response size can be computed without looking up each one.
    */
   readonly #revisionBytes: number
   readonly #batches: Batch[] = []
   /**
-   * Set to null by {@link freeze}, so that index pages outside this list can be garbage-collected.
+   * The store that the keys come from. {@link freeze} clears this reference, so that the list does
+   * not keep the entire index in memory.
    */
   #source: KeySource | null
 
@@ -83,8 +84,8 @@ export class KeyList {
   /** Adds the live keys in slots [from, to). */
   addNewest(page: Page, from: number, to: number): void {
     this.length += page.liveBetween(from, to)
-    // Use smaller ranges for long keys, because prefix-compressed keys can expand to far more than
-    // the page size.
+    // Limit the number of keys added at a time, based on key length. Pages are prefix-compressed,
+    // so the full keys of one page can exceed the batch size.
     const step = Math.min(BATCH_SIZE, Math.ceil(FETCH_BYTES / (page.keyLength(from) + 1)))
     for (let at = from; at < to; at += step)
       this.#add({ page, from: at, to: Math.min(at + step, to), older: null })
@@ -97,8 +98,8 @@ export class KeyList {
   }
 
   *pairs(): Task<KeyValue[]> {
-    // The index may change while this task yields between batches, so isolate the list from writes
-    // first. Even a short list can have several batches if its range contains many tombstones.
+    // Writes can modify the index between batches, so take a snapshot first. Check the batch count
+    // rather than the key count, because deleted keys also take up space in batches.
     if (this.batchCount > 1) this.freeze()
     const pairs: KeyValue[] = []
     for (let at = 0; at < this.batchCount; at++) {
@@ -138,7 +139,7 @@ export class KeyList {
     return pairs
   }
 
-  /** Encodes a batch as repeated protobuf field number `field`. */
+  /** Encodes a batch of keys as a repeated protobuf field. `field` is the field number. */
   encode(batch: number, field: number): Uint8Array {
     const { runs, entries, keyBytes } = this.#batches[batch] as Batch
     const bytes = new Uint8Array(keyBytes + entries * MAX_KEY_OVERHEAD_BYTES)
@@ -177,8 +178,8 @@ export class KeyList {
   }
 
   /**
-   * Returns a key's mod revision, which the index does not store. For version 1 it equals the
-   * create revision, so the slower log lookup is skipped.
+   * Returns a key's mod revision. The index does not store it, so it is looked up in the log. As a
+   * fast path, a key that was never updated uses its create revision.
    */
   #revisionOf({ ref, version, createRevision }: Newest): number {
     if (version === 1) return createRevision

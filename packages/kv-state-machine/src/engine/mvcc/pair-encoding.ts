@@ -8,9 +8,11 @@ const DELIMITED = 2
 const MAX_LENGTH_BYTES = 5
 
 /**
- * Converts records to protobuf by overwriting each header with a tag and length, padded to the same
- * size. The response size therefore equals the total record size. `target` must have that size, and
- * may already contain some records in position.
+ * Encodes log records as a repeated protobuf field. Each record already contains an encoded
+ * `KeyValue`, so only its header is replaced, by a protobuf tag and length padded to the same size.
+ *
+ * `target` must be exactly as large as all records combined. Records that were read directly into
+ * `target` are not copied again.
  */
 export function encodeRecords(
   records: readonly Uint8Array[],
@@ -30,7 +32,7 @@ export function encodeRecords(
   return target
 }
 
-/** Writes a varint that fills [start, end). */
+/** Writes a varint, padded to exactly `end - start` bytes. */
 function writePadded(target: Uint8Array, start: number, end: number, value: number): void {
   let at = writeVarint(target, start, value)
   if (at > end) throw new RangeError(`${value} is too large to be encoded in ${end - start} bytes`)
@@ -43,7 +45,7 @@ function writePadded(target: Uint8Array, start: number, end: number, value: numb
 /** Maximum encoded size of one entry in a keys-only response, excluding the key itself. */
 export const MAX_KEY_OVERHEAD_BYTES = 50
 
-/** The size of an element that a {@link KeyEncoder} writes. */
+/** Returns the number of bytes that {@link KeyEncoder} writes for one key. */
 export function keyElementBytes(keyLength: number, version: Newest, revisionBytes: number): number {
   const bytes = pairBytes(keyLength, version, revisionBytes)
   return 1 + varintBytes(bytes) + bytes

@@ -15,16 +15,24 @@ import type { Store } from './store.ts'
 
 /** The parts of the state machine that are needed to load a result lazily. */
 export interface ReadSource {
-  /** The current store, used to find records that have been relocated. */
+  /**
+   * The current store. It is used to look up records that garbage collection has moved to another
+   * file.
+   */
   readonly store: Store
   readonly scheduler: IoScheduler
 }
 
-/** Results within these limits are cheaper to materialize than to stream in batches. */
+/**
+ * Size limits for a small result. Loading a small result all at once is faster than streaming it.
+ */
 const MAX_SHORT_PAIRS = 128
 const MAX_SHORT_BYTES = 64 * 1024
 
-/** Batch size. Matches the default HTTP/2 window, so fetching overlaps with client processing. */
+/**
+ * The size of each batch in bytes. It matches the default HTTP/2 flow control window, so the server
+ * can fetch the next batch while the client processes the current one.
+ */
 const CHUNK_BYTES = 64 * 1024
 
 export function isShort(plan: Selection | KeyList): boolean {
@@ -82,8 +90,8 @@ abstract class View<Plan extends Selection | KeyList> implements ReadView {
   }
 
   /**
-   * Callers must not keep this value across a yield. The reference would prevent its memory from
-   * being freed when the view expires.
+   * The records or keys to read. Throws if the view has expired. Do not hold on to the returned
+   * object across a `yield`, or its memory cannot be freed on expiry.
    */
   protected get plan(): Plan {
     if (this.#plan === null) throw expired()
@@ -179,7 +187,10 @@ class ViewOfRecords extends View<Selection> {
     }
   }
 
-  /** Finds the new locations of unpinned records that garbage collection has moved. */
+  /**
+   * Updates the locations of records whose files have been deleted. This happens when garbage
+   * collection moves records that the reader did not pin.
+   */
   #relocated(list: RecordList): RecordList {
     const isGone = ({ records }: Segment): boolean =>
       !records.isInMemory && records.extent.file.isRemoved
@@ -189,8 +200,8 @@ class ViewOfRecords extends View<Selection> {
       const found = isGone(segment)
         ? this.source.store.locate(list.ref(at))
         : { segment, slot: list.slot(at) }
-      // Treat a record as missing if it was both moved and compacted, because it may have been
-      // copied without checksum verification.
+      // Do not use the moved record if it has been compacted. Garbage collection tolerates checksum
+      // errors in compacted records, so the copy could be corrupt.
       const isDead =
         found === null || (found.segment !== segment && found.segment.isDead(found.slot))
       if (isDead || this.isExpired) throw expired()

@@ -4,12 +4,16 @@ import { type ReadSource, type ReadView, readView } from './read-view.ts'
 import type { Selection } from './selection.ts'
 
 /**
- * Tracks open read views, so that slow readers cannot exhaust memory by retaining compacted data. A
- * view expires if the store releases more than `maxBytes` of buffers while the view is open.
+ * Limits the memory that slow readers can hold. An open read view keeps old buffers alive after
+ * compaction has discarded them. The view therefore expires once the store has discarded more than
+ * `maxBytes` since it was opened.
  */
 export class ReadViews {
   readonly #maxBytes: number
-  /** Open views, oldest first. Held weakly so that callers do not need to close results. */
+  /**
+   * The open views, oldest first. Weak references let unused views be garbage-collected, so callers
+   * do not need to close them.
+   */
   #views: { readonly view: WeakRef<ReadView>; readonly releasedBytes: number }[] = []
   #pruneAt = 16
 

@@ -23,7 +23,10 @@ interface SelectOptions {
   /** Revision to read at, or null for the latest. */
   readonly revision: number | null
   readonly limit: number
-  /** Whether to retain index entries, which are needed to read keys or version metadata. */
+  /**
+   * Whether the result should also reference each key's index entry. Required to read keys or their
+   * metadata without loading the records.
+   */
   readonly hasEntries?: boolean
   /** Whether to scan in descending key order. */
   readonly descends?: boolean
@@ -121,14 +124,16 @@ export function countNewest(root: Root, { from, to, single }: Bounds): number {
   return Math.max(below - rank(root, from), 0)
 }
 
-/** Whether no key in the page was created or deleted at or after sequence number `end`. */
+/** Whether the page's set of keys has stayed the same since sequence number `end`. */
 function isStable(page: Page, end: Sequence): boolean {
   return toSequence(page.stableSince) < end
 }
 
 /**
- * Scans a range in batches until `visit` returns false. If a page has no live keys as of `end`,
- * only its last entry is visited, which advances the cursor and counts towards the batch size.
+ * Scans a key range until `visit` returns false, yielding between batches.
+ *
+ * Pages that contain only deleted keys are skipped, except for their last entry. Visiting that
+ * entry ensures that a scan over many such pages still yields regularly.
  */
 function* scanned(
   root: Root,
@@ -150,7 +155,7 @@ function* scanned(
       return left > 0
     }
     scanPages(root, rest, visitPage, descends)
-    // A partial batch means that the scan is complete.
+    // If the batch is not full, the scan is complete.
     if (left > 0) return
     yield
   }
@@ -174,7 +179,7 @@ function* scannedPages(
       if (left <= 0) next = `${page.key(to - 1)}\0`
       return left > 0
     })
-    // A partial batch means that the scan is complete.
+    // If the batch is not full, the scan is complete.
     if (left > 0) return
     yield
   }

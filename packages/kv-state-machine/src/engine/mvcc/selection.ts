@@ -12,16 +12,19 @@ import { isLive, type Ref, type Sequence } from '../ref.ts'
 import type { KeyList } from './key-list.ts'
 
 /**
- * A list of key versions, optionally with their index entries. An index entry provides the key and
- * its metadata without disk I/O. Writes invalidate the entries, unless they come from an immutable
- * view of the index.
+ * The key versions that a read has selected. The selection can also reference their index entries,
+ * which provide keys and metadata without disk I/O. Those references are valid only until the next
+ * write, unless the read uses an index snapshot.
  */
 export class Selection extends RecordList {
   readonly pins: Pins
   readonly #hasEntries: boolean
   readonly #pages: Page[] = []
   readonly #entries: number[] = []
-  /** Metadata cache for historical versions. Null if only latest versions are selected. */
+  /**
+   * Caches the metadata of old key versions, which is not in the index. Null if the selection
+   * contains no old versions.
+   */
   #olderHeads: Map<Ref, Newest> | null = null
 
   constructor(pins: Pins, hasEntries: boolean) {
@@ -30,7 +33,10 @@ export class Selection extends RecordList {
     this.#hasEntries = hasEntries
   }
 
-  /** Adds a key's latest version before sequence number `end`, unless it is a tombstone. */
+  /**
+   * Adds the version of a key that was current just before sequence number `end`. Does nothing if
+   * the key did not exist at that point.
+   */
   addVersion(log: LogView, page: Page, entry: number, end: Sequence): void {
     const newest = page.ref(entry)
     const ref = newestBefore(log, newest, end)
@@ -74,12 +80,12 @@ export class Selection extends RecordList {
     })
   }
 
-  /** Returns the create revision, version and lease of the entry at `at`. */
+  /** Returns the create revision, version and lease of the key at the given index. */
   head(at: number): Newest {
     return this.#olderHeads?.get(this.ref(at)) ?? this.#page(at).newest(this.#entry(at))
   }
 
-  /** Adds the versions to a list of keys. */
+  /** Appends the selected keys and their metadata to `keys`. */
   *listKeys(keys: KeyList): IoTask<KeyList> {
     yield* this.fetchHeads()
     yield* forEach(this.#pages, (page, at) => {
