@@ -2,7 +2,10 @@ import { recognizeCopies } from '@coracle/raft-core'
 import type { MaybePromise, Task } from '../tasks/task.ts'
 import type { KeyValue } from './key-value.ts'
 
-/** Key-value pairs that are read lazily; an array is a valid implementation. */
+/**
+ * An iterable of key-value pairs with a known length. It is either a plain array or a lazily loaded
+ * result.
+ */
 export interface Pairs extends Iterable<KeyValue> {
   readonly length: number
 }
@@ -17,9 +20,9 @@ export class PairsGoneError extends Error {
 }
 
 /**
- * Key-value pairs that have been located but not yet loaded. Iteration performs blocking disk
- * reads; use `fetchAll` or `batches` to avoid blocking. Reads throw a {@link PairsGoneError} if the
- * result has expired, and propagate I/O errors.
+ * A read result whose key-value pairs are loaded on demand. Iterating over it directly can block on
+ * disk reads, so prefer `fetchAll` or `batches`. Loading throws {@link PairsGoneError} if the
+ * result has expired, and may also throw I/O errors.
  */
 export interface PlannedPairs extends Pairs {
   /** Whether the result is small enough to fetch in one step. */
@@ -31,8 +34,8 @@ export interface PlannedPairs extends Pairs {
   /** Computes the total encoded size in bytes without reading any values. */
   measure(): Task<number>
   /**
-   * Prevents deletion of the result's files until the returned function is called. Without this
-   * protection, the result can expire after a compaction.
+   * Keeps the files that contain this result from being deleted, and returns a function that
+   * releases them. An unpinned result can expire after a compaction.
    */
   pin(): () => void
 }

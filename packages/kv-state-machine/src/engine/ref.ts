@@ -1,16 +1,20 @@
-/** A change's sequence number, in [1, 2^52). Never reused. */
+/**
+ * The position of a change in the log. Sequence numbers start at 1, stay below 2^52 and are never
+ * reused.
+ */
 export type Sequence = number
 
 /**
- * A reference to a key version, or 0 for no version. The value is the sequence number times two,
- * plus one for a tombstone, so tombstones can be recognized without a lookup.
+ * A pointer to a log record, or 0 for none. It is encoded as `2 * sequence`, plus 1 if the record
+ * is a tombstone. Deleted keys can therefore be recognized without reading the log.
  */
 export type Ref = number
 
 export const NO_REF: Ref = 0
 
 export function isLive(ref: Ref): boolean {
-  // Truncation to 32 bits preserves the low bit of any safe integer.
+  // The `&` operator truncates to 32 bits, which is safe here because only the lowest bit is
+  // tested.
   return ref !== NO_REF && (ref & 1) === 0
 }
 

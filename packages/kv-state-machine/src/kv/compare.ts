@@ -6,7 +6,10 @@ import { type Readable, select } from '../engine/mvcc/reading.ts'
 import { type IoTask, isBatchEnd } from '../tasks/task.ts'
 import { readAttribute } from './range.ts'
 
-/** Evaluates a comparison. An empty range behaves like a missing key, with all numeric fields 0. */
+/**
+ * Evaluates a transaction condition. If no key exists in the range, numeric fields are treated as 0
+ * and value comparisons are false.
+ */
 export function* holds(of: Readable, compare: Compare): IoTask<boolean> {
   const { target, operator } = compare
   const hasEntries = target.type !== 'value' && target.type !== 'mod'

@@ -23,8 +23,9 @@ export interface KvUsage {
 export interface KvUsageByChild {
   readonly total: KvUsage
   /**
-   * Usage for each direct child of the prefix, largest first. Keys are grouped like file paths, by
-   * the next `/` after the prefix. A `/` at the start of a key is not a separator.
+   * Usage for each child of the prefix, largest first. Keys are grouped like file paths: under the
+   * prefix `a/`, the keys `a/b/1` and `a/b/2` both belong to the child `a/b/`. A leading `/` is not
+   * treated as a separator.
    */
   readonly children: readonly (KvUsage & { readonly key: Uint8Array })[]
 }
@@ -143,8 +144,8 @@ function* versions(view: KeysView, key: Key, revision: number): Iterable<KvVersi
 }
 
 /**
- * Finds a record, or returns null if it was compacted. Compaction removes records in the
- * background, so the revision must be checked as well.
+ * Looks up a record, and returns null if it was compacted. A compacted tombstone may still be in
+ * the log until background cleanup removes it, so its revision is checked too.
  */
 function retained(view: KeysView, ref: Ref): Located | null {
   const at = ref === NO_REF ? null : locate(view.log, ref)

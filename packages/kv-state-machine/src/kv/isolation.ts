@@ -6,11 +6,11 @@ import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { readsToPlan } from './range.ts'
 
 /**
- * Whether a command's partial writes must be hidden from readers. Readers can run in the middle of
- * a command that takes several batches or waits for a disk read.
+ * Returns true if the command may yield partway through, because it touches many keys or reads from
+ * disk. Its writes must then be hidden from concurrent readers until it completes.
  */
 export function needsIsolation(store: Store, command: KvCommand): boolean {
-  // Count tombstones too, because the scan visits them.
+  // Include deleted keys in the estimate, because scanning their tombstones also takes time.
   const isLong = (interval: KeyInterval): boolean => {
     if (interval.rangeEnd.length === 0) return false
     const deleted = store.entries - store.keyCount

@@ -22,7 +22,10 @@ export type Lookup = { readonly revision: number } & (
     }
 )
 
-/** Maximum result size. Bounded because the caller decodes the result synchronously. */
+/**
+ * The maximum result size in bytes. The caller decodes the result synchronously, so a larger result
+ * would block the event loop.
+ */
 const MAX_BYTES = 2 << 20
 
 /**

@@ -24,8 +24,9 @@ export interface RangePlan extends Omit<RangeResult, 'kvs'> {
 }
 
 /**
- * Plans a range read in the same order as etcd: select, filter, sort, limit. The revision must
- * already be validated. Performs disk I/O only if {@link readsToPlan} is true.
+ * Determines which keys a range request returns. As in etcd, keys are selected, filtered, sorted
+ * and then limited. The caller must validate the revision first. See {@link planNeedsDiskReads} for
+ * the cases that need disk I/O.
  */
 export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePlan> {
   const { keysOnly, sortOrder, sortTarget } = request
@@ -44,9 +45,9 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   // Ordering by key needs no sort, because the index can be scanned in either direction.
   const isInOrder = sortTarget === 'key'
   const descends = isInOrder && sortOrder === 'descend'
-  // If a request has no sort order and no filters, etcd reads only the first `limit + 1` keys. A
-  // sort target then applies to those keys instead of the entire range. This code matches that
-  // behaviour.
+  // Scan the entire range only if the request has an explicit sort order or a filter. This matches
+  // etcd: given a sort target but no sort order, etcd reads the first `limit + 1` keys and sorts
+  // only those.
   const needsAll = (sortOrder !== 'none' && !isInOrder) || isFiltered(request)
   const isLatest = revision === null || revision === of.readRevision
   if (keysOnly && isLatest && isInOrder && !descends && !needsAll) {
@@ -70,7 +71,7 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
   return plan(yield* selection.listKeys(new KeyList(of)), more, total)
 }
 
-/** Whether planning this range may require disk reads. */
+/** Whether sorting, filtering or listing the keys for this request may require disk reads. */
 export function readsToPlan(request: RangeRequest): boolean {
   return request.sortTarget === 'value' || (request.revision > 0 && needsHeads(request))
 }
@@ -109,7 +110,7 @@ function* passing(all: Selection, request: RangeRequest): IoTask<Selection> {
   )
 }
 
-/** A bound of 0 means unbounded. */
+/** Whether `revision` is between `min` and `max`, inclusive. A limit of 0 is ignored. */
 function isBetween(min: number, revision: number, max: number): boolean {
   return revision >= min && (max === 0 || revision <= max)
 }
@@ -130,7 +131,7 @@ function* order(
   return yield* leastIndexes({ length, limit }, descends ? (a, b) => compare(b, a) : compare)
 }
 
-/** Builds a comparator over selection indexes for a sort target. */
+/** Returns a comparator that orders two selected keys, given by index, by the `target` field. */
 function* comparison(
   selection: Selection,
   target: Exclude<SortTarget, 'key'>,

@@ -12,9 +12,9 @@ type Returning = PutResult | DeleteRangeResult | RangeResult
 const PROPERTY = { put: 'prevKv', 'delete-range': 'prevKvs', range: 'kvs' } as const
 
 /**
- * Loads key-value pairs that are needed only for a command's response, such as `prevKv`. By
- * default, they are loaded after the command runs and before the next command. With `deferValues`,
- * only the member that responds to the client loads them.
+ * Loads the key-value pairs that a write returns to the client, such as `prevKv`. By default, every
+ * member loads them right after applying the command. With `deferValues`, they are loaded on
+ * demand, so only the member that serves the client reads them.
  */
 export class ReturnedPairs {
   /** Creates lazy results. Null unless `deferValues` is enabled. */
@@ -26,12 +26,15 @@ export class ReturnedPairs {
     this.#views = views
   }
 
-  /** Whether any results are waiting for {@link fetch}. */
+  /** Whether any result still needs its key-value pairs loaded by {@link fetch}. */
   get areMissing(): boolean {
     return this.#missing.length > 0
   }
 
-  /** Populates a result from a selection, immediately or lazily, and returns the result. */
+  /**
+   * Adds the selected key-value pairs to a command result. Pairs that are not in memory are loaded
+   * later.
+   */
   attach<Result extends Returning>(result: Result, selection: Selection): Result {
     const pairs = selection.pairsIfInMemory()
     if (pairs !== null) return fill(result, pairs)
@@ -52,8 +55,8 @@ export class ReturnedPairs {
   }
 
   /**
-   * Returns a function that unpins the files of all results so far. Call it only after response
-   * handlers have had a chance to pin the results they need.
+   * Returns a function that releases the files used by the results produced so far. Do not call
+   * that function until request handlers have had a chance to pin their own results.
    */
   takePins(): Unpin {
     const unpins = this.#unpins.splice(0)

@@ -42,13 +42,16 @@ export function* executeTxn(
   const path = yield* findPath(store, store.counts, request)
   const code = checkPath(store, path)
   if (code !== null) return failure(code)
-  // etcd's metrics count the validation phase as a separate transaction.
+  // End the validation phase here, because etcd counts it as a separate transaction in its metrics.
   store.counts.endTxn()
   const results = yield* runSteps(store, path, returned)
   return { type: 'txn', succeeded: path.succeeded, results, revision: store.readRevision }
 }
 
-/** Plans the ranges of a read-only transaction. */
+/**
+ * Evaluates a read-only transaction's conditions, and determines which keys each of its reads
+ * returns.
+ */
 export function* planTxn(
   of: Readable,
   counts: Pick<Counts, 'ranges'>,
@@ -122,8 +125,8 @@ function checkStep(store: Store, step: Step | Path): KvErrorCode | null {
 }
 
 /**
- * Validates the revision of a range read inside a transaction. Unlike in a standalone read,
- * negative revisions are compared with the compacted revision, and can fail with COMPACTED.
+ * Validates the revision of a read inside a transaction. A negative revision can fail with
+ * COMPACTED here, whereas a standalone read treats it as the latest revision.
  */
 function checkTxnRevision(of: Readable, revision: number): KvErrorCode | null {
   if (revision === 0) return null

@@ -37,8 +37,8 @@ function checkLease(store: Store, lease: bigint): KvErrorCode | null {
 const NEWEST = { revision: null, limit: Infinity }
 
 /**
- * Executes a standalone put. As in etcd, the lease is validated before the key (transactions use
- * the opposite order).
+ * Executes a put outside a transaction. If both the lease and the key are missing, the lease error
+ * is returned, as in etcd. Inside a transaction, the key error takes precedence.
  */
 export function executePut(
   store: Store,
@@ -62,7 +62,7 @@ export function* putKeepingValue(
   return put(store, { ...request, value: kept?.value ?? new Uint8Array(0) }, returned)
 }
 
-/** Writes the request's value. The request must have passed {@link errorOfPut}. */
+/** Executes a put. The caller must first validate the request with {@link validatePut}. */
 export function put(store: Store, request: PutRequest, returned: ReturnedPairs): PutResult {
   const { value, prevKv, ignoreValue, ignoreLease } = request
   const key = toKey(request.key)

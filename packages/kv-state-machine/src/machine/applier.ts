@@ -44,8 +44,8 @@ import type { Reads } from './reads.ts'
 import type { WorkObservers } from './work-observers.ts'
 
 /**
- * The highest allowed revision. Files store the compacted revision plus one, and that sum must
- * still be a safe integer.
+ * The highest allowed revision. It is one below the largest safe integer, because the file format
+ * adds 1 to the compacted revision.
  */
 const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1
 const LONG_COMMAND_BYTES = 1 << 20
@@ -77,8 +77,8 @@ interface Parts {
 /** Applies commands one at a time. Each is authorized, executed and made visible atomically. */
 export class Applier {
   /**
-   * Resolves when the partially applied command completes. Nothing else may modify the store until
-   * then.
+   * Set while a long command is being applied, and resolves when the command completes. Background
+   * tasks must await it before modifying the store.
    */
   commandInProgress: Promise<void> | null = null
   readonly #state: State
@@ -137,7 +137,8 @@ export class Applier {
     if (error !== null) return this.#complete(failure(error))
     const outcome = this.#execute(decoded, command.index)
     if ('type' in outcome && !this.#parts.returned.areMissing) return this.#complete(outcome)
-    // Compaction needs no isolation, since readable data does not change.
+    // A compaction does not change the results of valid reads, so it does not need to be hidden
+    // from concurrent readers.
     if ('type' in outcome || decoded.type === 'compact') return this.#completeTask(outcome)
     return needsIsolation(this.#state.store, decoded)
       ? this.#completeTask(this.#isolate(outcome))
@@ -152,9 +153,9 @@ export class Applier {
       setCluster: (cluster) => {
         this.#state.cluster = cluster
       },
-      // Do not stop the node if this nested command is unrecognized. Its bytes may have been
-      // reassembled from chunks of different requests, so they do not prove that a newer release
-      // wrote them.
+      // An unknown command normally stops the node, because it indicates a newer release. Skip that
+      // check for nested commands, which can be malformed if chunks from different requests were
+      // mixed up.
       apply: (data) => this.#apply({ ...command, data }),
     }
   }
@@ -166,8 +167,8 @@ export class Applier {
   }
 
   /**
-   * Runs a command in isolation, so readers see the previous state until it completes. If it
-   * throws, its partial writes stay hidden and the node stops.
+   * Runs a command while readers continue to see the previous state. If the command throws, its
+   * partial writes are never exposed and the node stops.
    */
   *#isolate(task: IoTask<KvResult>): IoTask<KvResult> {
     const endIsolation = this.#parts.reads.isolate()

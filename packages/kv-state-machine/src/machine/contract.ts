@@ -122,13 +122,13 @@ export interface KvStateMachine extends StateMachine<KvResult> {
  */
 export interface KvStateMachineOptions {
   /**
-   * Number of changes that a compact command processes before it returns. The remaining changes are
-   * compacted incrementally. Default 10,000.
+   * The number of key versions that a compact command processes immediately. The rest are processed
+   * incrementally afterwards. Default 10,000.
    */
   readonly sweepAtOnce?: number
   /**
-   * Number of changes that an unfinished compaction processes after each command. At least 1.
-   * Default 16.
+   * While a compaction is in progress, the number of key versions to process after each applied
+   * command. Must be at least 1. Default 16.
    */
   readonly sweepPerCommand?: number
   /**
@@ -142,28 +142,34 @@ export interface KvStateMachineOptions {
    */
   readonly replayBatchBytes?: number
   /**
-   * Maximum bytes of compacted data that open results may retain. Above this limit, the oldest
-   * results expire. Default 256 MiB.
+   * Limits the memory that slow readers can hold, in bytes. A lazily loaded result keeps compacted
+   * data in memory, and expires once more than this amount has been discarded since the read.
+   * Default 256 MiB.
    */
   readonly maxHeldBytes?: number
-  /** Size of a history segment in bytes, the unit of allocation and rewriting. Default 256 KiB. */
+  /**
+   * The size of a log segment in bytes. Memory for the history is allocated and reclaimed one
+   * segment at a time. Default 256 KiB.
+   */
   readonly segmentBytes?: number
   /**
-   * The event loop that runs reads and background work, through one shared task queue. Defaults to
-   * the loop passed to `cooperative`.
+   * The event loop on which reads and background tasks are scheduled. They share a single queue.
+   * Defaults to the loop passed to `cooperative`.
    */
   readonly eventLoop?: EventLoop
   /**
-   * Loads response-only data such as `prevKv` lazily, so that only the responding member reads it.
-   * The data is exposed as the result's `deferred` property, which must be pinned or fetched
-   * immediately. Default false (`apply` loads it eagerly).
+   * If true, values that a write returns, such as `prevKv`, are loaded on demand instead of during
+   * `apply`. Only the member that serves the client then reads them from disk. The caller must
+   * immediately call `pin` or `fetchAll` on the result's `deferred` property. Default false.
    */
   readonly deferValues?: boolean
   /**
-   * Makes `apply` throw, stopping the node, if a command uses a format, type or flag from a newer
-   * release. Enable it if members may run different releases and the log contains only this
-   * package's commands. Default false: such commands fail with `UNKNOWN_COMMAND` and have no
-   * effect.
+   * If true, `apply` throws on a command from a newer release, which stops the node before its
+   * state can diverge. If false (the default), the command is skipped and returns
+   * `UNKNOWN_COMMAND`.
+   *
+   * Enable this option for mixed-version clusters, provided that the log contains only this
+   * package's commands.
    */
   readonly stopAtUnknownCommand?: boolean
 }

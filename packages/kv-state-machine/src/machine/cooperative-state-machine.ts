@@ -39,9 +39,9 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   hash(cancellable?: Cancellable): MaybePromise<number>
   hashKv(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /**
-   * Like {@link hashKv}, but also works for the last ten compacted revisions, using hashes saved at
-   * compaction time as etcd does. Members can therefore be compared even if only some have
-   * compacted. Stores over 64 MiB keep only the most recent hash.
+   * Like {@link hashKv}, but also accepts the revisions of the last ten compactions. As in etcd, a
+   * hash is saved at each compaction, so that members can still be compared after some of them have
+   * compacted. Stores larger than 64 MiB keep only the latest hash.
    */
   hashKvBefore(revision: number, cancellable?: Cancellable): MaybePromise<KvHash | KvFailure>
   /** Returns a point-in-time view of the entire state, for export to other formats. */
@@ -49,8 +49,8 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   /** Returns a point-in-time view for inspecting space usage, versions and deletions. */
   readonly inspect?: () => KvInspection
   /**
-   * Resolves when this member has finished hashing and removing the compacted data, like etcd's
-   * `physical` option.
+   * Waits until compacted data has been hashed and physically removed on this member. Equivalent to
+   * etcd's `physical` compaction option.
    */
   finishCompaction?(): Promise<void>
   /**
@@ -60,7 +60,8 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
    */
   readonly lookUp?: (lookup: Lookup) => MaybePromise<KeyValue[] | null>
   /**
-   * Whether the index has a key, possibly deleted, with this Latin-1 prefix. Does no I/O, and is not counted as a read.
+   * Whether any key starts with the given Latin-1 prefix. Deleted keys count until they are
+   * compacted. This method performs no I/O and does not affect read metrics.
    *
    * @internal
    */

@@ -93,8 +93,8 @@ export class DurableSnapshots {
         await this.#removeUnused(run)
         throw error
       })
-    // Do not delete the received files if this write fails, because the checkpoint may already be
-    // durable.
+    // If writing the checkpoint fails, keep the received files. The checkpoint may have reached the
+    // disk despite the error, and would then reference them.
     await checkpoints.write(meta, received, run)
     this.#received = received
   }

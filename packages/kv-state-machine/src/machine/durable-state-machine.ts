@@ -56,17 +56,20 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
   /** Like `onFault`, but called only for fatal corruption. */
   readonly onCorruption?: (error: StorageError) => void
   /**
-   * Throttles snapshot transfers and garbage collection while clients are active. Called between
-   * steps; return a promise to delay the next step. Not called unless the job's throughput is at
-   * least twice the write throughput (16 times for transfers). Default: no throttling.
+   * A callback that slows down snapshot transfers and garbage collection while clients are active.
+   * It is called between steps, and can return a promise to delay the next step. Default: no
+   * throttling.
+   *
+   * To keep background jobs from falling behind, the callback is used only while garbage collection
+   * is at least twice as fast as client writes, or a transfer is at least 16 times as fast.
    */
   readonly throttle?: () => Promise<void> | undefined
 }
 
 /**
- * Creates a key-value state machine with etcd semantics that persists its state in `files`. It
- * belongs to a single node, which calls `loadSnapshot` first. To shut down, dispose the node, the
- * state machine and the files, in that order.
+ * Creates a key-value state machine with etcd semantics that stores its data in `files`. Pass it to
+ * exactly one Raft node, which loads the stored data by calling `loadSnapshot`. To shut down,
+ * dispose the node, the state machine and the files, in that order.
  */
 export function durableKvStateMachine(
   files: StateFiles,

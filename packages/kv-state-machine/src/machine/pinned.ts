@@ -1,5 +1,6 @@
 /**
- * Releases a reader's files automatically, for public APIs that do not require an explicit close.
+ * Helpers that unpin files automatically, so that callers of the public API do not have to close
+ * their readers.
  */
 import type { Unpin } from '../engine/log/pins.ts'
 

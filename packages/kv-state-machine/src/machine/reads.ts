@@ -97,7 +97,7 @@ export class Reads {
     }
   }
 
-  /** Expires results that retain too much compacted data. */
+  /** Expires lazily loaded results that are keeping too much compacted data in memory. */
   expireOldest(): void {
     this.views.expireOldest(this.#machine.store.releasedBytes)
   }
@@ -131,8 +131,8 @@ export class Reads {
   }
 
   /**
-   * Executes a range read. If selecting the keys takes more than one batch, the read restarts on an
-   * immutable view, so that concurrent writes cannot affect it.
+   * Executes a range read. Small reads run directly on the live store. If a read turns out to need
+   * several batches, it is restarted on an immutable view to isolate it from concurrent writes.
    */
   *range<Kvs>(init: RangeInit, answer: PairLoader<Kvs>): IoTask<RangeOf<Kvs> | KvFailure> {
     const request = completeRange(init)
@@ -176,8 +176,8 @@ export class Reads {
       this.#machine.counts.ranges += counted.ranges
       this.#machine.counts.endTxn()
       if (plan.type === 'failure') return plan
-      // Protect every result from concurrent changes first, because the store may change during a
-      // disk read.
+      // Pin all results before loading any of them. Loading may wait for the disk, and writes
+      // during that wait could invalidate the remaining results.
       for (const { found } of plan.results.length > 1 ? plan.results : []) {
         if (found instanceof KeyList) found.freeze()
         else unpins.push(found.pins.pin(found.segments))
@@ -228,15 +228,16 @@ export class Reads {
   }
 
   /**
-   * Starts a compaction, then hashes the earlier state in the background. The compaction must start
-   * first, so that a corrupt record found during hashing is not fatal if the compaction discards
-   * it.
+   * Starts a compaction, and hashes the pre-compaction state in the background.
+   *
+   * The order matters if hashing finds a corrupt record. Corruption in a compacted record is not
+   * fatal, so the compacted revision must be updated first.
    */
   beginCompaction(revision: number): void {
     const { store, scheduler } = this.#machine
     const isLarge = store.sizeInUse > MAX_HASHED_BYTES
-    // Large stores save only partial hashes and complete them on demand. This compaction removes
-    // the data needed to complete the saved hashes, so discard them.
+    // Discard the hashes saved by earlier compactions. In a large store they are only partial, and
+    // this compaction removes the records needed to complete them.
     if (isLarge) this.compactionHashes.clear()
     const view = store.freezeHistory()
     store.beginCompaction(revision)
@@ -266,21 +267,23 @@ export class Reads {
     return view === null ? freezeState(state) : { ...state, view, auth: state.auth.freeze() }
   }
 
-  /** Runs a task with the currently visible segments pinned. */
+  /**
+   * Runs a task, and prevents the log's current files from being deleted until the task finishes.
+   */
   #pinned<Result>(task: IoTask<Result>): IoTask<Result> {
     const { pins, log } = this.#freezeHistory()
     return pins.during(log.segments, task)
   }
 }
 
-/** Produces the key-value pairs for a range plan. */
+/** Loads the key-value pairs that a range read selected. */
 export type PairLoader<Kvs> = (plan: RangePlan) => IoTask<Kvs>
 
 export const allPairs: PairLoader<KeyValue[]> = ({ found }) => found.pairs()
 
 /**
- * Fetches all single-key results in one batch, to avoid a separate disk wait for each get in a
- * transaction.
+ * Loads the results of all single-key reads in a transaction together. This avoids waiting for the
+ * disk once per key.
  */
 function* fetchSinglePairs(plans: readonly RangePlan[]): IoTask<Map<RangePlan, KeyValue[]>> {
   const list = new RecordList()

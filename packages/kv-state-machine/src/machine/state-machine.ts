@@ -47,7 +47,7 @@ export function kvStateMachine(options: KvStateMachineOptions = {}): KvStateMach
   return new KvMachine(options)
 }
 
-/** Throws a RangeError unless all options are integers of at least `least`. */
+/** Throws a RangeError if any option is not an integer or is below the given minimum. */
 export function checkInteger(options: Readonly<Record<string, number>>, least: number): void {
   for (const [name, value] of Object.entries(options)) {
     if (!Number.isInteger(value) || value < least) {
@@ -123,7 +123,7 @@ export class KvMachine implements KvStateMachine {
     this.#applier = new Applier(this, parts, { stopAtUnknownCommand })
   }
 
-  /** The current state. Only consistent between commands. */
+  /** The current state. Do not read it while a command is partially applied. */
   get state(): KvState {
     return { store: this.#store, cluster: withTokens(this.cluster, this.#auth), auth: this.#auth }
   }
@@ -176,8 +176,8 @@ export class KvMachine implements KvStateMachine {
   }
 
   /**
-   * Returns a function that unpins the files used by lazily loaded command results. The function is
-   * called at the next `apply` or after the next checkpoint.
+   * Returns a function that releases the files held by lazily loaded command results. These files
+   * are kept until the next `apply` call or checkpoint.
    */
   takeResultPins(): Unpin {
     return this.#returned.takePins()
@@ -297,7 +297,7 @@ export class KvMachine implements KvStateMachine {
     this.replaceState(await this.readState((store) => readSnapshot(chunks, store, scheduler)))
   }
 
-  /** Expires all open results and cancels background hashing. */
+  /** Expires all lazily loaded results and cancels background hashing. */
   endReads(): void {
     this.takeResultPins()()
     this.#reads.expireAll()
@@ -315,7 +315,9 @@ export class KvMachine implements KvStateMachine {
     this.#watches.replaceStore(store)
   }
 
-  /** Loads a snapshot into a new store, leaving the current state in service. */
+  /**
+   * Loads a snapshot into a new store. The current store keeps serving requests in the meantime.
+   */
   async readState(read: (store: Store) => Promise<KvState>): Promise<KvState> {
     this.counts.isRestoring = true
     try {

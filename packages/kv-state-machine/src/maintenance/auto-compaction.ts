@@ -1,8 +1,9 @@
 /**
- * Automatic history compaction, like etcd's `--auto-compaction-mode`. The leader proposes
- * compactions through the Raft log. Every member tracks the target revision, so compaction
- * continues after a leader change. A leader whose uptime is shorter than the retention period falls
- * back to a replicated timestamp (`CompactionNote`).
+ * Automatic history compaction, like etcd's `--auto-compaction-mode`.
+ *
+ * Only the leader proposes compactions, but every member samples the revision over time so that it
+ * can take over. A recently restarted leader has no samples that are old enough. It uses a revision
+ * and timestamp saved in the replicated state instead (`RevisionTimestamp`).
  */
 import type { Environment, RaftNode } from '@coracle/raft-core'
 import { encodeCommand } from '../commands/command-codec.ts'
@@ -18,19 +19,26 @@ export interface CompactorOptions {
   readonly environment: Pick<Environment, 'now' | 'every'>
   /** Wall-clock time in milliseconds since the Unix epoch. */
   readonly timeOfDay: () => number
-  /** Proposes a command with sufficient privileges to compact. */
+  /** Proposes a command. The proposal must be authorized to run a compaction. */
   readonly propose: (command: Uint8Array) => Promise<unknown>
 }
 
-/** Check interval in revision mode, as in etcd. */
+/**
+ * How often to check for compaction when retention is a number of revisions. etcd uses the same
+ * interval.
+ */
 const REVISION_INTERVAL_MS = 300_000
 /**
- * Number of retention periods to wait before compacting up to a timestamped revision. Another
- * member may have written the timestamp, so the second period allows for clock skew.
+ * A saved revision is compacted once its timestamp is this many retention periods old. One period
+ * would be enough with perfect clocks, but the timestamp may come from another member, so a margin
+ * is added for clock skew.
  */
 const RETENTIONS_PER_NOTE = 2
 
-/** Runs compaction periodically and on becoming leader, until disposed. */
+/**
+ * Starts automatic compaction. It runs periodically and whenever this member becomes leader.
+ * Dispose the returned object to stop it.
+ */
 export function autoCompactor(options: CompactorOptions, policy: AutoCompaction): Disposable {
   const { environment, stateMachine, node, timeOfDay, propose } = options
   const target = policy.mode === 'periodic' ? byAge(policy.retentionMs) : byCount(policy.retention)
@@ -75,7 +83,10 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
   }
 }
 
-/** Whether a migration requires the history to match the source cluster's. */
+/**
+ * Whether this cluster is a replica in a migration. A replica must keep the same history as its
+ * source, so it is not compacted automatically.
+ */
 function isCopy(stateMachine: KvStateMachine): boolean {
   const { phase } = migrationOf(stateMachine)
   return phase === 'copied' || phase === 'following'
@@ -90,9 +101,10 @@ function planCompaction(
 }
 
 /**
- * Plans compaction when the leader's uptime is shorter than the retention period. If the replicated
- * (revision, timestamp) pair is old enough, the returned commands compact up to that revision and
- * store a new pair.
+ * Returns the compaction commands for a leader that has not been running for a full retention
+ * period. Such a leader relies on the revision and timestamp saved in the replicated state. If the
+ * timestamp is old enough, the commands compact to the saved revision and then save the current
+ * one.
  */
 function planByNote(
   state: KvStateMachine,
@@ -100,11 +112,12 @@ function planByNote(
   retentionMs: number,
 ): readonly Uint8Array[] {
   const { revision, compactRevision } = state
-  // Revision 1 is the empty store.
+  // There is nothing to compact if the store is empty (revision 1) or already fully compacted.
   if (revision <= Math.max(compactRevision, 1)) return []
   const next = encodeNote({ revision, at: now })
   const note = readNote(state)
-  // A future timestamp or revision indicates clock skew, or a repair that lost writes.
+  // Replace the saved record if it is in the future. Clock skew can cause a future timestamp, and a
+  // repair that lost writes can cause a future revision.
   const isFromFuture = note !== null && (note.at > now + retentionMs || note.revision > revision)
   if (note === null || note.revision <= compactRevision || isFromFuture) return [next]
   const isOld = now - note.at >= RETENTIONS_PER_NOTE * retentionMs

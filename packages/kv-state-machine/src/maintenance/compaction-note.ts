@@ -1,8 +1,9 @@
 /**
- * Records which revision was current at a given time, so that time-based compaction survives
- * restarts and leader changes. For compatibility with all releases, it is stored as member
- * attributes under a reserved id. A leader running 0.3.0 deletes the record, which only delays
- * compaction.
+ * A revision and the time at which it was current. It is replicated, so that time-based compaction
+ * continues across restarts and leader changes.
+ *
+ * It is stored as a dummy cluster member, which older releases can read. A 0.3.0 leader deletes it,
+ * but that only delays the next compaction.
  */
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'

@@ -6,8 +6,8 @@ export type AutoCompaction =
       readonly mode: 'periodic'
       readonly retentionMs: number
       /**
-       * Disables compaction if the cluster was restored from etcd data, matching etcd's default.
-       * Default: false.
+       * If true, a cluster restored from etcd data is not compacted automatically, because etcd
+       * does not compact by default. Default: false.
        */
       readonly unlessFromEtcd?: boolean
     }

@@ -6,7 +6,7 @@ export interface DueQueue {
   set(id: bigint, due: number): void
   delete(id: bigint): void
   clear(): void
-  /** Removes and returns the earliest id that is due at `now`, or null. */
+  /** Removes and returns the id with the earliest due time. Returns null if nothing is due yet. */
   takeDue(now: number): bigint | null
 }
 

@@ -1,10 +1,10 @@
 /**
- * Tracks lease deadlines on the local monotonic clock. Every member does this, since any member may
- * become leader. Each TTL starts when its grant or renewal is applied, so a new leader's deadlines
- * are accurate to within the replication lag and are never early.
+ * Tracks lease deadlines on the local monotonic clock. Followers track them too, because any member
+ * may become leader.
  *
- * For leases renewed before this member started, the last checkpoint or the full TTL is used as an
- * upper bound.
+ * A member starts a lease's timer when it applies the grant or renewal. Its deadline can therefore
+ * be late by the replication lag, but never early. After a restart, the timer starts from the last
+ * checkpointed TTL, or from the full TTL if there is no checkpoint.
  */
 import type { Environment } from '@coracle/raft-core'
 import type { Lease } from '../commands/types.ts'
@@ -87,8 +87,8 @@ class DeadlineTracker implements LeaseDeadlines, LeaseObserver {
   }
 
   /**
-   * Uses the earlier of the local deadline and the checkpointed deadline, since both are upper
-   * bounds.
+   * Computes a lease's deadline from its checkpointed TTL. If this member already has an earlier
+   * deadline for the same renewal, that deadline is more accurate and is kept.
    */
   #timed(lease: Lease): TimedLease {
     const known = this.#leases.get(lease.id)

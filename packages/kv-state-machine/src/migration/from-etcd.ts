@@ -1,6 +1,6 @@
 /**
- * A replicated flag that marks a cluster as restored from etcd data. It is stored as member
- * attributes under a reserved id.
+ * A replicated flag that records that the cluster was restored from etcd data. It is stored as a
+ * dummy cluster member with a reserved id.
  */
 import type { MemberAttributes } from '../commands/types.ts'
 

@@ -18,7 +18,8 @@ import type { OperationInit } from '../commands/inits.ts'
 import type { LeaseGrantRequest } from '../commands/types.ts'
 
 /**
- * Changes the migration phase, provided that the epoch and revision match.
+ * A command that changes the migration phase. It takes effect only if `epoch` and `revision` match
+ * the current state.
  *
  * @internal
  */
@@ -42,7 +43,10 @@ export interface MigrationReplay {
   readonly type: 'replay'
   /** Leases to create, or to update with a new TTL. */
   readonly granted: readonly LeaseGrantRequest[]
-  /** Expected store revision. Checked only if `revisions` is not empty. */
+  /**
+   * The revision that the store must be at before this batch is applied. Ignored if `revisions` is
+   * empty.
+   */
   readonly after: number
   /** The puts and deletes for each consecutive revision. */
   readonly revisions: readonly (readonly OperationInit[])[]
@@ -50,7 +54,9 @@ export interface MigrationReplay {
   readonly ended: readonly bigint[]
 }
 
-/** The log form of a replay command, with each revision encoded as a transaction. */
+/**
+ * A {@link MigrationReplay} as stored in the Raft log. Each revision is encoded as a transaction.
+ */
 export interface LoggedReplay extends Omit<MigrationReplay, 'revisions'> {
   readonly revisions: readonly Uint8Array[]
 }
@@ -72,10 +78,12 @@ const PHASES = ['following', 'switched', 'finished'] as const
 const PART_HEADER_BYTES = 18
 
 /**
- * Encodes a command as one or more log entries of at most `maxBytes`, to be proposed in order. The
- * command takes effect with the last entry and bypasses authorization. Each entry returns a
- * failure, or a transaction result indicating whether its preconditions held. Throws a RangeError
- * if `maxBytes` is less than 19.
+ * Encodes a migration command, splitting it into log entries of at most `maxBytes` each. Propose
+ * the entries in order. The command takes effect when the last entry is applied, without a
+ * permission check.
+ *
+ * Applying an entry returns either a failure or a transaction result, whose `succeeded` field is
+ * false if a precondition was not met. Throws a RangeError if `maxBytes` is less than 19.
  *
  * @internal
  */

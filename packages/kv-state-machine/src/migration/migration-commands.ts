@@ -82,8 +82,9 @@ function* transition(
 }
 
 /**
- * Applies changes from the source cluster. Batches that change only leases are still accepted after
- * cutover, because replicating all revisions does not cover leases that have no keys.
+ * Applies a batch of changes from the source cluster. Key changes are rejected after cutover, but
+ * lease changes are still accepted. Granting a lease does not create a revision, so leases can be
+ * missing even after every revision has been replicated.
  */
 function* replay(
   machine: MigratingMachine,
@@ -101,7 +102,8 @@ function* replay(
     const outcome = machine.apply(revision)
     const result = 'type' in outcome ? outcome : yield* outcome
     if (result.type === 'failure') return result
-    // Detect divergence, such as a delete that matched no keys and did not advance the revision.
+    // Each source revision must advance the local revision by exactly one. Otherwise the clusters
+    // have diverged, for example because a deleted key did not exist here.
     if (store.revision !== after + at + 1) return toTxnResult(store, false)
     yield
   }

@@ -1,5 +1,5 @@
 /**
- * Replicated state of a migration into this cluster. It is stored as member attributes under
+ * The replicated state of a migration into this cluster. It is stored as dummy cluster members with
  * reserved ids, so that older releases can still read snapshots.
  */
 import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
@@ -33,8 +33,9 @@ export interface Migration {
   /** The client URLs of the source's members. */
   readonly sourceUrls: readonly string[]
   /**
-   * Leases with a {@link Lease.renewal} up to this value were copied from the source and have not
-   * been renewed locally.
+   * The value of the lease renewal counter at the last phase change. A lease whose
+   * {@link Lease.renewal} is not greater than this was copied from the source, and has not been
+   * renewed in this cluster.
    */
   readonly copiedRenewal: number
 }
@@ -47,7 +48,8 @@ export interface Migration {
  */
 export const MIGRATION_RECORDS = {
   /**
-   * Present during the `following` phase. This is the only record that older releases recognize.
+   * This record exists while the cluster is replicating from the source. Older releases understand
+   * only this record.
    */
   following: 'following',
   state: 'migration',

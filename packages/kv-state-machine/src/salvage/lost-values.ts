@@ -1,7 +1,9 @@
 /**
- * Handles values that cannot be recovered. During log replay, each affected key holds a placeholder
- * value, so that commands produce the same deletes, versions and revisions as they did originally.
- * Keys that still hold the placeholder afterwards are removed.
+ * Handles values that cannot be recovered.
+ *
+ * While the Raft log is replayed, each lost value is represented by a placeholder. The key must
+ * exist, or later commands would produce different versions and revisions than they originally did.
+ * After the replay, keys that still have a placeholder value are deleted.
  */
 import { CodecError } from '@coracle/raft-core/codec'
 import { compareBytes } from '../bytes/compare.ts'
@@ -29,8 +31,8 @@ export function toDeletion(
 }
 
 /**
- * Whether a transaction's comparisons depend on lost data: either a lost value, or the unknown mod
- * revision of a key in `undated`.
+ * Whether a transaction has a condition on lost data, in which case replaying it may give a
+ * different result. `undated` contains the keys whose mod revision was lost along with their value.
  */
 export function comparesLost(
   command: Uint8Array,
@@ -46,8 +48,9 @@ export function comparesLost(
 }
 
 /**
- * Replaces lost values with tombstones. If a lost value was later overwritten, the history is
- * compacted up to the overwrite, so that historical reads cannot return wrong results.
+ * Deletes the keys whose values were lost. If a lost value was later overwritten, the key is kept,
+ * but the history before the overwrite is compacted. Reads at those revisions then fail instead of
+ * returning wrong data.
  */
 export async function withoutLostValues(
   contents: KvContents,

@@ -75,8 +75,8 @@ export async function* recoveredHistory(
     const { columns } = segment
     for (const [slot, record] of (await readSegmentRecords(segment)).entries()) {
       if (isDead(segment, slot) || corrupt.has(columns.sequence(slot))) continue
-      // The record was readable during verification, so it has no placeholder. Fail here, because
-      // skipping it would restore an older version of the key.
+      // Fail if a record became unreadable after it was verified. Skipping it would silently revert
+      // the key to an older value.
       if (record === null) throw segment.file.corrupted('became unreadable during recovery')
       addPlaceholdersBefore(columns.sequence(slot))
       add(
@@ -96,8 +96,8 @@ function decodePut(record: Uint8Array): KvChange {
 }
 
 /**
- * Converts a placeholder to a change. If its revision is unknown, the lowest revision that keeps
- * the history in order is used.
+ * Creates a history entry for a key whose record was unreadable. If the original revision is
+ * unknown, the entry gets the lowest revision that keeps the history sorted.
  */
 function toChange({ key, newest, revision, record }: Placeholder, last: KvChange | null): KvChange {
   if (record !== null) return decodePut(record)

@@ -28,8 +28,8 @@ export interface SalvagedLog {
   /** The log's index range, or null if the log is corrupt. */
   readonly stored: Pick<Stored, 'compacted' | 'lastIndex'> | null
   /**
-   * Yields the entries after `position` in batches. Yields nothing if the log does not continue
-   * from that position.
+   * Yields the log entries after `position`, in batches. Yields nothing if the log has a gap or
+   * conflict at that position.
    */
   entriesAfter(position: Position): AsyncIterable<readonly Entry[]>
 }
@@ -42,8 +42,8 @@ export interface KvSalvageOptions {
 
 export interface KvSalvage {
   /**
-   * The recovered state, or null if nothing is recoverable. History affected by corruption is
-   * compacted.
+   * The recovered state, or null if nothing could be recovered. Past revisions with corrupt data
+   * are marked as compacted.
    */
   readonly contents: KvContents | null
   /**
@@ -89,7 +89,8 @@ export async function salvageKvState(
 }
 
 /**
- * Recovers from the index file. The log cannot be replayed, because the applied index is unknown.
+ * Recovers keys from the index file when there is no checkpoint. The Raft log is not replayed,
+ * because only the checkpoint records where to start.
  */
 async function fromIndex(
   files: StateFiles,
@@ -124,8 +125,8 @@ async function fromCheckpoint(
         `a transaction after revision ${scratch.revision} compares a corrupt key, so its outcome may differ from the original`,
       )
   })
-  // Compact only after replay, because logged transactions would fail if they read a compacted
-  // revision.
+  // Mark the incomplete history as compacted only after replaying the log. If this were done first,
+  // replayed transactions that read old revisions would fail.
   const contents = {
     ...scratch.contents(),
     compactRevision: Math.max(scratch.compactRevision, completeFrom),

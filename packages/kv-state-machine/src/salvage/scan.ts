@@ -39,8 +39,8 @@ function putAt(bytes: Uint8Array, start: number): Uint8Array | null {
     reader.at += 1
     const number = reader.next()
     if (tag % 8 === DELIMITED) reader.at += number
-    // Test the checksum wherever the record could end, because the next record's first byte may
-    // look like another field tag.
+    // The last fields are optional, so the record could end here. Use the checksum to decide,
+    // because the first byte of the next record may happen to look like a field tag.
     const record = bytes.subarray(start, reader.at)
     if (tag >= VERSION_TAG && isIntact(record)) return record
   }

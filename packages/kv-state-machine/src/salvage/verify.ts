@@ -30,13 +30,16 @@ export interface Verification {
   readonly segments: readonly VerifiedSegment[]
   /** Segment files whose metadata is unreadable. */
   readonly withoutColumns: readonly StoredFile[]
-  /** Revisions of the corrupt, uncompacted records in `segments`, keyed by sequence number. */
+  /**
+   * Maps the sequence number of each corrupt record to its revision. Compacted records are not
+   * included.
+   */
   readonly corrupt: ReadonlyMap<Sequence, number>
   /** Index entries that point to a missing or corrupt record. */
   readonly orphans: ReadonlyMap<Key, Newest>
   /**
-   * First revision from which the history is complete: -1 if there are no gaps, Infinity if
-   * unknown.
+   * The history is intact from this revision onwards. The value is -1 if the entire history is
+   * intact, or Infinity if the extent of the corruption is unknown.
    */
   readonly completeFrom: number
 }

@@ -16,8 +16,8 @@ import { recoveredHistory, type Placeholder, findPlaceholders } from './recovere
 import { orphansIn, type Report, type Verification, tryRead } from './verify.ts'
 
 /**
- * TTL for leases whose original TTL was lost. One hour gives an operator time to save any keys that
- * should live longer.
+ * The TTL given to recovered leases, whose original TTL is unknown. One hour gives the operator
+ * time to save the attached keys before they expire.
  */
 const LEASE_TTL_SECONDS = 3_600
 

@@ -10,7 +10,10 @@ import type { KvChange } from './contents.ts'
 
 const BATCH_BYTES = 128 * 1024
 
-/** Streams a view's uncompacted changes in order, yielding to the event loop between batches. */
+/**
+ * Streams all changes that have not been compacted, in order. Yields to the event loop between
+ * batches.
+ */
 export async function* streamChanges(
   view: HistoryView,
   scheduler: IoScheduler,

@@ -16,8 +16,8 @@ export interface KvChange {
 export interface KvContents {
   readonly revision: number
   /**
-   * The compacted revision, or -1 if never compacted. Superseded changes up to this revision are
-   * ignored.
+   * The compacted revision, or -1 if the store was never compacted. On import, key versions that
+   * were overwritten at or before this revision are discarded.
    */
   readonly compactRevision: number
   readonly auth: AuthState
@@ -29,8 +29,8 @@ export interface KvContents {
   /** Returns all leases, sorted by id. */
   leases(): MaybePromise<readonly Lease[]>
   /**
-   * Streams the history in order, in bounded batches. May be called repeatedly. Do not modify the
-   * bytes, and copy them before retaining them.
+   * Streams the history in revision order, in batches. Can be called more than once. The byte
+   * arrays are shared with the store: do not modify them, and make a copy if you need to keep them.
    */
   changes(): AsyncIterable<readonly KvChange[]>
   /**

@@ -10,9 +10,9 @@ import { freezeState, toContents } from './frozen-state.ts'
 import { Loader } from './snapshot-codec.ts'
 
 /**
- * Decodes a snapshot. The metadata is decoded immediately. The history is streamed on demand, and
- * each iteration over it calls `read` again. Both steps fail with a CodecError if the snapshot is
- * corrupt.
+ * Decodes a snapshot without loading its history into memory. Only the metadata is read up front.
+ * Each call to `changes()` on the result reopens the snapshot with `read` and streams the history.
+ * Throws a CodecError if the snapshot is corrupt.
  *
  * @internal
  */

@@ -24,7 +24,7 @@ export interface KvHash {
   readonly hashRevision: number
 }
 
-/** etcd's hash starts with the name of the bucket. */
+/** The initial hash value. etcd hashes the name of its bbolt bucket, `key`, before the data. */
 const BUCKET_HASH = crc32c(ascii('key'))
 const UNDERSCORE = 0x5f
 const TOMBSTONE = 0x74
@@ -44,7 +44,8 @@ export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash
   const hashRevision = revision === 0 ? view.revision : revision
   const to = endOfRevision(view.log, hashRevision)
   const isVisible = yield* visibleBefore(view, to)
-  // Match etcd, which skips this filter if there are no live keys.
+  // Exclude versions from before the compaction that are no longer current. As in etcd, nothing is
+  // excluded if the store has no keys at the hashed revision.
   const isExcluded: Filter = (segment, slot) =>
     isVisible !== null && segment.main(slot) <= compactRevision && !isVisible(segment, slot)
   const { hash } = yield* hashLog(view, { to, isExcluded })
@@ -67,8 +68,8 @@ export function* hashRecentChanges(
 ): IoTask<RecentHash | KvHash> {
   const { log, compactRevision } = view
   const [from, to] = [endOfRevision(log, compactRevision), endOfRevision(log, revision)]
-  // Each change creates at most one key. If the store has more keys than there were changes after
-  // this revision, some key must have existed at this revision, and the scan can be skipped.
+  // Check whether any key existed at `revision`. As a shortcut, compare counts first: if the store
+  // has 100 keys now and only 10 changes were made since, at least 90 keys already existed.
   const hasVisibleKey = view.keyCount > log.end - to || (yield* visibleBefore(view, to)) !== null
   if (!hasVisibleKey) return yield* hashChanges(view, revision)
   const recent = yield* hashLog(view, { from, to, continued: 0 })
@@ -90,8 +91,8 @@ export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvH
 type Filter = (segment: Segment, slot: number) => boolean
 
 /**
- * Returns a predicate that tests whether a record was its key's current value just before sequence
- * number `end`. Returns null if no keys existed at that point.
+ * Returns a predicate that selects the key versions that were current at log position `end`.
+ * Returns null if the store had no keys at that position.
  */
 function* visibleBefore(
   { log, sweep, compactRevision }: HistoryView,

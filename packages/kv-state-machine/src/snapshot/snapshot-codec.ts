@@ -36,7 +36,10 @@ const OLDEST_VERSION = 2
 
 /** Target block size. Each block is emitted as one checksummed chunk. */
 const BLOCK_BYTES = 64 * 1024
-/** Block header: the payload length, then a CRC-32C chained from the previous block. */
+/**
+ * Size of a block header, which holds the payload length and a running CRC-32C that also covers all
+ * earlier blocks.
+ */
 const BLOCK_HEADER_BYTES = 8
 
 const STATE_BLOCK = 1
@@ -135,7 +138,7 @@ export async function* writeSnapshot(
   yield HEADER.slice()
   const state = new BlockWriter(STATE_BLOCK, crc32c(HEADER))
   state.writer.u64(contents.revision)
-  // Add 1, because the compacted revision can be -1.
+  // The compacted revision can be -1, so add 1 to store it as an unsigned integer.
   state.writer.u64(contents.compactRevision + 1)
   const members = [...cluster.members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
   state.writer.u32(members.length)

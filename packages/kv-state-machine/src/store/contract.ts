@@ -16,11 +16,15 @@ export interface KvStoreOptions extends StartOptions<KvResult> {
 }
 
 /**
- * A replicated key-value store. Every method works on every member.
+ * A replicated key-value store. All methods can be called on any member, not only the leader.
  *
- * Invalid arguments are rejected with a TypeError or RangeError, and requests that the state machine
- * rejects with a {@link KvError}; neither takes effect. Replication failures are `RaftError`s, whose
- * code says whether a write may have taken effect. An aborted write may still take effect.
+ * Methods can reject with:
+ * - TypeError or RangeError for invalid arguments. The request had no effect.
+ * - {@link KvError} if the state machine rejected the request. The request had no effect.
+ * - `RaftError` if replication failed. The error code indicates whether a write may have been
+ *   applied.
+ *
+ * An aborted write may still be applied.
  */
 export interface KvStore extends Closable {
   /** The Raft node, for its status, snapshots and membership changes. */
@@ -43,10 +47,12 @@ export interface KvStore extends Closable {
   /** Atomically executes `success` if all comparisons hold, and `failure` otherwise. */
   txn(txn: KvTxn, options?: Waiting): Promise<KvTxnOutcome>
   /**
-   * Yields each change to the keys exactly once, in order, starting at `startRevision` (default:
-   * this member's next revision). A slow consumer catches up from history, or gets `COMPACTED` if
-   * it lags beyond the retention window. Iteration completes on abort or close, and throws
-   * `STOPPED` if the node fails or is removed.
+   * Watches keys, yielding each change exactly once and in order. By default, the watch starts
+   * after this member's current revision.
+   *
+   * A slow consumer catches up from history. If that history has been compacted, the iterator
+   * throws `COMPACTED`. It throws `STOPPED` if the node fails or is removed, and finishes normally
+   * when the signal is aborted or the store is closed.
    */
   watch(
     keys: KvKeys,
@@ -74,9 +80,10 @@ export type KvBytes = string | Uint8Array
 export type KvKeys = KvBytes | { readonly prefix: KvBytes }
 
 /**
- * A key-value pair with its metadata. The byte arrays are copies. `JSON.stringify` emits `keyText`
- * and `text` for valid UTF-8, base64 `key` and `value` otherwise, and the lease as a decimal
- * string.
+ * A key-value pair with its metadata. The byte arrays are copies, so they are safe to modify.
+ *
+ * In JSON, the key and value appear as `keyText` and `text` if they are valid UTF-8, and as
+ * base64-encoded `key` and `value` otherwise. The lease id becomes a decimal string.
  */
 export interface KvPair extends KeyValue {
   /** The key, decoded as UTF-8. */
@@ -121,8 +128,9 @@ export interface KvTxn {
 }
 
 /**
- * Compares one field of a key. `is` defaults to `=`. For a missing key, the version and revisions
- * are 0, and value comparisons are always false.
+ * A transaction condition on one field of a key. The operator is given by `is`, and defaults to
+ * `=`. If the key does not exist, its version and revisions are treated as 0, and value comparisons
+ * are false.
  */
 export type KvCondition = { readonly key: KvBytes; readonly is?: '=' | '!=' | '<' | '>' } & (
   | { readonly value: KvBytes }

@@ -35,8 +35,8 @@ import { Watches } from './watches.ts'
 
 const DEFAULT_COMPACTION: AutoCompaction = { mode: 'periodic', retentionMs: 300_000 }
 /**
- * Extra pending proposals allowed for lease expiry and compaction, so that client writes cannot
- * starve these tasks.
+ * The number of proposal slots reserved for lease expiry and compaction, so that client writes
+ * cannot starve these tasks.
  */
 const MAINTENANCE_PROPOSALS = 32
 
@@ -54,9 +54,11 @@ type Execute = <Command extends CommandInit>(
 ) => Promise<Extract<KvResult, Pick<Command, 'type'>>>
 
 /**
- * Starts a Raft node with a key-value state machine, and returns the typed API. The leader expires
- * leases and compacts the history. Resolves and rejects as `startNode` does. The store keeps the
- * initial `maxPendingProposals` and lease timing, even if the node is reconfigured.
+ * Starts a Raft node with a key-value state machine, and returns a typed API for it. Lease expiry
+ * and history compaction run automatically on the leader.
+ *
+ * Startup behaviour and errors are the same as for `startNode`. Reconfiguring the node later does
+ * not change the store's `maxPendingProposals` limit or lease timing.
  *
  * @example
  * const stateMachine = kvStateMachine()

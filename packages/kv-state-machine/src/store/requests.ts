@@ -47,7 +47,10 @@ export function checkOptions(options: Waiting, ...known: readonly string[]): voi
   checkSignal('signal', options.signal)
 }
 
-/** Returns a copy, because the caller could mutate the key while a read is waiting. */
+/**
+ * Converts a key to bytes. The bytes are copied, because the caller could modify the original while
+ * the request is pending.
+ */
 export function encodeKey(key: KvBytes): Uint8Array {
   const bytes = encode('key', key)
   if (bytes.length === 0) throw new RangeError('key must not be empty')
@@ -66,8 +69,8 @@ export function toInterval(keys: KvKeys): KeyInterval {
 
 export function toRange(keys: KvKeys, options: KvRangeOptions): RangeInit {
   const { limit, after, revision, consistency = 'linearizable' } = options
-  // Disallow the node's `atLeast` option. It takes a log index, and passing a revision would
-  // silently allow stale reads.
+  // Do not accept the Raft node's `atLeast` option here. It expects a log index, and a caller who
+  // passed a revision by mistake would get stale reads.
   if (consistency !== 'linearizable') checkFields('consistency', consistency, ['maxLagMs'])
   if (limit !== undefined) checkInteger('limit', limit, 1)
   if (revision !== undefined) checkInteger('revision', revision, 1)
@@ -115,7 +118,8 @@ export function toTxn(txn: KvTxn): TxnRequest {
 }
 
 /**
- * Detects puts that overlap an unbounded delete, which `checkTxn` ignores for etcd compatibility.
+ * Whether a branch puts a key that is also covered by a delete with no upper bound. `checkTxn` does
+ * not detect this conflict, because etcd does not.
  */
 function overlapsUnboundedDelete(branch: readonly Operation[]): boolean {
   const puts = branch.filter((operation) => operation.type === 'put')

@@ -40,7 +40,8 @@ export class Watches {
     const events = this.#events(request, consumer)
     return {
       next: () => events.next(),
-      // Wake the generator first, or `return` would block behind a pending `next`.
+      // Wake the generator first. Otherwise, `return()` would hang until a pending `next()` call
+      // receives an event.
       return() {
         consumer.hasReturned = true
         consumer.wake()

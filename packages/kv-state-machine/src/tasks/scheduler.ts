@@ -17,13 +17,16 @@ export interface IoScheduler extends TaskScheduler {
 
 /** The scheduling subset of raft-core's `Environment`. */
 export interface EventLoop {
-  /** Runs `turn` once, after the events that are already queued. */
+  /** Runs the callback once, in a later event-loop iteration. */
   schedule(turn: () => void): void
   /** Returns the current time in milliseconds. */
   now(): number
 }
 
-/** Length of a time slice, checked after each batch. */
+/**
+ * How long a task may run before it yields to the event loop. The elapsed time is checked after
+ * each batch.
+ */
 const TIME_SLICE_MS = 1
 /**
  * Maximum batches per time slice. Needed in simulations, where the clock does not advance during

@@ -35,11 +35,12 @@ export function* sortedIndexes(
 }
 
 /**
- * Up to this limit, the smallest items are found in a single pass. Larger limits use a full sort.
+ * If at most this many results are requested, they are selected in a single pass instead of sorting
+ * all items.
  */
 const MAX_INSERTED = 16
 
-/** Returns the first `limit` indexes in {@link sortedIndexes} order. */
+/** Returns the indexes of the `limit` smallest items, in stable sorted order. */
 export function* leastIndexes(
   { length, limit }: { readonly length: number; readonly limit: number },
   compare: (a: number, b: number) => number,

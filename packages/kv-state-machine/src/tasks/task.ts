@@ -21,9 +21,11 @@ export type IoTask<Result> = Generator<Wait | void, Result, void>
 export type Wait = () => MaybePromise<void>
 
 /**
- * Suspends the task while the scheduler runs and awaits `start`. A synchronous scheduler skips
- * `start`, so the task must then fall back to blocking reads. Errors are rethrown inside the task
- * so that it can clean up.
+ * Waits for an I/O operation from inside a task. The scheduler calls `start` and resumes the task
+ * when the operation completes. If the operation fails, the error is thrown inside the task.
+ *
+ * The synchronous scheduler never calls `start`, so the task must be able to fall back to a
+ * blocking read.
  */
 export function* waitFor(start: () => MaybePromise<void>): IoTask<void> {
   const errors: unknown[] = []
@@ -125,9 +127,8 @@ export function* filtered<Item>(
 export interface Cancellable {
   readonly cancelled: boolean
   /**
-   * Registers a listener that is called once, when the caller no longer needs the result. If this
-   * method is provided, the files that hold a large result are not deleted before the listener is
-   * called.
+   * Registers a callback to run once, when the request finishes. If this method is provided, the
+   * files backing a large result are kept until then.
    */
   onceOver?(listener: () => void): void
 }

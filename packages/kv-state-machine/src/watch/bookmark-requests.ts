@@ -11,9 +11,9 @@ interface Requests {
 }
 
 /**
- * Progress requests that are waiting for watch events to be delivered. Under load, delivery may
- * never catch up with the store, so each request waits only for the revision that was current when
- * it arrived.
+ * Queues watch progress requests until the preceding events have been delivered. A request waits
+ * only for the revision that was current when it arrived. Waiting for the latest revision could
+ * take forever under a constant write load.
  */
 export class BookmarkRequests {
   readonly #byStream = new Map<Stream, Requests>()
@@ -28,8 +28,8 @@ export class BookmarkRequests {
   }
 
   /**
-   * Sends the progress notifications that are due after revision `published` was delivered.
-   * `newest` is the store's current revision.
+   * Responds to the progress requests that no longer need to wait. `published` is the last revision
+   * delivered to watchers, and `newest` is the store's current revision.
    */
   answer(published: number, newest: number): void {
     if (this.#byStream.size === 0) return
@@ -49,8 +49,9 @@ export class BookmarkRequests {
 }
 
 /**
- * Returns the lowest revision that a progress notification may report. A client that resumed from
- * an earlier revision would receive duplicate or unrequested events.
+ * Returns the lowest revision that a progress notification on this stream may report. Clients
+ * resume from the reported revision after reconnecting, so a lower value would give them duplicate
+ * events or events from before their start revision.
  */
 function leastBookmark({ watches, behind }: Stream): number {
   if (watches.size === 0 || behind.size > 0) return Infinity

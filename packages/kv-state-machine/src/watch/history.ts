@@ -26,11 +26,9 @@ export interface Span {
 /** The maximum number of revisions in a batch, as in etcd. */
 const MAX_REVISIONS = 1000
 
-/**
- * The changes to fetch in one read: the first changes of a range, up to the count and size limits.
- */
+/** A batch of changes to read from the history, limited by count and size. */
 export class HistoryWindow extends RecordList {
-  /** True if the window was truncated by a limit. */
+  /** True if the batch reached a limit before the end of the requested range. */
   isTruncated = false
   readonly span: Span
   #revisions = 0
@@ -40,12 +38,13 @@ export class HistoryWindow extends RecordList {
     this.span = span
   }
 
-  /** Adds the next change, or returns false if the window is full. */
+  /** Adds the next change to the batch. Returns false if the batch is full. */
   offer(segment: Segment, slot: number): boolean {
     const { length, span } = this
     const isNewRevision = length === 0 || segment.main(slot) !== this.main(length - 1)
     if (isNewRevision) this.#revisions += 1
-    // Allow extra space to finish the current revision, which saves another read.
+    // In the middle of a revision, allow twice the size limit. Revisions are delivered as a unit,
+    // so stopping here would only require another read.
     const maxBytes = isNewRevision ? span.maxBytes : 2 * span.maxBytes
     this.isTruncated =
       length >= span.maxChanges || this.bytes >= maxBytes || this.#revisions > MAX_REVISIONS
@@ -54,14 +53,14 @@ export class HistoryWindow extends RecordList {
   }
 }
 
-/** Plans a sequential read of all changes in a span. */
+/** Selects the next batch of changes for all keys, by scanning the log. */
 export function planAll(store: Store, span: Span): HistoryWindow {
   const window = new HistoryWindow(span)
   forEachChange(store.log, span, (segment, slot) => window.offer(segment, slot))
   return window
 }
 
-/** Plans a read of one key's changes, finding each in logarithmic time. */
+/** Selects the next batch of changes to a single key. Finding each change takes O(log n) time. */
 export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
   const window = new HistoryWindow(span)
   for (let next = span.from; ;) {
@@ -74,8 +73,9 @@ export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
 }
 
 /**
- * Uses the index to find the changes in a key range. Returns a null `window` if the search would
- * visit too many keys and changes. `steps` counts the keys and changes that were visited.
+ * Selects the next batch of changes in a key range, using the index. If the range has too many keys
+ * or changes, the search gives up and `window` is null. `steps` reports how many entries were
+ * visited.
  */
 export function planInterval(
   store: Store,
@@ -88,8 +88,8 @@ export function planInterval(
     let ref = newestBefore(store.log, page.ref(slot), span.to)
     while (++steps < BATCH_SIZE && toSequence(ref) >= span.from) {
       const found = store.locate(ref)
-      // If a key was modified twice in the compacted revision, the first change may have been
-      // removed.
+      // The record may have been compacted. This happens when a transaction wrote the same key
+      // twice at exactly the compacted revision.
       if (found === null) break
       changes.push(found)
       ref = found.segment.previous(found.slot)
@@ -114,8 +114,8 @@ export interface FetchedChange {
 }
 
 /**
- * Fetches the changes in `window`, plus the previous key versions where requested. Stops early if
- * the previous versions reach the size limit.
+ * Loads a batch of changes. Also loads each key's previous value if a watcher requested `prevKv`.
+ * The batch is cut short if the previous values exceed the size limit.
  */
 export function* fetchChanges(
   store: Store,

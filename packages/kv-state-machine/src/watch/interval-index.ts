@@ -32,7 +32,7 @@ export class IntervalIndex<Member extends object> {
     return this.#size
   }
 
-  /** Adds a member, which must not be in the index yet. */
+  /** Adds an item for a key or key range. The item must not already be in the index. */
   add(bounds: Bounds, member: Member): void {
     this.#size += 1
     if (!bounds.single) {
@@ -43,7 +43,7 @@ export class IntervalIndex<Member extends object> {
     this.#singles.set(bounds.from, members === undefined ? member : joined(members, member))
   }
 
-  /** Removes a member that was added with these bounds. */
+  /** Removes an item. `bounds` must be the same as when the item was added. */
   remove(bounds: Bounds, member: Member): void {
     this.#size -= 1
     if (!bounds.single) {
@@ -55,8 +55,8 @@ export class IntervalIndex<Member extends object> {
   }
 
   /**
-   * Visits all members whose key or interval contains `key`. The index must not be modified during
-   * iteration.
+   * Calls `visit` for every item whose range contains `key`. The callback must not modify the
+   * index.
    */
   forEach(key: Key, visit: (member: Member) => void): void {
     const members = this.#singles.get(key)
@@ -64,7 +64,7 @@ export class IntervalIndex<Member extends object> {
     stab(this.#root, key, visit)
   }
 
-  /** Whether any member's key or interval contains `key`. */
+  /** Whether the range of any item contains `key`. */
   covers(key: Key): boolean {
     if (this.#singles.has(key)) return true
     let node = this.#root
@@ -199,7 +199,7 @@ function joined<Member extends object>(members: Members<Member>, member: Member)
   return members instanceof Set ? members.add(member) : new Set([members, member])
 }
 
-/** Removes a member and returns true if it was the last member. */
+/** Removes an item from an interval, and returns true if no items remain. */
 function isLast<Member extends object>(members: Members<Member>, member: Member): boolean {
   if (!(members instanceof Set)) return members === member
   members.delete(member)

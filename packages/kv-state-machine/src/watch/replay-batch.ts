@@ -31,7 +31,8 @@ export class ReplayBatch {
   }
 
   /**
-   * Collects events up to the limit. Returns the number of changes consumed, which is at least one.
+   * Creates events for the matching watchers, stopping at `MAX_EVENTS`. Returns the number of
+   * changes processed, which is at least one.
    */
   collect(changes: readonly FetchedChange[]): number {
     let visits = 0
@@ -56,7 +57,8 @@ export class ReplayBatch {
   }
 
   /**
-   * Delivers the events up to `revision`. If `isSynced` is set, the watchers switch to live events.
+   * Delivers the collected events and advances the watchers past `revision`. If `isSynced` is true,
+   * the watchers have caught up and will receive live events from now on.
    */
   deliver(revision: number, isSynced: boolean): void {
     for (const [watch, events] of this.#events) {

@@ -37,30 +37,35 @@ export interface Published {
 }
 
 /**
- * Each read counts as this many extra changes, so that empty reads also count towards
- * `changesPerTurn`.
+ * The fixed cost of one history read, expressed as a number of changes. It ensures that reads that
+ * find nothing still use up the work budget.
  */
 const READ_COST = 8
 /** Visiting this many index entries costs about as much as reading one change. */
 const STEPS_PER_CHANGE = 16
 
 /**
- * Replays history to watchers that are catching up. Watchers of a single key or a rarely modified
- * range use index lookups. All other watchers scan the log and share their reads.
+ * Replays history to watchers that are catching up. For a single key or a rarely modified range,
+ * changes are found through the index. All other watchers scan the log, and one scan can serve many
+ * watchers.
  *
- * The next watcher is chosen by two alternating policies. The first picks the log-scanning watcher
- * that is furthest behind, so that separate scans merge into one. The second is round-robin across
- * streams and their watchers, which prevents starvation.
+ * Scheduling alternates between two policies:
+ * - Serve the watcher whose log scan is furthest behind. Once it catches up with other watchers,
+ *   they share a single scan.
+ * - Serve streams and their watchers in round-robin order, so that none is starved.
  *
- * Only one batch is in flight at a time, and it always ends on a revision boundary. Watchers
- * advance only on delivery, so a batch can be safely discarded and read again.
+ * Only one batch is read at a time, and it contains only complete revisions. A watcher's position
+ * advances only on delivery, so it is safe to discard a batch and read it again.
  */
 export class Replay implements TaskSource {
   readonly #hub: Published
   readonly #pace: ReplayLimits
   /** Streams that are not paused and have watchers that need to catch up. */
   readonly #ready = new RoundRobin<Stream>()
-  /** Watchers that scan the log. Modified only between batches. */
+  /**
+   * The watchers that catch up by scanning the log instead of using the index. This set must not
+   * change while a batch is being read.
+   */
   readonly #scanners = new Set<Watch>()
   readonly #scannersByKey = new IntervalIndex<Watch>()
   #serveSlowestNext = false
@@ -103,8 +108,8 @@ export class Replay implements TaskSource {
   }
 
   /**
-   * Returns the log-scanning watcher that is furthest behind. Also removes watchers that are no
-   * longer reading history.
+   * Of the watchers that scan the log, returns the one that is furthest behind. Also removes those
+   * that have caught up, been paused or been cancelled.
    */
   #slowestScanner(): Watch | undefined {
     let last: Watch | undefined
@@ -117,7 +122,10 @@ export class Replay implements TaskSource {
     return last
   }
 
-  /** Reads and delivers one batch for a watcher. Returns the work done, measured in changes. */
+  /**
+   * Reads and delivers one batch of history for a watcher. Returns the cost to deduct from the work
+   * budget.
+   */
   *#serve(watch: Watch, maxChanges: number): IoTask<number> {
     assert(watch.isReading, 'only unsynced, unpaused watchers replay history')
     const { store, published } = this.#hub
@@ -136,8 +144,8 @@ export class Replay implements TaskSource {
       maxBytes: this.#pace.batchBytes,
     }
     if (this.#scanners.has(watch)) {
-      // Do not share this read with watchers that need earlier revisions, because they would miss
-      // changes.
+      // Share this read with the watchers that are at the same revision or later. Watchers that are
+      // further behind would miss events.
       const readers = [...this.#scanners].filter(
         (each) => each.isReading && each.next >= watch.next,
       )
@@ -159,18 +167,20 @@ export class Replay implements TaskSource {
   }
 
   /**
-   * Reads a batch of changes, continues to the end of its last revision, and delivers the events.
-   * Returns the work done, measured in changes.
+   * Reads a batch of changes and delivers their events. If the batch stops in the middle of a
+   * revision, the rest of that revision is read first. Returns the cost to deduct from the work
+   * budget.
    */
   *#read(leader: Watch, batch: ReplayBatch, first: HistoryWindow): IoTask<number> {
     const { store } = this.#hub
     const { compactRevision } = store
     const { changesPerTurn, batchBytes } = this.#pace
-    // Discard the batch after a compaction, so that prevKv is consistent within a revision.
+    // Discard the batch if a compaction happens while it is being read. Otherwise, some events of a
+    // revision could include `prevKv` while others do not.
     const isValid = (): boolean =>
       this.#hub.store === store && store.compactRevision === compactRevision && !leader.isEnded
-    // Unless a limit truncates the batch, the watchers advance to the latest published revision,
-    // even if the batch is empty.
+    // The revision that the watchers will have reached after this batch. It is the latest published
+    // revision, even if there are no events, unless the batch hits a size limit below.
     let revision = this.#hub.published
     for (let window = first; window.length > 0;) {
       let changes: FetchedChange[]
@@ -197,8 +207,9 @@ export class Replay implements TaskSource {
     // catch up.
     const isAll = revision === this.#hub.published
     batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
-    // A full batch uses up the work limit for this event-loop iteration. A smaller batch uses a
-    // share based on its change count or byte size, whichever share is larger.
+    // Compute the batch's cost. A full batch uses the entire budget for this event-loop iteration.
+    // A partial batch is charged in proportion to its length or its size in bytes, whichever costs
+    // more.
     if (!isAll || first.isTruncated) return changesPerTurn
     return Math.max(first.length, Math.floor((changesPerTurn * first.bytes) / batchBytes))
   }

@@ -2,8 +2,8 @@
 export class RoundRobin<Member> {
   readonly #members = new Set<Member>()
   /**
-   * A persistent iterator. Recreating it on every call would rescan V8's deleted slots and take
-   * quadratic time.
+   * The iterator is kept between calls. In V8, a new Set iterator has to skip over deleted entries,
+   * so creating one per call would take quadratic time.
    */
   #rest: Iterator<Member> = this.#members.values()
   #deletions = 0
@@ -18,8 +18,8 @@ export class RoundRobin<Member> {
 
   delete(member: Member): void {
     if (!this.#members.delete(member)) return
-    // Recreate the iterator periodically, because an idle iterator retains the set's old hash
-    // tables and deleted members.
+    // Replace the iterator after many deletions, to avoid a memory leak. In V8, an iterator that is
+    // not advanced keeps the Set's old hash tables alive, including deleted items.
     if (++this.#deletions <= this.#members.size) return
     this.#deletions = 0
     let served = this.#members.size

@@ -1,7 +1,7 @@
 import { bindContext } from '@coracle/raft-core'
 import { type IoTask, runBatch } from '../tasks/task.ts'
 
-/** A source of background watch tasks, run on the streams' scheduler. */
+/** Provides background tasks that deliver watch events. */
 export interface TaskSource {
   /** Whether there is pending work. */
   readonly hasWork: boolean

@@ -20,23 +20,22 @@ import type {
 import { type Hub, Stream, type Watch } from './watcher.ts'
 
 /**
- * Fans out events to a state machine's watchers. Each revision is normally published to synced
- * watchers while its command is applied. After {@link replaceStore} or a slow disk read, publishing
- * lags behind the store and catches up in the background.
+ * Delivers events to all watchers of a state machine.
  *
- * A revision can contain a million changes, so events are collected in batches and delivered once
- * the revision is complete.
+ * Watchers that are up to date normally receive a revision's events while its command is being
+ * applied. After a snapshot restore or a slow disk read, delivery continues in the background
+ * instead. A revision can contain a million changes, so its events are collected in batches and
+ * then delivered together.
  *
- * A watcher is unsynced (`isBehind`) if it needs revisions that were already published.
- * {@link Replay} serves it from history, starting at `next`.
+ * Watchers that need older revisions (`isBehind`) are served from history by {@link Replay}.
  *
  * Three invariants guarantee exactly-once delivery:
  * 1. Revisions are published atomically and in order:
- *    `#published <= #collecting <= store.revision`. Only revision `#collecting` has undelivered
- *    events.
- * 2. Replay delivers revisions up to `#published`, and the hub delivers later revisions.
- * 3. A watcher becomes synced only at a revision boundary. If it joins mid-revision, it reads that
- *    revision from history.
+ *    `#published <= #collecting <= store.revision`. Events are buffered only for revision
+ *    `#collecting`.
+ * 2. `Replay` delivers revisions up to `#published`, and this class delivers later revisions.
+ * 3. A watcher switches to live events only between revisions. If it is added while a revision is
+ *    being collected, it reads that revision from history.
  */
 export class WatchHub implements Hub, Published, TaskSource {
   readonly #pace: ReplayLimits
@@ -49,8 +48,8 @@ export class WatchHub implements Hub, Published, TaskSource {
   readonly #replaying: TaskRunner
   readonly #publishing: TaskRunner
   /**
-   * The scheduling function of the most recently used stream. The function still works after that
-   * stream closes.
+   * Schedules background work. The function is borrowed from one of the streams, and remains usable
+   * after that stream closes.
    */
   #schedule: WatchStreamOptions['schedule'] = () => {}
   #store: Store
@@ -62,7 +61,10 @@ export class WatchHub implements Hub, Published, TaskSource {
   #collecting: number
   /** Log position of the next change to collect. */
   #position: Sequence
-  /** The store's compacted revision when event collection last started. */
+  /**
+   * The compacted revision as last seen by this class. Used to detect a compaction while events are
+   * being collected.
+   */
   #compacted: number
   /** Streams with pending events in the current revision. */
   readonly #matched: Stream[] = []
@@ -135,13 +137,15 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   /**
-   * Publishes the last command's events. If a disk read would block, finishes in the background.
+   * Delivers the events of the last command to watchers. If this requires a slow disk read,
+   * delivery continues in the background.
    */
   *publishInBatches(): Task<void> {
     if (this.#index.size === 0) return
     const runner = this.#publishing
     if (this.#store.revision === this.#published + 1) {
-      // Suspend background delivery, because the command is not yet visible to readers.
+      // Pause background delivery while this loop runs. Otherwise, watchers could receive events
+      // before the write is visible to readers.
       runner.isSuspended = true
       while (runner.isRunnable) {
         runner.step()
@@ -153,7 +157,10 @@ export class WatchHub implements Hub, Published, TaskSource {
     runner.wake()
   }
 
-  /** Publishes delayed events up to `revision`, before a compaction can discard them. */
+  /**
+   * Delivers any events up to `revision` that were delayed by slow disk reads. Called before a
+   * compaction, which would otherwise discard them.
+   */
   *publishDelayed(revision: number): IoTask<void> {
     while (this.#isDelayed && this.#published < revision) {
       yield* this.start()
@@ -180,13 +187,15 @@ export class WatchHub implements Hub, Published, TaskSource {
 
   add(watch: Watch): void {
     if (this.#index.size === 0 && !this.#publishing.isSuspended) this.#skip()
-    // Readers cannot see a command until its events are delivered, so a new watcher must still
-    // receive that command's revision.
+    // By default, a watcher starts after the last revision visible to readers. If a command's
+    // events are being delivered right now, its revision is not visible yet, so the new watcher
+    // must receive it.
     const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
     this.#index.add(watch.bounds, watch)
     if (watch.prevKv) this.#withPrevKv.add(watch.bounds, watch)
-    // Invalidate the in-flight fetch, which may not include prevKv for this watcher's keys.
+    // Restart any read that is in flight. It began before this watcher existed, so it may not load
+    // the previous values that the watcher needs.
     if (watch.prevKv && watch.next <= this.#store.revision) this.#epoch += 1
     // If live delivery has already reached the start revision, the watcher must catch up from
     // history to avoid missing events.
@@ -255,7 +264,8 @@ export class WatchHub implements Hub, Published, TaskSource {
     const store = this.#store
     const { compactRevision, revision } = store
     if (this.#published + 1 < compactRevision) return this.#leaveToReplay()
-    // Restart after a compaction, so that prevKv is consistent within a revision.
+    // If a compaction happened, collect the current revision again. Otherwise, some of its events
+    // could include `prevKv` while others do not.
     if (compactRevision !== this.#compacted) this.#restartCollecting()
     // The state can change during the disk read or a watcher callback, so check afterwards that the
     // batch is still valid.
@@ -297,8 +307,9 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   /**
-   * Switches watchers from live events to history replay, because undelivered revisions were
-   * compacted or are unreadable. The replay cancels the watchers that need the missing data.
+   * Makes the up-to-date watchers catch up from history. Called when undelivered revisions were
+   * compacted or cannot be read. History replay then cancels only the watchers that need the
+   * missing data.
    */
   #leaveToReplay(): void {
     const next = this.#published + 1
@@ -369,7 +380,8 @@ export class WatchHub implements Hub, Published, TaskSource {
 }
 
 /**
- * Adds an event to a watcher's pending list. Single-event arrays are shared and copied on write.
+ * Adds an event to a watcher's pending events. An array with a single event is shared between
+ * watchers, so it is copied rather than modified.
  */
 function collect(watch: Watch, events: WatchEvent[]): void {
   const { collected } = watch

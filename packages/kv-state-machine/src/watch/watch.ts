@@ -1,10 +1,12 @@
 /**
- * Watch requests, events and streams.
+ * Types for watch requests, events and streams.
  *
- * A watcher receives every change to its keys exactly once, in revision order, and each revision is
- * delivered atomically. A synced watcher receives events as the command is applied, or shortly
- * afterwards if prevKv needs a slow disk read. An unsynced watcher (one that started in the past or
- * was paused) catches up from history in batches, so slow watchers need no buffering.
+ * A watcher receives every change to its keys exactly once, in revision order. All events of a
+ * revision are delivered together.
+ *
+ * A watcher that is up to date receives events when the command is applied, or slightly later if
+ * `prevKv` needs a slow disk read. A watcher that starts at a past revision or was paused reads the
+ * missed events from history. Events are therefore never buffered for slow watchers.
  */
 import type { Init } from '../commands/inits.ts'
 import type { KeyInterval, KeyValue } from '../commands/types.ts'
@@ -51,8 +53,9 @@ export interface WatchSink {
    */
   compacted(compactRevision: number): void
   /**
-   * Called when the watcher is cancelled by a disk read error. The client can resume on another
-   * member. If omitted, the error is thrown from the scheduled callback.
+   * Called when a disk read error cancels the watcher. The client can resume the watch on another
+   * member. If this method is not provided, the error is thrown from the callback passed to
+   * `schedule`.
    */
   failed?(error: unknown): void
 }
@@ -80,12 +83,12 @@ export interface WatchStream extends Disposable {
    */
   readonly bookmark: number | null
   /**
-   * Requests a progress notification for the current revision or a later revision. `listener` is
-   * called as soon as all pending events are delivered. The request is dropped if a watcher is
-   * still catching up at that point, or starts at a future revision.
+   * Requests a progress notification. Once all pending events have been delivered, `listener` is
+   * called with the revision that the stream has reached. The request is ignored if any watcher is
+   * still catching up or is waiting for a future start revision.
    *
-   * Concurrent requests may be merged, in which case only the latest listener is called. Streams
-   * created by this package always have this method.
+   * If several requests are pending, only the latest listener may be called. Streams created by
+   * this package always implement this method.
    */
   requestBookmark?(listener: (revision: number) => void): void
   /** Starts a watcher. Only `key` is required. The sink is never called synchronously. */
@@ -108,8 +111,8 @@ export interface WatchCounts {
 
 export interface WatchStreamOptions {
   /**
-   * Schedules `turn` to run once, asynchronously. The callback replays history for all streams, so
-   * it must run even if this stream has been disposed.
+   * Runs a callback once, asynchronously. The callback does work for all streams, so it must run
+   * even if this stream has been disposed.
    */
   readonly schedule: (turn: () => void) => void
 }

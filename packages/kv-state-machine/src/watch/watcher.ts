@@ -27,7 +27,10 @@ export interface Hub {
   add(watch: Watch): void
   remove(watch: Watch): void
   removeStream(stream: Stream): void
-  /** Re-evaluates whether the stream is eligible for history replay. */
+  /**
+   * Called when a stream is paused or resumed, or when one of its watchers falls behind or catches
+   * up.
+   */
   refresh(stream: Stream): void
 }
 
@@ -38,8 +41,8 @@ export class Stream implements WatchStream {
   /** The watchers in this stream that are catching up from history. */
   readonly behind: RoundRobin<Watch> = new RoundRobin()
   /**
-   * Head of the list of watchers with pending events. An intrusive linked list avoids a costly
-   * array allocation per stream.
+   * The first watcher with pending events. These watchers form a linked list, which avoids
+   * allocating an array for each stream on every write.
    */
   firstMatch: Watch | null = null
   #lastMatch: Watch | null = null
@@ -129,16 +132,16 @@ export class Watch implements Watcher {
   /** The requested start revision, or 0. Progress notifications never report a lower revision. */
   start: number
   /**
-   * The watcher ignores revisions below this value. The value advances during history replay, but
-   * not during live delivery.
+   * The lowest revision that the watcher should receive. It is updated while the watcher catches up
+   * from history, but not for live events.
    */
   next: number = 0
   /** True if the watcher is unsynced and must replay history from `next`. */
   isBehind: boolean = false
   isEnded: boolean = false
   /**
-   * Pending events for the current revision. Single-event arrays are shared and must not be
-   * mutated.
+   * The events collected for the current revision. If the array has only one event, other watchers
+   * share it and it must not be modified.
    */
   collected: WatchEvent[] | null = null
   /** Next entry in the stream's list of watchers with pending events. */
@@ -193,8 +196,8 @@ export class Watch implements Watcher {
   }
 
   /**
-   * Makes the watcher wait for the future revision `revision`. Earlier events are skipped, because
-   * the watcher already received them.
+   * Skips all events before `revision`. Used after the store is restored to an older revision, so
+   * that the watcher does not receive events twice.
    */
   waitFor(revision: number): void {
     this.catchUp()

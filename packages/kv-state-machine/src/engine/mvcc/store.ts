@@ -21,20 +21,22 @@ import type { Readable } from './reading.ts'
 import { removedBy, type Sweep } from './superseded.ts'
 
 /**
- * Limits for incremental compaction. The compact command itself processes up to `atOnce` changes,
- * and each later command processes up to `perCommand` more.
+ * Limits how much compaction work is done at a time. The compact command itself processes up to
+ * `atOnce` log records. Each subsequent command processes up to `perCommand` more, until the
+ * compaction is complete.
  */
 export interface SweepLimits {
   readonly atOnce: number
   readonly perCommand: number
 }
 
-/** Estimated per-key memory overhead in the index and log columns. */
+/** Estimated memory used by each key's index entry and log metadata, in bytes. */
 const KEY_OVERHEAD_BYTES = 40
 
 /**
- * Compaction uses smaller batches than other tasks. With large values, every change can be in a
- * different segment, and may require copying that segment's bitmap.
+ * The number of records to compact before yielding. It is lower than the usual batch size, because
+ * compacting a record may require copying its segment's metadata. With large values, this can
+ * happen for every record.
  */
 const SWEEP_BATCH = Math.ceil(BATCH_SIZE / 4)
 
@@ -55,9 +57,9 @@ export interface Put {
 /** Store metadata persisted alongside the index and the log. */
 export interface KeysInfo {
   /**
-   * Identifies how the log's changes are numbered. Members with the same value assign the same
-   * sequence number to each change. The value starts at 0, and changes if loading a snapshot
-   * renumbers the log.
+   * An id for the log's numbering scheme. If two members have the same id, the same sequence number
+   * refers to the same record on both, so they can use incremental snapshots. The id is initially
+   * 0. Loading a full snapshot renumbers the records and changes the id.
    */
   readonly numbering: number
   /** The sequence number of the next change. */
@@ -68,8 +70,8 @@ export interface KeysInfo {
 }
 
 /**
- * An immutable view of the log. It omits the index, so that later writes do not have to copy index
- * pages.
+ * An immutable view of the log, without the index. It is cheaper than a full view, which forces
+ * later writes to copy the index pages they modify.
  */
 export interface HistoryView extends KeysInfo, Omit<Readable, 'root'> {
   readonly revision: number
@@ -85,9 +87,11 @@ export interface StoreView extends HistoryView {
 }
 
 /**
- * The MVCC store: an index of each key's latest version, plus a change log in which each version
- * links to its predecessor. As in etcd, an empty store is at revision 1, each modifying request
- * increments the revision, and sub-revisions start at 0.
+ * The MVCC store. It consists of a log of all key versions and an index that points to the latest
+ * version of each key. Each version points to the previous one.
+ *
+ * Revisions work as in etcd: an empty store is at revision 1, and each request that modifies keys
+ * increments the revision. Sub-revisions start at 0.
  */
 export class Store implements Readable {
   readonly leases: Leases = new Leases()
@@ -95,7 +99,7 @@ export class Store implements Readable {
   flushedBytes = 0
   /** See {@link KeysInfo.numbering}. */
   numbering = 0
-  /** Counters carry over to the new store when a snapshot is restored. */
+  /** Operation counters. They are passed on to the new store when a snapshot is restored. */
   readonly counts: Counts
   readonly pins: Pins
   #tree = new Tree()
@@ -103,12 +107,15 @@ export class Store implements Readable {
   #revision = 1
   #compactRevision = -1
   #sweep: Sweep = { next: 1, end: 1, revision: -1 }
-  /** Cursor for purging compacted tombstones from the index, or null if none remain. */
+  /**
+   * The key at which compaction will resume removing tombstones from the index, or null if it has
+   * finished.
+   */
   #purgeFrom: Key | null = null
   /** Number of changes made by the current request. */
   #changes = 0
   #keyBytes = 0
-  /** Defragmentation cursor for {@link tidySome}. 0 is the start of the log. */
+  /** The sequence number at which defragmentation will resume. 0 means the start of the log. */
   #defragmentCursor: Sequence = 0
 
   readonly #pace: SweepLimits
@@ -127,7 +134,10 @@ export class Store implements Readable {
     this.counts = counts
   }
 
-  /** Sets the initial revisions, before changes are added with {@link load}. */
+  /**
+   * Sets the current and compacted revisions when restoring a snapshot. Must be called before
+   * {@link load}.
+   */
   loadAt(state: { readonly revision: number; readonly compactRevision: number }): void {
     this.#revision = state.revision
     this.#compactRevision = state.compactRevision
@@ -152,7 +162,10 @@ export class Store implements Readable {
     return this.#revision
   }
 
-  /** The revision visible to the current request, including its own uncommitted writes. */
+  /**
+   * The revision at which the current request reads. Once the request has written a key, this is
+   * `revision + 1`, so that the request sees its own writes.
+   */
   get readRevision(): number {
     return this.#revision + (this.#changes > 0 ? 1 : 0)
   }
@@ -184,7 +197,7 @@ export class Store implements Readable {
     this.#log.rewrite(segment, bytes)
   }
 
-  /** The log's end position, excluding uncommitted changes. */
+  /** The sequence number that follows the last committed change. */
   get end(): Sequence {
     return this.#log.end - this.#changes
   }
@@ -257,15 +270,18 @@ export class Store implements Readable {
    * compaction must have finished.
    */
   beginCompaction(revision: number): void {
-    // Start at the previous compacted revision, because the previous compaction kept that
-    // revision's tombstones.
+    // Start scanning at the previously compacted revision rather than after it. A compaction keeps
+    // the tombstones of its own revision, so they must be removed now.
     const next = this.endOfRevision(this.#compactRevision - 1)
     this.#compactRevision = revision
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
     if (this.entries > this.keyCount) this.#purgeFrom = ''
   }
 
-  /** Does the part of the compaction work that runs before the compact command returns. */
+  /**
+   * Runs the first batches of a compaction, while the compact command is being applied. The rest is
+   * done incrementally.
+   */
   *sweepAtOnce(): Task<void> {
     for (let left = this.#pace.atOnce; left > 0; left -= SWEEP_BATCH) {
       this.#sweepUpTo(Math.min(left, SWEEP_BATCH))
@@ -333,7 +349,7 @@ export class Store implements Readable {
     }
   }
 
-  /** The position in the log after the changes of `revision`. */
+  /** Returns the sequence number of the first change after `revision`. */
   endOfRevision(revision: number): Sequence {
     return endOfRevision(this.#log, revision)
   }
@@ -357,8 +373,8 @@ export class Store implements Readable {
   }
 
   /**
-   * Loads the next change from a snapshot, in log order. Drops already compacted versions, which
-   * externally produced snapshots may contain.
+   * Adds a change from a snapshot to the store. Changes must be loaded in order. Snapshots created
+   * by other tools may still contain compacted versions, which are discarded.
    */
   load(change: Change): void {
     const { key, main, tombstone } = change
@@ -414,8 +430,9 @@ export class Store implements Readable {
   }
 
   /**
-   * Removes up to about `limit` compacted tombstones from the index. Scans the index rather than
-   * the log, whose records may be on disk or corrupt.
+   * Removes compacted tombstones from the index, about `limit` at a time. Tombstones are found by
+   * scanning the index, because reading their keys from the log could require disk I/O or hit a
+   * corrupt record.
    */
   #purge(from: Key, limit: number): void {
     const firstKept = 2 * this.endOfRevision(this.#compactRevision - 1)
@@ -438,8 +455,8 @@ export class Store implements Readable {
   }
 
   /**
-   * Frees the links to older key versions. Links at the compacted revision are kept, because a
-   * watch can still start at that revision.
+   * Frees pointers to compacted key versions. Records at the compacted revision keep their
+   * pointers, because a watch can still start at that revision.
    */
   #dropLinks(from: Sequence, to: Sequence): void {
     this.#log.dropLinks(from, Math.min(to, this.endOfRevision(this.#compactRevision - 1)))

@@ -1,6 +1,6 @@
 /**
- * Finds superseded versions by following back-links, in time proportional to the number of changes
- * scanned.
+ * Finds the key versions that a compaction must remove. Each record points to the version that it
+ * replaced, so only the records in the compacted range need to be scanned.
  */
 import { BATCH_SIZE } from '../../tasks/batch-size.ts'
 import type { Task } from '../../tasks/task.ts'
@@ -9,8 +9,8 @@ import type { Segment } from '../log/segment.ts'
 import { NO_REF, type Sequence } from '../ref.ts'
 
 /**
- * Progress of an incremental compaction, which still has to process the changes in [next, end). The
- * work is spread over later commands to avoid a long pause.
+ * The progress of a compaction. Sequence numbers from `next` up to `end` have not been processed
+ * yet. Compaction runs in small steps to avoid a long pause.
  */
 export interface Sweep {
   readonly next: Sequence

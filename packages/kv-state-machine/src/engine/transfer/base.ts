@@ -5,7 +5,9 @@ import type { Sequence } from '../ref.ts'
 import type { HistoryView } from '../mvcc/store.ts'
 import { TRANSFER_VERSION } from './frames.ts'
 
-/** The receiver's latest checkpoint. */
+/**
+ * Describes the receiver's latest checkpoint, which serves as the base for an incremental snapshot.
+ */
 export type Base = Pick<HistoryView, 'numbering' | 'end' | 'compactRevision'>
 
 export const NO_BASE: Base = { numbering: 0, end: 0, compactRevision: -1 }
@@ -19,7 +21,10 @@ export function encodeBase({ numbering, end, compactRevision }: Base): Uint8Arra
   return writer.finish()
 }
 
-/** Returns null if the receiver uses a different transfer format. */
+/**
+ * Decodes the description of the receiver's checkpoint. Returns null if its format is not
+ * supported.
+ */
 export function decodeBase(bytes: Uint8Array): Base | null {
   try {
     const reader = new Reader(bytes)
@@ -32,16 +37,17 @@ export function decodeBase(bytes: Uint8Array): Base | null {
 }
 
 /**
- * Returns the first sequence number to send. The receiver already has every earlier change that it
- * needs.
+ * Returns the sequence number at which an incremental snapshot starts. Earlier records are not
+ * sent, because the receiver already has them.
  */
 export function sharedEnd(
   { numbering, log, sweep, compactRevision }: HistoryView,
   base: Base,
 ): Sequence {
   if (base.numbering !== numbering || base.compactRevision > compactRevision) return 0
-  // Resend the changes that the current compaction has not processed yet. The receiver needs them
-  // to resume the compaction, but may have removed its own copies.
+  // If the sender is partway through a compaction, also send the records that it has not compacted
+  // yet. The receiver will resume that compaction from the same point, but may already have deleted
+  // its own copies of those records.
   const sweepsAgain = base.compactRevision === compactRevision && sweep.next < sweep.end
   const end = sweepsAgain ? Math.min(base.end, sweep.next) : base.end
   return log.firsts[segmentIndex(log.firsts, end)] ?? 0

@@ -12,10 +12,11 @@ export const TRANSFER_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x54,
 /** Frame types, in stream order. */
 export const FRAME = {
   /**
-   * All state other than keys, plus the position up to which the receiver already has the history.
+   * Contains all state other than keys, and the sequence number at which the transferred records
+   * start.
    */
   state: 1,
-  /** Sequence numbers of the changes that the receiver already has and must keep. */
+  /** Lists the records that the receiver should reuse from its own files. */
   survivors: 2,
   /**
    * A segment that the receiver does not have: its metadata, followed by its records in on-disk
@@ -27,7 +28,10 @@ export const FRAME = {
   end: 5,
 } as const
 
-/** Equal to the block header size, so the index is the same size on the wire as on disk. */
+/**
+ * Frame headers are the same size as block headers on disk. The index's transfer size can therefore
+ * be computed from its file size.
+ */
 const FRAME_HEADER_BYTES = 8
 
 /**
@@ -57,8 +61,8 @@ export class FrameReader {
   }
 
   /**
-   * Consumes the checkpoint transfer header and returns null. If the stream has a different header,
-   * returns the whole stream so that the caller can decode it as another format.
+   * Detects the stream's format. For a checkpoint transfer, consumes the header and returns null.
+   * For any other format, returns the complete stream for the caller to decode.
    */
   async open(): Promise<AsyncIterable<Uint8Array> | null> {
     const header = await this.#take(TRANSFER_HEADER.length)
@@ -70,7 +74,10 @@ export class FrameReader {
     return { kind: header.u32(), content: new Reader(await this.#take(header.u32())) }
   }
 
-  /** Drains the stream, which triggers the Raft node's checksum verification. */
+  /**
+   * Reads to the end of the stream. The Raft node verifies the snapshot's checksum only once the
+   * stream has been fully read.
+   */
   async end(): Promise<void> {
     for await (const chunk of this.#rest())
       if (chunk.length > 0) throw new CodecError('unexpected bytes after the end of the snapshot')

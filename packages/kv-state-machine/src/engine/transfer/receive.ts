@@ -18,7 +18,10 @@ interface Receiver<State extends HasStore = HasStore> {
   readonly run: Run
 }
 
-/** Accepts either a checkpoint transfer or an in-memory store's snapshot. */
+/**
+ * Loads a snapshot sent by another member. Supports both the checkpoint transfer format and the
+ * in-memory store's snapshot format.
+ */
 export async function receiveSnapshot<State extends HasStore>(
   chunks: AsyncIterable<Uint8Array>,
   to: Receiver<State>,
@@ -33,7 +36,10 @@ export async function receiveSnapshot<State extends HasStore>(
   }
 }
 
-/** Forwards chunks, flushing completed segments in between. */
+/**
+ * Passes snapshot chunks through, and periodically flushes the loaded data to disk to limit memory
+ * usage.
+ */
 async function* flushingBetween(
   chunks: AsyncIterable<Uint8Array>,
   { store, checkpoints, run }: Receiver,
@@ -66,8 +72,9 @@ async function receiveCheckpoint<State extends HasStore>(
   next = await frames.next()
 
   for await (const content of all(FRAME.survivors)) shared.keep(content.raw(content.remaining))
-  // Missing changes are acceptable if the sender has an unfinished compaction. Its list can then
-  // include changes that this member already removed.
+  // This member must have every record that the sender expects it to reuse. The exception is when
+  // the sender is still compacting, because the sender may then list records that this member has
+  // already compacted.
   if (!shared.isComplete && keys.sweep.next >= keys.sweep.end)
     throw new CodecError('the snapshot refers to changes that this member does not have')
   const kept = await run.scheduler.run(shared.segments())

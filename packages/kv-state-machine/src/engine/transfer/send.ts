@@ -13,7 +13,8 @@ import { type Base, sharedEnd } from './base.ts'
 import { FRAME, frame, TRANSFER_HEADER } from './frames.ts'
 
 /**
- * The output is deterministic for a given checkpoint and base, so interrupted transfers can resume.
+ * Encodes a checkpoint for transfer to another member. The same arguments always produce the same
+ * bytes, so an interrupted transfer can be resumed.
  */
 export async function sendCheckpoint(
   { meta, state: { view }, index, rest }: StoredCheckpoint,
@@ -78,19 +79,21 @@ async function* segmentChunks(
       await scheduler.run(pause())
     }
   } finally {
-    // Wait for the prefetch, because the files are unpinned when this generator returns.
+    // Wait for any pending read to finish, because its file may be deleted as soon as this
+    // generator returns.
     await Promise.allSettled([ahead])
   }
 }
 
 /**
- * Number of `survivors` frames to send before yielding to the event loop. These frames are small
- * and need no disk I/O.
+ * The number of frames to send before yielding to the event loop. Frames that only list reusable
+ * records are cheap, so several are sent at a time.
  */
 const SURVIVOR_FRAMES_PER_YIELD = 16
 
 /**
- * Builds a frame that lists the delta-encoded sequence numbers of a segment's uncompacted records.
+ * Builds a frame for a segment that the receiver already has. The frame lists the sequence numbers
+ * of the records to keep, delta-encoded.
  */
 function survivorsFrame({ segment, count }: SegmentSlice): Uint8Array {
   const distances = new Uint8Array(8 * count)

@@ -9,19 +9,24 @@ import { RecordBytes } from '../log/record-bytes.ts'
 import { Segment } from '../log/segment.ts'
 import { RecordSet } from '../mvcc/superseded.ts'
 
-/** The part of an incoming checkpoint that is reused from the receiver's existing files. */
+/** Tracks which local records can be reused when receiving an incremental snapshot. */
 export class SharedHistory {
   readonly #log: LogView
   readonly #survivors = new RecordSet()
   /** Whether the receiver has every change listed by the sender. */
   isComplete = true
 
-  /** `log` is the receiver's checkpointed log, truncated at the first transferred segment. */
+  /**
+   * `log` is the log in this member's latest checkpoint, up to the point where the transferred
+   * records start.
+   */
   constructor(log: LogView) {
     this.#log = log
   }
 
-  /** Marks the changes that the sender listed, so that they are kept. */
+  /**
+   * Marks records for reuse. The argument is the sender's delta-encoded list of sequence numbers.
+   */
   keep(distances: Uint8Array): void {
     const reader = new VarintReader()
     reader.bytes = distances
