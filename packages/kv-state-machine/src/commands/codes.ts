@@ -4,7 +4,7 @@
  */
 import { CodecError, type Reader } from '@coracle/raft-core/codec'
 
-const UNKNOWN_CODE = 'a code that this release does not have'
+const UNKNOWN_CODE = 'a code from a newer release'
 
 export function unknownCode(what: string): CodecError {
   return new CodecError(`unknown ${what}`, { cause: UNKNOWN_CODE })

@@ -98,7 +98,7 @@ export class Applier {
     if (!this.#stopAtUnknownCommand) return this.#apply(command)
     return this.#apply(command, ({ message }) => {
       throw new Error(
-        `entry ${command.index} of the log is a command of a later release (${message}), and this member's keys would differ from the others' without it. Nothing is lost: upgrade this member, and start it again`,
+        `log entry ${command.index} is a command of a later release (${message}). Skipping it would make this member diverge from the cluster. No data is lost: upgrade this member and restart it`,
       )
     })
   }

@@ -118,7 +118,10 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const { files, segments } = await this.#flushing(store, async () => {
       // Check invariants before writing. A restart clears corruption in memory, but cannot fix a
       // corrupt checkpoint.
-      assert(keys.sweep.next <= keys.end && keys.sweep.end <= keys.end, 'a sweep is within the log')
+      assert(
+        keys.sweep.next <= keys.end && keys.sweep.end <= keys.end,
+        'compaction progress is within the log',
+      )
       await scheduler.run(assertLog(keys.log, keys.revision))
       await this.#flusher.flushAll(keys.log, run)
       return await scheduler.run(describeSegments(keys.log))
