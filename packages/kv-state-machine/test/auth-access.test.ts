@@ -93,7 +93,7 @@ describe('permission merging', () => {
     selector: (each) => `${each.key} ${each.end}`,
   })
 
-  /** Whether a range contains `point`, which may be a key between two letters. */
+  /** Whether the key range contains the key `point`. */
   function holds(from: string, to: string, point: string): boolean {
     if (to === '') return point === from
     return from <= point && (to === '\0' || point < to)
@@ -238,7 +238,7 @@ describe('required permissions', () => {
     expect(putAs(leases, 'ann', 'w', '', { lease: 3n })).toBeNull()
     expect(ann(leases).keysOfLease(3n, 'read')).toBe(DENIED)
     for (const id of [1n, 3n]) expect(revokeAs('ann', id)).toBeNull()
-    // Lease expiry is proposed by the leader and needs no identity.
+    // The leader can revoke an expired lease without a user identity.
     expect(revokeAs('', 2n, leases.lease(2n)!.renewal)).toBeNull()
   })
 

@@ -38,7 +38,7 @@ export function applyAs(
   return machine.apply([{ index, term: 1, data }])[0]!
 }
 
-/** The error code, or null. */
+/** Returns the result's error code, or null on success. */
 export function codeOf(result: KvResult): string | null {
   return result.type === 'failure' ? result.code : null
 }
@@ -60,8 +60,8 @@ export function manageAll(machine: KvStateMachine, ...requests: readonly AuthReq
 }
 
 /**
- * Creates a store with auth enabled and two users: root, and `ann` with role `r` holding
- * `permissions`.
+ * Creates a store with authentication enabled and two users, `root` and `ann`. Ann is granted the
+ * given permissions through the role `r`.
  */
 export function storeWithAuth(
   ...permissions: readonly (readonly [PermissionType, string, string?])[]

@@ -141,7 +141,8 @@ describe('users and roles, as in etcd', () => {
         .role('r')!
         .permissions.map(({ type, key, rangeEnd }) => `${type} ${text(key)}-${text(rangeEnd)}`)
     expect(granted()).toEqual(['read c-d', 'write m-', 'write m-n', 'write x-'])
-    // etcd compares only the first permission with this start key.
+    // As in etcd, this adds a duplicate. Only the first permission that starts at `m` is checked
+    // for a match, and its range is different.
     manageAll(machine, grant('r', 'read', 'm', 'n'))
     expect(granted()).toEqual(['read c-d', 'write m-', 'write m-n', 'read m-n', 'write x-'])
     manageAll(machine, {

@@ -18,7 +18,7 @@ interface TestMember extends Disposable {
   /** Whether proposals succeed. */
   isUp: boolean
   put(): void
-  /** Restarts the member after `downMs` of wall-clock downtime and makes it leader. */
+  /** Restarts the member. The wall clock advances by `downMs` during the restart. */
   restart(downMs: number): Promise<void>
   pass(ms: number): Promise<void>
 }
@@ -123,7 +123,8 @@ describe('periodic mode', () => {
         member.put()
         await member.pass(lifeMs)
         await member.restart(downMs)
-        // Each revision is half an hour older than the next.
+        // The test writes one revision every 30 minutes, so a one-hour retention must keep at least
+        // two.
         if (stateMachine.compactRevision > 0)
           expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
         expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)
@@ -201,7 +202,7 @@ test.each([
   async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
     using member = startMember({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
     member.put()
-    // The marker is hard-coded to match what released versions store.
+    // The id is hard-coded, because it must stay compatible with data written by earlier releases.
     const request = { id: 'from etcd', name: '', clientUrls: [] }
     const data = encodeCommand({ type: 'publish-member', request })
     if (isFromEtcd) member.stateMachine.apply([{ index: 2, term: 1, data }])

@@ -20,7 +20,7 @@ import { type WatchRecord, watch, watchRequest } from './watchers.ts'
 // Use a tiny batch size so that a few keys exercise the multi-batch paths.
 vi.mock('../src/tasks/batch-size.ts', () => ({ BATCH_SIZE: 2 }))
 
-/** Number of events created from changes. */
+/** Counts the watch events created so far. */
 let eventsMade = 0
 vi.mock('../src/watch/history.ts', async (original) => {
   const history = await original<typeof History>()
@@ -77,7 +77,7 @@ async function microtasks(): Promise<void> {
   for (let at = 0; at < 20; at++) await Promise.resolve()
 }
 
-/** Materializes a lazy result. */
+/** Loads all key-value pairs of a lazy result into an array. */
 function whole(result: RangeReading | KvResult): unknown {
   return 'kvs' in result ? { ...result, kvs: [...result.kvs] } : result
 }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { kvStateMachine } from '../src/index.ts'
 import { applyDelete, applyPut, pairs, read } from './requests.ts'
 
-/** Enough keys for several batches and a three-level tree. */
+/** This many keys require several scan batches and a B+tree with three levels. */
 const KEYS = 5_000
 const keyAt = (at: number): string => `k${10_000 + at}${'.'.repeat(60)}`
 

@@ -73,7 +73,7 @@ describe('durable store', () => {
           await persisting
           persisting = machine.persist(metaAt(log.length), { signal })
           if (next.type === 'persist') await persisting
-          // A simulated crash may interrupt this checkpoint.
+          // Ignore errors, because a simulated crash may interrupt this checkpoint.
           else persisting.catch(() => {})
         }
       }
@@ -107,7 +107,7 @@ describe('durable store', () => {
       await machine.persist(metaAt(index), { signal })
       sizes.push(await bytesIn(files))
     }
-    // Live data is 50 * 90 bytes, plus up to 130 * 90 bytes of uncompacted history.
+    // The store holds 50 live records and up to 130 old versions, of about 90 bytes each.
     expect(Math.max(...sizes)).toBeLessThan(60_000)
   })
 
@@ -128,7 +128,7 @@ describe('durable store', () => {
       await rounds(10)
     }
     await machine.persist(metaAt(1), { signal })
-    // There are 50 live records of 90 bytes, plus up to 100 uncompacted records.
+    // The store holds 50 live records and up to 100 old versions, of about 90 bytes each.
     expect(machine.size).toBeLessThan(40_000)
   })
 

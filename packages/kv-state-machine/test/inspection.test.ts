@@ -7,7 +7,10 @@ const WANTED = { cancelled: false }
 const VALUE = 'v'.repeat(1_000)
 const inspect = (machine: KvStateMachine) => machine.cooperative(systemEnvironment()).inspect!()
 
-/** Formats each child as `<name> <keys> <live kB>+<history kB>`. */
+/**
+ * Returns the usage under a prefix, with each entry formatted as
+ * `<name> <keys> <live kB>+<history kB>`.
+ */
 async function usageOf(machine: KvStateMachine, prefix: string): Promise<string[]> {
   const { children } = await inspect(machine).usage(bytes(prefix), 10, WANTED)
   return children.map(

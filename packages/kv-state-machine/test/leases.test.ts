@@ -138,7 +138,8 @@ describe('lease revocation', () => {
     expect(machine.revision).toBe(5)
     expect(pairs(read(machine, 'a', 'z'))).toEqual(['c=1'])
     expect(machine.lease(1n)).toBeNull()
-    // The hash depends on the order of changes within a revision.
+    // Compare with a store that deleted the keys in sorted order. The hashes match only if the
+    // order is the same.
     const byHand = leased()
     applyTxn(byHand, { success: [op.del('a'), op.del('b')] })
     expect(machine.hashKv(0)).toEqual(byHand.hashKv(0))
@@ -252,7 +253,7 @@ describe('snapshots', () => {
     expect(machine.leases()).toEqual(original.leases())
     expect(keysOf(machine, 1n)).toEqual(['b'])
     expect(machine.hash()).toBe(original.hash())
-    // Renewal numbers are not reused after a restore.
+    // The restored store must continue with the same renewal counter as the original.
     renew(machine, 1n)
     renew(original, 1n)
     expect(machine.lease(1n)).toEqual(original.lease(1n))

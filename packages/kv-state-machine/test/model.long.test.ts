@@ -12,7 +12,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('restore') }) },
 )
 
-// Compaction speeds, from immediate to as slow as possible.
+// Options for immediate, very slow and intermediate compaction.
 const pace = fc.constantFrom({}, { sweepAtOnce: 0, sweepPerCommand: 1 }, { sweepAtOnce: 2 })
 
 describe('model-based tests', () => {

@@ -30,7 +30,10 @@ const NOTHING: KeyValue = {
   lease: 0n,
 }
 
-/** A reference model: etcd's rules on a plain list of all versions, slow but obviously correct. */
+/**
+ * A reference implementation of etcd's semantics. It keeps all key versions in a plain array, which
+ * is slow but easy to verify.
+ */
 export class Model {
   revision = 1
   compactRevision = -1

@@ -67,7 +67,7 @@ export async function applyTo(
   return (await cooperative.apply([{ index: 1, term: 1, data: encodeCommand(command) }]))[0]!
 }
 
-/** Materializes a lazy result without blocking reads. */
+/** Loads all key-value pairs of a lazy result, using only asynchronous disk reads. */
 export async function fetched(result: object): Promise<unknown> {
   const lazy = result as { deferred?: Pairs; kvs?: Pairs; results?: object[] }
   if (lazy.results !== undefined)

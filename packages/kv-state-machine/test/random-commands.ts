@@ -1,10 +1,11 @@
-/** Generators for random requests that frequently conflict. */
+/**
+ * Generators for random requests. They use only a few keys, so requests often affect each other.
+ */
 import * as fc from 'fast-check'
 import type { KvCommand, Operation, RangeRequest, TxnRequest } from '../src/index.ts'
 import { bytes } from './requests.ts'
 
-// A small key space that causes conflicts. It includes a key that prefixes another, and a non-ASCII
-// key.
+// The test keys. They include a non-ASCII key, and a key that is a prefix of another.
 const key = fc.constantFrom('a', 'aa', 'b', 'c', '\xff\x80').map(bytes)
 const end = fc.constantFrom('', '', '', '\0', 'b', 'd', '\xff\xff').map(bytes)
 const value = fc.constantFrom('', '1', '2', '\xfe').map(bytes)

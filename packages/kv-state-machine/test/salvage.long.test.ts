@@ -18,7 +18,7 @@ import { compare, op, bytes, pairs, put, read, text, txn } from './requests.ts'
 type Corruption = (name: string, content: Uint8Array, names: readonly string[]) => Uint8Array | null
 
 interface History {
-  /** The commands before and after the checkpoint. */
+  /** The commands to apply before the checkpoint is written. */
   readonly before: readonly KvCommand[]
   readonly after?: readonly KvCommand[]
   readonly keepsLog?: boolean

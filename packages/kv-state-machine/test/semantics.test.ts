@@ -208,7 +208,7 @@ describe('range', () => {
       more: true,
       count: 3,
     })
-    // Leader election clients use this query to find their predecessor.
+    // In a leader election, each candidate uses this query to find the candidate ahead of it.
     expect(
       filtered({ maxCreateRevision: 3, sortTarget: 'create', sortOrder: 'descend', limit: 1 }),
     ).toBe('b')

@@ -100,8 +100,9 @@ test('a store with a slow disk and very large revisions matches the reference mo
       const watchers: [WatchRecord, WatchRecord][] = []
       const reads: [Promise<unknown>, unknown][] = []
       const run = async (next: KvCommand): Promise<void> => {
-        // Wait for watchers that are replaying history, because compaction is allowed to cancel
-        // them. It must not cancel watchers that are only waiting for a disk read.
+        // Let watchers catch up before compacting, or the compaction could legitimately cancel
+        // them. Do not wait for events that are merely delayed by a disk read, because those must
+        // survive a compaction.
         if (next.type === 'compact' || next.type === 'new-cluster') {
           stream.resume()
           await until(() => machine.watchCounts().behind === 0)

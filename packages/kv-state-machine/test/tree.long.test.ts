@@ -15,7 +15,10 @@ function entries(root: Root, bounds: Parameters<typeof scan>[1] = ALL): [string,
   return found
 }
 
-/** Covers common prefixes, extreme byte values, the empty key and keys larger than a page. */
+/**
+ * Random keys. They include shared prefixes, the bytes 0x00 and 0xff, the empty key and keys larger
+ * than a page.
+ */
 const key = fc.oneof(
   fc
     .array(fc.constantFrom('a', 'b', '/', '\0', 'ÿ'), { maxLength: 6 })

@@ -16,8 +16,8 @@ import { Model } from './model.ts'
 import { apply, bytes, del, op, put, text, txn } from './requests.ts'
 import { ManualScheduler, watchRequest } from './watchers.ts'
 
-// The member under test lags behind a reference member, so it can install newer snapshots. It can
-// also restart from an older snapshot.
+// These tests use two members. A reference member applies each command immediately. The watched
+// member lags behind, and sometimes restores a newer or an older snapshot.
 
 const key = fc.constantFrom('a', 'aa', 'b', 'c')
 const end = fc.constantFrom('', '', '\0', 'b', 'd', 'a')
@@ -25,7 +25,9 @@ const value = fc.constantFrom('1', '2', '3')
 const rarely = fc.oneof({ weight: 3, arbitrary: fc.constant(false) }, fc.constant(true))
 const few = fc.integer({ min: 1, max: 4 })
 
-/** Transaction operations on distinct keys, since etcd rejects duplicate writes. */
+/**
+ * Random transaction operations. Each uses a different key, because etcd rejects duplicate writes.
+ */
 const operations = fc
   .uniqueArray(fc.tuple(key, fc.option(value)), { maxLength: 3, selector: ([name]) => name })
   .map((changes) => changes.map(([name, to]) => (to === null ? op.del(name) : op.put(name, to))))
