@@ -21,7 +21,7 @@ const { process } = globalThis as unknown as Host
 const user = new (process.getBuiltinModule('node:async_hooks').AsyncLocalStorage)()
 const USERS = ['ada', 'bob']
 
-test("replayed watch events are delivered in the store's async context", async () => {
+test("watch callbacks do not inherit the caller's async context", async () => {
   const machine = user.run('service', () => kvStateMachine())
   const seen: unknown[] = []
   using stream = machine.watchStream(loop)
@@ -33,7 +33,7 @@ test("replayed watch events are delivered in the store's async context", async (
   expect(seen).toEqual(['service', 'service'])
 })
 
-test("scheduled tasks resume in the scheduler's async context", async () => {
+test("a resumed task does not inherit the caller's async context", async () => {
   const scheduler = user.run('service', () => taskScheduler(loop))
   function* task() {
     yield
@@ -43,7 +43,7 @@ test("scheduled tasks resume in the scheduler's async context", async () => {
   expect(await Promise.all(results)).toEqual(['service', 'service'])
 })
 
-test("onFault runs in the store's async context", async () => {
+test("onFault does not inherit the caller's async context", async () => {
   const seen: unknown[] = []
   const onFault = (): void => void seen.push(user.getStore())
   await using machine = await user.run('service', () => open(new SlowFiles(), { onFault }))

@@ -30,8 +30,8 @@ function ann(machine: KvStateMachine) {
   return machine.accessOf({ user: 'ann', revision: machine.auth.revision })
 }
 
-describe('the user attached to a command', () => {
-  test('the user is not checked until authentication is enabled', () => {
+describe('command authorization', () => {
+  test('all commands are allowed while authentication is disabled', () => {
     const machine = kvStateMachine()
     expect(putAs(machine, '', 'k')).toBeNull()
     expect(putAs(machine, 'stranger', 'k')).toBeNull()
@@ -44,7 +44,7 @@ describe('the user attached to a command', () => {
     ])
   })
 
-  test('the user must exist and be authenticated at the current auth revision', () => {
+  test('rejects commands from unknown users and from users with outdated credentials', () => {
     const machine = storeWithAuth(['readwrite', 'k'])
     const { revision } = machine.auth
     const command: KvCommand = { type: 'put', request: put('k') }
@@ -99,7 +99,7 @@ describe('permission merging', () => {
     return from <= point && (to === '\0' || point < to)
   }
 
-  test('grants exactly the union of the individual permissions', () => {
+  test("a range is accessible only if the user's permissions cover all of it", () => {
     const points = letters('a', 'i').flatMap((letter) => [letter, `${letter}\0`])
     fc.assert(
       fc.property(permissionSet, key, end, (permissions, from, to) => {
@@ -137,7 +137,7 @@ describe('permission merging', () => {
     expect(ann(machine).read(range('a', 'e\0'))).toBe(DENIED)
   })
 
-  test('treats a zero-byte range end as unbounded', () => {
+  test('reading an unbounded range requires a permission with no upper bound', () => {
     const machine = storeWithAuth(['readwrite', 'k'])
     expect(ann(machine).read(range('k'))).toBeNull()
     expect(ann(machine).read(range('k', '\0'))).toBe(DENIED)
@@ -187,7 +187,7 @@ describe('required permissions', () => {
   }
 
   test.each(Object.entries(denied))(
-    'a transaction is denied if any part lacks permission (case: %s)',
+    'a transaction is rejected if the user lacks permission for any operation (case: %s)',
     (_, part) => {
       apply(machine, { type: 'lease-grant', request: { id: 9n, ttl: 60 } })
       applyAs(machine, 'root', { type: 'lease-grant', request: { id: 9n, ttl: 60 } })
@@ -215,7 +215,7 @@ describe('required permissions', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'txn', request }))).toBeNull()
   })
 
-  test('any user can create a lease, but using a lease requires permission on all of its keys', () => {
+  test('using a lease requires permission on all keys attached to it', () => {
     const leases = storeWithAuth(['readwrite', 'k'], ['write', 'w'])
     const grantAs = (user: string, id: bigint): string | null =>
       codeOf(applyAs(leases, user, { type: 'lease-grant', request: { id, ttl: 60 } }))
@@ -242,7 +242,7 @@ describe('required permissions', () => {
     expect(revokeAs('', 2n, leases.lease(2n)!.renewal)).toBeNull()
   })
 
-  test('non-root users can view their own account and roles, but cannot compact or manage auth', () => {
+  test('non-root users cannot perform administrative operations', () => {
     const compact: KvCommand = { type: 'compact', request: { revision: 1 } }
     expect(codeOf(applyAs(machine, 'ann', compact))).toBe(DENIED)
     expect(codeOf(applyAs(machine, '', compact))).toBe('USER_EMPTY')

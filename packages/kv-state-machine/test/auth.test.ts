@@ -26,7 +26,7 @@ function authenticate(user: string, revision: number): AuthRequest {
 }
 
 describe('users and roles, as in etcd', () => {
-  test('the auth revision starts at 1 and increases with every change except enabling authentication', () => {
+  test('changes to users and roles increment the auth revision', () => {
     const machine = kvStateMachine()
     expect(machine.auth).toMatchObject({ enabled: false, revision: 1 })
     const requests: readonly (readonly [AuthRequest, number])[] = [
@@ -125,7 +125,7 @@ describe('users and roles, as in etcd', () => {
       expect(manage(machine, grant('r', 'read', key!, end))).toBeNull()
   })
 
-  test('permissions are sorted by key, and granting the same range again replaces the permission', () => {
+  test('granting a permission replaces an existing permission for the same range', () => {
     const machine = kvStateMachine()
     manageAll(
       machine,
@@ -159,7 +159,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.auth.user('ann')?.roles).toEqual([])
   })
 
-  test('names and roles are sorted by their UTF-8 bytes', () => {
+  test('user and role names are sorted by their UTF-8 bytes', () => {
     const machine = kvStateMachine()
     const names = ['\u{1F600}', '\uFFFD', 'b', 'a', 'B']
     for (const name of names) manageAll(machine, userAdd(name), { type: 'role-add', role: name })
@@ -170,7 +170,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.auth.user('a')?.roles).toEqual(sorted)
   })
 
-  test('changing the password of a passwordless user does not set a password', () => {
+  test('a password change is ignored for a user created with noPassword', () => {
     const machine = kvStateMachine()
     manageAll(machine, userAdd('cn', true), {
       type: 'user-change-password',
@@ -182,7 +182,7 @@ describe('users and roles, as in etcd', () => {
 })
 
 describe('tokens', () => {
-  test('a token consists of the secret and the log index, and is reported to observers', () => {
+  test('observers are notified when tokens are issued or revoked', () => {
     const machine = storeWithAuth()
     const received: unknown[] = []
     const stop = machine.followAuth({
@@ -201,14 +201,14 @@ describe('tokens', () => {
     expect(received).toHaveLength(4)
   })
 
-  test('no token is issued if the auth revision changed after the password was verified', () => {
+  test('login fails if the password changes while it is being verified', () => {
     const machine = storeWithAuth()
     const { revision } = machine.auth
     manageAll(machine, { type: 'user-change-password', user: 'ann', passwordHash: 'x' })
     expect(manage(machine, authenticate('ann', revision), '')).toBe('AUTH_REVISION_OLD')
   })
 
-  test('no token is issued for an unknown or passwordless user, or while authentication is disabled', () => {
+  test('a rejected login returns an error code instead of a token', () => {
     const machine = storeWithAuth()
     manageAll(machine, userAdd('cn', true))
     const ask = (user: string): string | null =>
@@ -245,7 +245,7 @@ describe('snapshots and hashes', () => {
     expect(codeOf(applyAs(machine, 'ann', { type: 'put', request: put('k1') }))).toBeNull()
   })
 
-  test('a snapshot with several blocks of auth data is not affected by later changes', async () => {
+  test('a large snapshot is not affected by later changes to users and roles', async () => {
     const machine = storeWithAuth(['read', 'k'])
     for (let at = 0; at < 1500; at++)
       manageAll(machine, userAdd(`user${at}`), grant('r', 'write', `some/longer/key/${at}`))
@@ -315,7 +315,7 @@ describe('auth command encoding', () => {
     }
   })
 
-  test('rejects corrupt commands and commands with two identities', () => {
+  test('rejects commands with a corrupt or duplicate user header', () => {
     const data = attributeCommand(encodeCommand(command), { user: 'ann', revision: 1 })
     const twice = attributeCommand(data, { user: 'root', revision: 1 })
     expect(() => decodeCommand(twice)).toThrow(CodecError)

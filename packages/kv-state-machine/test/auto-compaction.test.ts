@@ -84,7 +84,7 @@ function startMember(policy: AutoCompaction): TestMember {
 describe('periodic mode', () => {
   const policy: AutoCompaction = { mode: 'periodic', retentionMs: HOUR_MS }
 
-  test('compacts history after the retention period, with a delay of at most a tenth of that period', async () => {
+  test('compacts history shortly after the retention period has passed', async () => {
     using member = startMember(policy)
     member.put()
     const old = member.stateMachine.revision
@@ -115,7 +115,7 @@ describe('periodic mode', () => {
     { lifeMs: HOUR_MS / 2, downMs: 0 },
     { lifeMs: 0, downMs: HOUR_MS / 2 },
   ])(
-    'compaction follows the retention period despite frequent restarts (timing: %o)',
+    'compaction still runs when the member restarts frequently (timing: %o)',
     async ({ lifeMs, downMs }) => {
       using member = startMember(policy)
       const { stateMachine } = member
@@ -132,7 +132,7 @@ describe('periodic mode', () => {
     },
   )
 
-  test('recent history is kept when the clock jumps forward by one retention period', async () => {
+  test('a forward clock jump does not cause recent history to be compacted', async () => {
     using member = startMember(policy)
     member.put()
     await member.restart(0)

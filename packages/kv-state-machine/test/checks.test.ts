@@ -20,7 +20,7 @@ describe('single requests', () => {
     expect(checkDeleteRange(del('', 'z'))).toBe('KEY_EMPTY')
   })
 
-  test('rejects a value with ignoreValue, and a lease with ignoreLease', () => {
+  test('a put cannot specify both value and ignoreValue, or both lease and ignoreLease', () => {
     expect(checkPut(put('a', 'v', { ignoreValue: true }))).toBe('VALUE_PROVIDED')
     expect(checkPut(put('a', '', { ignoreLease: true, lease: 1n }))).toBe('LEASE_PROVIDED')
     const both = { ignoreValue: true, ignoreLease: true, lease: 1n }
@@ -67,7 +67,7 @@ describe('transaction structure', () => {
     )
   })
 
-  test('duplicate keys are checked last', () => {
+  test('other validation errors take precedence over DUPLICATE_KEY', () => {
     const twice = [op.put('a'), op.put('a')]
     expect(check({ success: twice, failure: [op.range('')] })).toBe('KEY_EMPTY')
     expect(check({ success: twice })).toBe('DUPLICATE_KEY')
@@ -119,7 +119,7 @@ describe('duplicate keys', () => {
     expect(duplicate(puts, op.txn({ success: [op.del('a')] }))).toBe(false)
   })
 
-  test('an unbounded delete does not conflict with puts, as in etcd', () => {
+  test('the duplicate key check ignores deletes that have no upper bound, as in etcd', () => {
     expect(duplicate(op.del('a', '\0'), op.put('b'))).toBe(false)
   })
 

@@ -61,7 +61,7 @@ describe('alarms', () => {
     expect(machine.revision).toBe(1)
   })
 
-  test('a NOSPACE alarm rejects commands that need space, but allows commands that free space', () => {
+  test('a NOSPACE alarm blocks puts and lease grants, but not deletes or compaction', () => {
     const machine = kvStateMachine()
     applyPut(machine, 'a', '1')
     apply(machine, { type: 'lease-grant', request: { id: 7n, ttl: 60 } })
@@ -215,7 +215,7 @@ test('defragmentation frees memory and does not change readable data', async () 
 })
 
 test.each([0, 131_050, 140_000])(
-  'memory utilization exceeds 0.9 after defragmenting %i-byte values',
+  'defragmentation leaves less than a tenth of memory unused with %i-byte values',
   (length) => {
     const machine = kvStateMachine()
     const value = 'x'.repeat(length)

@@ -3,7 +3,7 @@ import { kvStateMachine } from '../src/index.ts'
 import { applyCompact, applyPut, applyTxn, op } from './requests.ts'
 import { opened, watch, watchRequest } from './watchers.ts'
 
-test('a range watch can start at the compacted revision, even if that revision modified a key twice', () => {
+test('a watch can start at the compacted revision when that revision wrote the same key twice', () => {
   const machine = kvStateMachine({ segmentBytes: 400 })
   applyTxn(machine, {
     success: [op.put('a', 'kept'), op.put('b', 'v'.repeat(1_000)), op.del('b', '\0')],

@@ -46,7 +46,7 @@ async function restored(from: KvContents): Promise<KvStateMachine> {
   return machine
 }
 
-test('imported contents can be restored and accept new writes', async () => {
+test('a store restored from imported data serves reads and writes', async () => {
   const machine = await restored(contents([change('a', 2, { lease: 5n }), change('b', 4)]))
   expect(pairs(read(machine, ...ALL))).toEqual(['a=a@2', 'b=b@4'])
   expect(machine.lease(5n)).toMatchObject({ ttl: 60, remainingTtl: 30 })
@@ -81,7 +81,7 @@ test('importing ignores old key versions that compaction would have removed', as
   expect(machine.keyCount).toBe(2)
 })
 
-test('a key whose lease is missing is kept, as in etcd', async () => {
+test('importing keeps a key whose lease does not exist, as in etcd', async () => {
   const machine = await restored(contents([change('a', 2, { lease: 7n })]))
   expect(pairs(read(machine, 'a'))).toEqual(['a=a@2'])
   expect((await restored(machine.contents())).hash()).toBe(machine.hash())

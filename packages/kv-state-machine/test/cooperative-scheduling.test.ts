@@ -58,7 +58,7 @@ class Loop {
     for (let quiet = 0; !state.isDone;) {
       between()
       quiet = this.turns.length === 0 ? quiet + 1 : 0
-      if (quiet > 100) throw new Error('the promise is pending, but no turn is scheduled')
+      if (quiet > 100) throw new Error('the promise is pending, but no callback is scheduled')
       this.turns.shift()?.()
       await microtasks()
     }
@@ -148,7 +148,7 @@ describe('cooperative scheduling', () => {
     expect(await loop.until(loop.cooperative.hashKv(16))).toEqual(other.hashKv(16))
   })
 
-  test('the hash of a revision does not change when it is compacted', async () => {
+  test('hashKvBefore returns the same hash before and after a compaction', async () => {
     const loop = new Loop()
     for (let at = 0; at < 9; at++) applyPut(loop.machine, `k${at % 4}`, `${at}`)
     await loop.apply({ type: 'compact', request: { revision: 4 } })
@@ -164,7 +164,7 @@ describe('cooperative scheduling', () => {
     expect(await loop.until(loop.cooperative.hashKvBefore(7))).toMatchObject({ code: 'COMPACTED' })
   })
 
-  test('revision 0 still means "latest" in a hash request after a compaction at revision 0', async () => {
+  test('compacting at revision 0 does not affect later requests for the latest hash', async () => {
     const loop = new Loop()
     applyPut(loop.machine, 'k1', 'before')
     await loop.apply({ type: 'compact', request: { revision: 0 } })
@@ -265,7 +265,7 @@ describe('cooperative scheduling', () => {
       },
     )
 
-    test('historical events are read in batches but delivered atomically', async () => {
+    test('a watcher that is catching up receives all events of the delete in one response', async () => {
       const loop = filled()
       await loop.apply(everything)
       applyPut(loop.machine, 'z', 'later')
@@ -343,7 +343,7 @@ describe('cooperative scheduling', () => {
     })
   })
 
-  test('an unread result expires if it keeps too much compacted data in memory', async () => {
+  test('a slow read fails if it keeps too much compacted data in memory', async () => {
     const loop = new Loop()
     for (let at = 0; at < 9; at++) applyPut(loop.machine, `k${at}`, 'v'.repeat(300_000))
     const slow = (await loop.until(loop.cooperative.range(ALL))) as RangeReading

@@ -51,7 +51,7 @@ describe('counters for single requests', () => {
     })
   })
 
-  test('does not count a put that is rejected before any read', () => {
+  test('does not count a put that is rejected because its lease does not exist', () => {
     expect(counterDeltas(() => applyPut(machine, 'a', '', { lease: 7n }))).toEqual({})
   })
 
@@ -82,7 +82,7 @@ describe('counters for single requests', () => {
     })
   })
 
-  test('counts the changes removed by a compaction', () => {
+  test('counts the key versions removed by a compaction', () => {
     applyPut(machine, 'a', '2')
     applyDelete(machine, 'a')
     applyPut(machine, 'b')
@@ -93,7 +93,7 @@ describe('counters for single requests', () => {
     expect(counterDeltas(() => applyCompact(machine, machine.revision))).toEqual({})
   })
 
-  test('counts each removed change once when a compaction runs in several steps', () => {
+  test('incremental compaction counts each removed key version exactly once', () => {
     machine = kvStateMachine({ sweepAtOnce: 0, sweepPerCommand: 1 })
     for (let at = 0; at < 5; at++) applyPut(machine, 'a')
     applyCompact(machine, machine.revision)
@@ -120,7 +120,7 @@ describe('counters for transactions', () => {
     })
   })
 
-  test('counts one range read per comparison, stopping at the first failure', () => {
+  test('counts each evaluated comparison as a range read', () => {
     const success = [op.put('a')]
     const put = { puts: 1, putBytes: 1 }
     expect(counterDeltas(() => applyTxn(machine, { compare: [exists], success }))).toEqual({
@@ -137,7 +137,7 @@ describe('counters for transactions', () => {
     })
   })
 
-  test("counts a transaction's validation and execution phases as two transactions", () => {
+  test('counts the validation and execution phases of a transaction separately', () => {
     const ignoring = op.put('a', '', { ignoreValue: true })
     expect(counterDeltas(() => applyTxn(machine, { success: [ignoring] }))).toEqual({
       puts: 1,
@@ -160,7 +160,7 @@ describe('counters for transactions', () => {
     })
   })
 
-  test('counts a read-only transaction as one storage transaction', () => {
+  test('a read-only transaction increments the transaction counter at most once', () => {
     const request = txn({ compare: [exists], success: [op.range('a')] })
     expect(counterDeltas(() => machine.readTxn(request))).toEqual({ ranges: 2, txns: 1 })
     expect(counterDeltas(() => machine.readTxn(txn({ compare: [exists] })))).toEqual({ ranges: 1 })
@@ -171,7 +171,7 @@ describe('snapshots', () => {
   test.each([
     ['snapshots', () => machine.snapshot()],
     ['history exports', () => machine.contents().changes()],
-  ])('openSnapshots is non-zero only while data is being read (case: %s)', async (_, open) => {
+  ])('openSnapshots counts %s while they are being read', async (_, open) => {
     applyPut(machine, 'b')
     const chunks: AsyncIterable<unknown> = open()
     expect(machine.counts.openSnapshots).toBe(0)

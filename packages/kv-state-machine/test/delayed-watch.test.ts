@@ -48,7 +48,7 @@ test('a progress notification waits only for events that occurred before it was 
   expect(seen).toEqual(['events 43', 'bookmark 43', 'events 44'])
 })
 
-test('a delayed progress notification does not report a revision from before a watcher was created', async () => {
+test('a progress notification never reports a revision from before a watcher was created', async () => {
   const { stream, seen, change, ask, completeRead } = await watched()
   await change('k0')
   ask()
@@ -60,7 +60,7 @@ test('a delayed progress notification does not report a revision from before a w
 })
 
 test.each(['pause', 'close'] as const)(
-  'stream.%s() drops a pending progress notification, so that the client does not skip events',
+  'stream.%s() cancels a pending progress notification',
   async (end) => {
     const { stream, change, completeRead } = await watched()
     const listener = vi.fn()

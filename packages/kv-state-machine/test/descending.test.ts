@@ -8,7 +8,7 @@ import { applyDelete, applyPut, pairs, read } from './requests.ts'
 const KEYS = 5_000
 const keyAt = (at: number): string => `k${10_000 + at}${'.'.repeat(60)}`
 
-test('a descending range matches the reversed ascending range at any revision', () => {
+test('a descending read returns the same keys as an ascending read, in reverse order', () => {
   const machine = kvStateMachine()
   const place = fc.nat(KEYS)
   for (let at = 0; at < KEYS; at++) applyPut(machine, keyAt((at * 7) % KEYS), `${at}`)

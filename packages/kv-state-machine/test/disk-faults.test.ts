@@ -69,7 +69,7 @@ describe('disk faults', () => {
     expect(await machine.disk!.check()).toBe(faults[0])
   })
 
-  test('an invariant violation stops the node before the file is written', async () => {
+  test('data that violates an invariant is never written to disk', async () => {
     const { files, faults, machine, fill } = await filled()
     const names = await files.names()
     fill()
@@ -80,7 +80,7 @@ describe('disk faults', () => {
     expect(await files.names()).toEqual(names)
   })
 
-  test('a read error fails the request, releases its files and is reported until the disk recovers', async () => {
+  test('a read error fails the request, but the store works again once the disk recovers', async () => {
     const { files, faults, machine, cooperative, shrink } = await filled()
     files.delay = () => Promise.reject(EIO)
     await expect(cooperative.range(range('a', 'z'))).rejects.toThrow(EIO)
@@ -127,7 +127,7 @@ describe('disk faults', () => {
   })
 
   test.each(['OLD', 'GONE'])(
-    'corruption in the obsolete record "%s" does not block compaction, snapshot transfer or garbage collection',
+    'corruption in a compacted record is not fatal (record: %s)',
     async (what) => {
       const { files, faults, machine, cooperative, corrupt } = await filled()
       corrupt(what)
@@ -149,7 +149,7 @@ describe('disk faults', () => {
     },
   )
 
-  test('garbage collection reports a corrupt current value as a fatal fault', async () => {
+  test('garbage collection reports a fatal error if a live record is corrupt', async () => {
     const { faults, cooperative, corrupt, shrink } = await filled()
     corrupt('NEW')
     await expect(shrink()).rejects.toThrow('is corrupted')

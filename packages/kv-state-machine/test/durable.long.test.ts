@@ -195,7 +195,7 @@ describe('durable store', () => {
     expect(readNow).not.toHaveBeenCalled()
   })
 
-  test('gets within a transaction read from disk concurrently', async () => {
+  test('a transaction reads multiple keys from disk concurrently', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     for (let at = 0; at < 300; at++) applyPut(machine, `k${at}`, `v${at}`)
@@ -242,7 +242,7 @@ describe('durable store', () => {
     expect(again.hashKv(250)).toEqual(released.hashKv(250))
   })
 
-  test('an open reader prevents deletion of only the files that it needs', async () => {
+  test('an open snapshot does not prevent newer files from being deleted', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     const overwrite = async (index: number): Promise<void> => {

@@ -26,7 +26,7 @@ test('HashKV matches etcd 3.4 before and after compaction', () => {
   expect(machine.hashKv(0)).toMatchObject({ hash: 1_037_888_127, compactRevision: 7 })
 })
 
-test('HashKV excludes versions that survived compaction but were later overwritten, as in etcd', () => {
+test('HashKV ignores pre-compaction values that have since been overwritten, as in etcd', () => {
   const machine = kvStateMachine()
   applyPut(machine, 'a', '1')
   applyPut(machine, 'b', '2')

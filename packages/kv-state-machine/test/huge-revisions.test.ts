@@ -5,7 +5,7 @@ import { metaAt, open, signal } from './on-disk.ts'
 import { apply, applyCompact, applyPut, bytes, read } from './requests.ts'
 import written from './wrapped-revisions.json' with { type: 'json' }
 
-test('garbage collection never creates a segment that spans 2^31 revisions', async () => {
+test('garbage collection does not merge records that are 2^31 or more revisions apart', async () => {
   const machine = await open(memoryStateFiles())
   for (const key of 'abcde') {
     applyPut(machine, key)
@@ -19,7 +19,7 @@ test('garbage collection never creates a segment that spans 2^31 revisions', asy
 })
 
 test.each(Object.entries(written))(
-  'opens a store written by version 0.1 with %s',
+  'repairs overflowed revisions in files written by version 0.1 (case: %s)',
   async (_, state) => {
     const files = memoryStateFiles()
     for (const [name, base64] of Object.entries(state.files))

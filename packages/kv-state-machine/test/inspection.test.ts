@@ -30,7 +30,7 @@ test('usage() reports current data and history separately, and excludes compacte
   expect(await usageOf(machine, '/')).toEqual(['/a/ 2 2+0', '/a 1 1+0'])
 })
 
-test('usage() lists the largest entries under a prefix, unaffected by concurrent writes', async () => {
+test('usage() is not affected by concurrent writes', async () => {
   const machine = kvStateMachine()
   for (let i = 0; i < 9_000; i++) applyPut(machine, `k${i}`, i === 17 ? VALUE : '')
   const usage = inspect(machine).usage(bytes(''), 1, WANTED)
@@ -38,7 +38,7 @@ test('usage() lists the largest entries under a prefix, unaffected by concurrent
   expect(await usage).toMatchObject({ total: { keys: 9_000 }, children: [{ key: bytes('k17') }] })
 })
 
-test("versions() lists a key's puts and deletes back to the compacted revision", () => {
+test("versions() lists a key's history, excluding compacted versions", () => {
   const machine = kvStateMachine({ sweepAtOnce: 1 })
   for (const key of ['a', 'a', 'b']) applyPut(machine, key)
   applyDelete(machine, 'a')

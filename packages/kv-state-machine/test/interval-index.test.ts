@@ -42,7 +42,7 @@ test('the interval tree matches a linear search under random inserts and removal
   )
 })
 
-test('RoundRobin preserves its rotation when members are added and removed', () => {
+test('RoundRobin keeps its position when items are added or removed', () => {
   const circle = new RoundRobin<string>()
   expect(circle.next()).toBeUndefined()
   for (const member of ['a', 'b', 'c']) circle.add(member)

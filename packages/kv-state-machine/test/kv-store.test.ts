@@ -66,7 +66,7 @@ async function take(watch: AsyncIterator<KvEvent>, count: number): Promise<strin
 }
 
 describe('reads and writes', () => {
-  test('strings and bytes round-trip, and results are copies', async () => {
+  test('keys and values can be written and read as strings or bytes', async () => {
     const { kv } = await startCluster()
     expect(await kv.put('ä', '\uFEFF🚣')).toEqual({ revision: 2 })
     const pair = await kv.get(Uint8Array.of(0xc3, 0xa4))
@@ -139,14 +139,17 @@ describe('reads and writes', () => {
     [{ modRevision: 4 }, '='],
     [{ value: 'd' }, '!= <'],
     [{ version: 2 }, '!= >'],
-  ])('comparison %o is true only for operators %s', async (target, expected) => {
-    const { kv } = await startCluster()
-    for (const value of 'abc') await kv.put('k', value)
-    const holding: string[] = []
-    for (const is of ['=', '!=', '<', '>'] as const)
-      if ((await kv.txn({ compare: [{ key: 'k', is, ...target }] })).succeeded) holding.push(is)
-    expect(holding.join(' ')).toBe(expected)
-  })
+  ])(
+    'the transaction condition %o is true only with the operators %s',
+    async (target, expected) => {
+      const { kv } = await startCluster()
+      for (const value of 'abc') await kv.put('k', value)
+      const holding: string[] = []
+      for (const is of ['=', '!=', '<', '>'] as const)
+        if ((await kv.txn({ compare: [{ key: 'k', is, ...target }] })).succeeded) holding.push(is)
+      expect(holding.join(' ')).toBe(expected)
+    },
+  )
 
   const success = [{ put: 'k', value: '' }]
   test.each([
@@ -177,7 +180,7 @@ describe('reads and writes', () => {
     },
   )
 
-  test('a key-value pair keeps all of its fields when spread or serialized', async () => {
+  test('a key-value pair works with object spread and JSON.stringify', async () => {
     const { kv } = await startCluster()
     await kv.put('k', Uint8Array.of(255))
     const pair = await kv.get('k')
@@ -189,7 +192,7 @@ describe('reads and writes', () => {
     })
   })
 
-  test("the store does not use the state machine's blocking apply()", async () => {
+  test('KvStore never applies commands through the blocking API', async () => {
     const { kv, stateMachine } = await startCluster()
     const blockingApply = vi.spyOn(stateMachine, 'apply')
     await kv.delete({ prefix: '' })
@@ -209,7 +212,7 @@ describe('reads and writes', () => {
 })
 
 describe('leases', () => {
-  test('a lease stays alive while it is renewed, and can still expire after a leader change', async () => {
+  test('a lease expires once renewals stop, even after a leader change', async () => {
     const { kv, leader } = await startCluster()
     const lease = await kv.leases.grant(1)
     await kv.put('k', '', { lease })
@@ -246,7 +249,7 @@ test.each([
   [undefined, 3],
   [false, -1],
 ] as const)(
-  'with autoCompaction %s, the compacted revision after six minutes is %i',
+  'history is compacted after five minutes unless disabled (autoCompaction: %s, compacted revision: %i)',
   async (autoCompaction, revision) => {
     const { kv, stateMachine } = await startCluster({ autoCompaction })
     for (const value of 'ab') await kv.put('k', value)
@@ -258,7 +261,7 @@ test.each([
 )
 
 describe('watches', () => {
-  test('a watch starts at the next revision and continues across a snapshot install', async () => {
+  test('a watch misses no events when its member catches up from a snapshot', async () => {
     const { kv, id, node, leader, isolate, network } = await startCluster()
     await kv.put('a0', '')
     const watch = kv.watch({ prefix: 'a' })
@@ -285,7 +288,7 @@ describe('watches', () => {
     await expect(take(stalled, 20)).rejects.toMatchObject({ code: 'COMPACTED' })
   })
 
-  test('a pending next() settles when the iterator returns, the signal aborts or the store closes', async () => {
+  test('closing a watch resolves a pending next() call', async () => {
     const { kv, stateMachine } = await startCluster()
     const abort = new AbortController()
     const watches = [kv.watch('k'), kv.watch('k', { signal: abort.signal }), kv.watch('k')]

@@ -145,7 +145,7 @@ describe('lease revocation', () => {
     expect(machine.hashKv(0)).toEqual(byHand.hashKv(0))
   })
 
-  test('a lease without keys is revoked without a new revision', () => {
+  test('revoking a lease that has no keys does not increment the revision', () => {
     const machine = kvStateMachine()
     grant(machine, 1n)
     expect(revoke(machine, 1n)).toEqual({ type: 'lease-revoke', revoked: true, revision: 1 })
@@ -179,7 +179,7 @@ describe('lease revocation', () => {
 })
 
 describe('renewals and checkpoints', () => {
-  test('renewal returns each TTL (0 for a missing lease) without advancing the revision', () => {
+  test('renewing leases returns their TTLs, or 0 for an unknown lease', () => {
     const machine = leased()
     const { revision } = machine
     expect(renew(machine, 2n, 9n, 1n)).toEqual({
@@ -191,7 +191,7 @@ describe('renewals and checkpoints', () => {
     expect(machine.lease(1n)?.renewal).toBe(4)
   })
 
-  test('a lease checkpoint can only reduce the remaining TTL, and a renewal resets the TTL', () => {
+  test('a lease checkpoint never increases the remaining TTL', () => {
     const machine = leased()
     checkpoint(machine, [1n, 1, 40], [9n, 1, 5])
     expect(machine.lease(1n)).toEqual({ id: 1n, ttl: 60, remainingTtl: 40, renewal: 1 })
@@ -271,7 +271,7 @@ describe('snapshots', () => {
     expect(keysOf(copy, 2n)).toEqual(['c'])
   })
 
-  test('leases can span several snapshot blocks', async () => {
+  test('a snapshot can hold thousands of leases', async () => {
     const machine = kvStateMachine()
     for (let id = 1n; id <= 5_000n; id++) grant(machine, id)
     const copy = kvStateMachine()

@@ -56,13 +56,13 @@ test('a batch of revisions from the source cluster is applied exactly once', () 
   expect(pairs(read(machine, 'a', 'z'))).toEqual(['b=2'])
 })
 
-test('replication stops if a revision from the source cluster changes nothing on the target', () => {
+test('replication stops if the source cluster deletes a key that the target does not have', () => {
   const machine = following()
   expect(succeeds(machine, replay({ revisions: [[deletion('a')], [op.put('b')]] }))).toBe(false)
   expect(machine.revision).toBe(1)
 })
 
-test('a revision split across log entries is applied atomically, even with a snapshot in between', async () => {
+test('a revision that is split across several log entries is applied atomically', async () => {
   const machine = following()
   const puts = Array.from({ length: 3_000 }, (_, i) => op.put(`k${i}`, '\u00ef\u00bb\u00bf\0'))
   const entries = replay({ revisions: [puts] }, 10_000)
@@ -81,7 +81,7 @@ test('a revision split across log entries is applied atomically, even with a sna
   expect(restored.hash()).toBe(machine.hash())
 })
 
-test('cutover requires the current epoch and revision, and stops replication from the source', () => {
+test('cutover is rejected unless the epoch and revision match', () => {
   const machine = following()
   expect(succeeds(machine, enter('switched', 0))).toBe(false)
   expect(succeeds(machine, enter('switched', 1, 2))).toBe(false)
@@ -94,7 +94,7 @@ test('cutover requires the current epoch and revision, and stops replication fro
   expect(succeeds(machine, replay({ revisions: [[op.put('a')]] }))).toBe(false)
 })
 
-test('imported leases cannot expire until they are renewed locally or the migration finishes', () => {
+test('leases copied from the source cluster do not expire during a migration', () => {
   const machine = following()
   const granted = [1n, 2n, 3n].map((id) => ({ id, ttl: 5 }))
   succeeds(
@@ -118,7 +118,7 @@ test('imported leases cannot expire until they are renewed locally or the migrat
   ])
 })
 
-test('a cluster copied from a running source does not expire leases until the first write', async () => {
+test('a copied cluster does not expire leases until it receives its first write', async () => {
   const source = kvStateMachine()
   apply(source, { type: 'lease-grant', request: { id: 1n, ttl: 5 } })
   const contents = source.cooperative({ schedule: queueMicrotask, now: () => 0 }).contents()

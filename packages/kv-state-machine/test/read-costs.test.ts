@@ -66,7 +66,7 @@ describe('read amplification', () => {
     expect(files.readBytes).toBeLessThan(HISTORY_BYTES)
   })
 
-  test('a paginated historical read computes count without a full scan', async () => {
+  test('a read at a past revision counts the matching keys without a full scan', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
     const page = await cooperative.range(range('k', 'l', { limit: 10, revision: KEYS - 9 }))
     expect(visits.mock.calls.length).toBeLessThan(KEYS / 5)
@@ -87,7 +87,7 @@ describe('read amplification', () => {
     },
   )
 
-  test('a keys-only read selects whole index pages without visiting each key', async () => {
+  test('a keys-only read does not decode every index entry up front', async () => {
     const visits = vi.spyOn(Page.prototype, 'ref')
     const list = await cooperative.range(range('k', 'l', { keysOnly: true }))
     expect(visits.mock.calls.length).toBeLessThan(KEYS / 10)
@@ -95,7 +95,7 @@ describe('read amplification', () => {
     expect(list).toHaveProperty('kvs.length', KEYS)
   })
 
-  test('a watcher on a low-traffic prefix reads only its own events', async () => {
+  test('replaying history for a small key range does not read other keys from disk', async () => {
     using stream = machine.watchStream(loop)
     const { events } = watch(stream, watchRequest('k300', 'k301', { startRevision: 1 }))
     await until(() => stream.bookmark !== null)
@@ -103,7 +103,7 @@ describe('read amplification', () => {
     expect(files.readBytes).toBeLessThan(10 * 230)
   })
 
-  test('watchers with different start revisions share history scans', async () => {
+  test('watchers that are catching up share disk reads', async () => {
     using stream = machine.watchStream(loop)
     const counts = Array.from({ length: 30 }, () => 0)
     for (const at of counts.keys())
@@ -130,7 +130,7 @@ describe('read amplification', () => {
     expect(await fetched(result)).toHaveProperty('results.2.prevKvs.length', 1_000)
   })
 
-  test('reading prevKv for a watcher does not block commands', async () => {
+  test("writes are not blocked while a watcher's prevKv is read from disk", async () => {
     using stream = machine.watchStream(loop)
     const { events } = watch(stream, watchRequest('k', 'l', { prevKv: true }))
     let answer = (): void => {}

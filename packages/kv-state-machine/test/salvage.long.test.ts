@@ -79,7 +79,7 @@ const flipIn =
     text(content).includes(value) ? flipped(content, text(content).indexOf(value)) : content
 const before = [putOf('a', 'OLD'), putOf('a', 'NEW'), putOf('b', 'OTHER')]
 
-test('after corruption of any one data file, every key is either recovered or reported as lost', async () => {
+test('when a data file is corrupt, every key is either recovered or reported as lost', async () => {
   const history = fc.record({
     before: fc.array(command, { minLength: 60, maxLength: 200 }),
     after: fc.array(command, { maxLength: 8 }),
@@ -125,7 +125,7 @@ test.each<[string, History, Corruption, { lost: string[]; left: string[]; compac
   ],
   ['a current value', { before }, flipIn('NEW'), { lost: ['a'], left: ['b=OTHER'], compacted: -1 }],
   [
-    'a value that the log overwrites',
+    'a value that is overwritten during log replay',
     { before, after: [putOf('a', 'LAST')] },
     flipIn('NEW'),
     { lost: [], left: ['a=LAST', 'b=OTHER'], compacted: 5 },
@@ -148,17 +148,20 @@ test.each<[string, History, Corruption, { lost: string[]; left: string[]; compac
     (name, content) => (name.startsWith('index') ? null : content),
     { lost: [], left: ['a=NEW', 'b=OTHER'], compacted: -1 },
   ],
-])('minimizes data loss after corruption of %s', async (_, history, how, wanted) => {
-  const { restored, lost, damage } = await salvage(history, how)
-  expect({
-    lost,
-    left: pairs(read(restored, '\0', '\0')),
-    compacted: restored.compactRevision,
-  }).toEqual(wanted)
-  expect(damage[0]).toMatch(/^(?:segments|index)-\d+ /)
-})
+])(
+  'recovers as much data as possible when the corruption affects %s',
+  async (_, history, how, wanted) => {
+    const { restored, lost, damage } = await salvage(history, how)
+    expect({
+      lost,
+      left: pairs(read(restored, '\0', '\0')),
+      compacted: restored.compactRevision,
+    }).toEqual(wanted)
+    expect(damage[0]).toMatch(/^(?:segments|index)-\d+ /)
+  },
+)
 
-test('recovery warns if a replayed transaction compares an unrecoverable value', async () => {
+test("recovery warns if a transaction's condition depends on a lost value", async () => {
   const request = txn({
     compare: [compare('a', 'equal', { type: 'value', value: bytes('NEW') })],
     success: [op.put('c')],
@@ -167,7 +170,7 @@ test('recovery warns if a replayed transaction compares an unrecoverable value',
   expect(damage[1]).toContain('a transaction after revision 4 compares a corrupt key')
 })
 
-test('with a lost checkpoint and a corrupt segment, every key is either recovered or reported as lost', async () => {
+test('recovers keys from the index when the checkpoint file is lost', async () => {
   const commands = fc.array(command, { minLength: 60, maxLength: 200 })
   const property = fc.asyncProperty(commands, fc.nat(), fc.nat(), async (all, file, byte) => {
     const found = await salvage({ before: all }, (name, content, names) => {
@@ -189,7 +192,7 @@ test('with a lost checkpoint and a corrupt segment, every key is either recovere
   await fc.assert(property, { seed: 1, numRuns: 25 })
 })
 
-test('reports a store as unrecoverable, not empty, if both checkpoint and index are corrupt', async () => {
+test('recovery returns null if both the checkpoint and the index are corrupt', async () => {
   const found = await salvage({ before }, (name, content) =>
     name.startsWith('segments') ? content : flipped(content, -1),
   )

@@ -61,7 +61,7 @@ test('a large store serves correct historical reads across compactions and snaps
   }
 })
 
-test('historical lookups on a hot key take logarithmic time', () => {
+test('reading an old version of a frequently updated key takes logarithmic time', () => {
   const machine = kvStateMachine()
   for (let at = 0; at < 20_000; at++) applyPut(machine, 'hot', `${at}`)
   using steps = vi.spyOn(Segment.prototype, 'jump')
@@ -85,7 +85,7 @@ test('compaction frees memory', () => {
   expect(machine.size).toBeLessThan(full / 4)
 })
 
-test('deleted and compacted keys take no memory', () => {
+test('compaction frees the memory used by deleted keys', () => {
   const machine = kvStateMachine()
   const empty = machine.sizeInUse
   for (let at = 0; at < 5_000; at++) applyPut(machine, name(at))

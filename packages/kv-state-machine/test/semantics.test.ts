@@ -39,7 +39,7 @@ describe('revisions', () => {
     expect(machine.revision).toBe(2)
   })
 
-  test('a put increments the version and keeps the create revision, even if the value is unchanged', () => {
+  test("a put increments the key's version even if the value is unchanged", () => {
     const machine = filled('a', 'a', 'a')
     expect(read(machine, 'a').kvs).toMatchObject([
       { createRevision: 2, modRevision: 4, version: 3, lease: 0n },
@@ -55,7 +55,7 @@ describe('revisions', () => {
     ])
   })
 
-  test('a delete without matching keys succeeds and creates no revision', () => {
+  test('a delete that matches no keys does not increment the revision', () => {
     const machine = filled('a')
     const nothing = { type: 'delete-range', deleted: 0, prevKvs: [], revision: 2 }
     expect(applyDelete(machine, 'b', 'z', { prevKv: true })).toEqual(nothing)
@@ -63,7 +63,7 @@ describe('revisions', () => {
     expect(machine.revision).toBe(2)
   })
 
-  test('a delete creates one revision for all its keys and returns them in key order', () => {
+  test('deleting several keys increments the revision only once', () => {
     const machine = filled('c', 'a', 'b')
     const result = applyDelete(machine, 'a', 'c', { prevKv: true })
     expect(result).toMatchObject({ deleted: 2, revision: 5 })
@@ -75,7 +75,7 @@ describe('revisions', () => {
     expect(machine.keyCount).toBe(1)
   })
 
-  test('a failed request creates no revision', () => {
+  test('a failed request does not increment the revision', () => {
     const machine = filled('a')
     applyPut(machine, 'x', '', { ignoreValue: true })
     applyPut(machine, 'x', '', { lease: 5n })
@@ -122,7 +122,7 @@ describe('range', () => {
     expect(keys(read(machine, 'a', 'z', { limit: -1 }))).toBe('a b c')
   })
 
-  test('count excludes deleted keys and later revisions', () => {
+  test('count includes only the keys that exist at the requested revision', () => {
     const machine = filled('a', 'b', 'c')
     applyDelete(machine, 'b')
     expect(read(machine, 'a', 'z', { limit: 1 }).count).toBe(2)
@@ -190,7 +190,7 @@ describe('range', () => {
     expect(keys(read(machine, 'a', 'z', { sortOrder: 'descend', limit: 2 }))).toBe('c b')
   })
 
-  test('a request with a sort target but no sort order sorts only the first `limit + 1` keys', () => {
+  test('if sortTarget is set without sortOrder, only the first `limit + 1` keys are sorted', () => {
     const machine = filled('c', 'b', 'a')
     expect(keys(read(machine, 'a', 'z', { sortTarget: 'create' }))).toBe('c b a')
     expect(keys(read(machine, 'a', 'z', { sortTarget: 'create', limit: 1 }))).toBe('b')
@@ -216,7 +216,7 @@ describe('range', () => {
 })
 
 describe('put', () => {
-  test('prevKv is the previous pair, or null', () => {
+  test('prevKv returns the previous key-value pair, or null for a new key', () => {
     const machine = kvStateMachine()
     expect(applyPut(machine, 'a', '1', { prevKv: true })).toMatchObject({ prevKv: null })
     const result = applyPut(machine, 'a', '2', { prevKv: true })
@@ -255,7 +255,7 @@ describe('transactions', () => {
     return result.type === 'txn' && result.succeeded
   }
 
-  test('all comparisons must be true, and an empty comparison list counts as true', () => {
+  test('a transaction takes the success branch only if all comparisons are true', () => {
     const machine = filled('a')
     const yes = compare('a', 'equal', { type: 'version', value: 1 })
     const no = compare('a', 'equal', { type: 'version', value: 2 })
@@ -287,7 +287,7 @@ describe('transactions', () => {
     expect(branch(machine, 'a', 'less', { type: 'lease', value: 2n ** 62n })).toBe(true)
   })
 
-  test('a missing key fails all value comparisons, and its numeric fields compare as 0', () => {
+  test('comparisons treat a missing key as having version 0 and no value', () => {
     const machine = kvStateMachine()
     for (const operator of ['equal', 'not-equal', 'greater', 'less'] as const) {
       expect(branch(machine, 'a', operator, { type: 'value', value: bytes('') })).toBe(false)
@@ -300,7 +300,7 @@ describe('transactions', () => {
     expect(branch(machine, 'a', 'not-equal', { type: 'lease', value: 3n })).toBe(true)
   })
 
-  test('a range comparison must hold for every key, and an empty range acts as a missing key', () => {
+  test('a comparison on a key range must be true for every key in the range', () => {
     const machine = filled('a', 'b', 'b')
     const version = (value: number) => ({ type: 'version', value }) as const
     expect(branch(machine, 'a', 'greater', version(0), 'z')).toBe(true)
@@ -327,7 +327,7 @@ describe('transactions', () => {
     expect(machine.revision).toBe(2)
   })
 
-  test('each operation sees earlier writes in the transaction and reports its own revision', () => {
+  test('each operation in a transaction sees the writes of earlier operations', () => {
     const machine = filled('a', 'b')
     const result = applyTxn(machine, {
       success: [
@@ -358,7 +358,7 @@ describe('transactions', () => {
     })
   })
 
-  test('nested comparisons are evaluated against the state before the whole transaction', () => {
+  test("comparisons in a nested transaction do not see the outer transaction's writes", () => {
     const machine = kvStateMachine()
     const missing = compare('a', 'equal', { type: 'version', value: 0 })
     applyTxn(machine, {
@@ -370,7 +370,7 @@ describe('transactions', () => {
     expect(pairs(read(machine, 'a', 'z'))).toEqual(['a=first', 'b=yes'])
   })
 
-  test('operations are validated in order before any write is applied', () => {
+  test('a transaction writes nothing if any of its operations is invalid', () => {
     const machine = filled('a', 'b', 'c')
     applyCompact(machine, 3)
     const before = machine.hash()
@@ -394,7 +394,7 @@ describe('transactions', () => {
     expect(applyTxn(machine, { success: [op.put('a')], failure })).toMatchObject({ revision: 2 })
   })
 
-  test('a negative revision inside a transaction fails with COMPACTED after a compaction, as in etcd', () => {
+  test('after a compaction, a transaction cannot read at a negative revision, as in etcd', () => {
     const machine = filled('a', 'b')
     const request = { success: [op.range('a', '', { revision: -1 })] }
     expect(applyTxn(machine, request)).toMatchObject({ results: [{ count: 1 }] })
@@ -417,7 +417,7 @@ describe('transactions', () => {
 })
 
 describe('compaction', () => {
-  test('Compact(0) succeeds once on a fresh store, whose compacted revision is -1', () => {
+  test('a new store can be compacted at revision 0, but only once', () => {
     const machine = kvStateMachine()
     expect(machine.compactRevision).toBe(-1)
     expect(applyCompact(machine, -1)).toEqual(COMPACTED)
@@ -472,7 +472,7 @@ describe('compaction', () => {
     expect(read(machine, 'a').kvs).toMatchObject([{ version: 1, createRevision: 4 }])
   })
 
-  test('compaction creates no revision', () => {
+  test('compaction does not increment the revision', () => {
     const machine = filled('a', 'b')
     applyCompact(machine, 3)
     expect(machine.revision).toBe(3)

@@ -70,7 +70,7 @@ function shifted<Request>(request: Request, base: number): Request {
   return Object.fromEntries(fields) as Request
 }
 
-test('a store with a slow disk and very large revisions matches the reference model, and never blocks on a read', async () => {
+test('a store on a slow disk behaves like the reference model', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 120, size: 'max' }),
     setting,

@@ -71,7 +71,7 @@ describe('snapshots', () => {
     expect(await collect(snapshot)).toEqual(before)
   })
 
-  test('after a restore, the next compaction removes tombstones that the previous compaction kept', async () => {
+  test('a restored store compacts tombstones in the same way as the original store', async () => {
     const original = kvStateMachine()
     applyPut(original, 'a')
     applyDelete(original, 'a')

@@ -60,7 +60,7 @@ describe('the change log', () => {
     expect(changes(store, 5, 99)).toEqual([])
   })
 
-  test('keeps a tombstone written at the compacted revision until the next compaction', () => {
+  test('compaction keeps a tombstone whose revision equals the compacted revision', () => {
     const store = new Store(PACE)
     put(store, 'a')
     del(store, 'a', '')
@@ -72,7 +72,7 @@ describe('the change log', () => {
     expect(changes(store, 0, 99)).toEqual(['4/0 put b', '5/0 put b'])
   })
 
-  test('removes a tombstone older than the compacted revision, even if the key was recreated', () => {
+  test('compaction removes an old tombstone even if the key was recreated', () => {
     const store = new Store(PACE)
     put(store, 'a')
     del(store, 'a', '')

@@ -36,7 +36,7 @@ describe('snapshot transfer', () => {
     expect(throttle).toHaveBeenCalledTimes(client.mock.calls.length)
   })
 
-  test('closing a snapshot transfer waits for the prefetch of the next segment', async () => {
+  test('closing a snapshot transfer waits for its pending disk read', async () => {
     const files = memoryStateFiles()
     await (await filled(files)).machine[Symbol.asyncDispose]()
     const machine = await open(files)
@@ -81,7 +81,7 @@ test('garbage collection is throttled while clients are active', async () => {
   expect(throttle).toHaveBeenCalled()
 })
 
-test('checkpoint cost grows with the segment count, even if the index size is constant', async () => {
+test('persist() reports a larger checkpoint size as the history grows', async () => {
   const { machine, cost } = await filled()
   for (let round = 0; round < 9; round++) fill(machine)
   expect((await machine.persist(metaAt(2), { signal })) / cost).toBeGreaterThan(9)

@@ -80,7 +80,7 @@ describe('replicated tokens', () => {
     expect(kept()).toEqual(['ann'])
   })
 
-  test('tokens proposed at a stale auth revision are rejected', () => {
+  test('a request to store tokens is rejected if its auth revision is outdated', () => {
     const { revision } = machine.auth
     asRoot({ type: 'user-change-password', user: 'ann', passwordHash: 'y' })
     expect(keep([tokenOf('ann')], { revision })).toBe('AUTH_REVISION_OLD')
@@ -98,7 +98,7 @@ describe('replicated tokens', () => {
     expect(codeOf(answer)).toBe('PERMISSION_DENIED')
   })
 
-  test('the tokens closest to expiry are evicted deterministically when there are too many', async () => {
+  test('all members evict the same tokens when the token limit is exceeded', async () => {
     const other = await restored(machine)
     const many = Array.from({ length: 10_001 }, (_, i) => ({
       digest: `${i}`,
@@ -116,8 +116,8 @@ describe('replicated tokens', () => {
   })
 })
 
-describe('a snapshot', () => {
-  test('a snapshot includes tokens, and they do not appear in the member list', async () => {
+describe('tokens in snapshots', () => {
+  test('restoring a snapshot restores its tokens', async () => {
     const copy = await restored(await restored(machine))
     expect(kept(copy)).toEqual(['ann', 'bob'])
     expect(copy.auth.keptToken('of ann')).toEqual(tokenOf('ann'))

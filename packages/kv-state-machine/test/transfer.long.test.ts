@@ -52,7 +52,7 @@ async function filled(): Promise<DurableKvStateMachine> {
   return machine
 }
 
-test('an incremental snapshot removes deleted keys from a lagging member, even after the deletes were compacted', async () => {
+test('an incremental snapshot propagates deletes that the leader has already compacted', async () => {
   const disk = memoryStateDisk()
   const [leader, away] = [await filled(), await open(disk.open())]
   const whole = await transfer(leader, away)
@@ -77,7 +77,7 @@ test('a truncated transfer is rejected and leaves no files behind', async () => 
 })
 
 test.each([undefined, Uint8Array.of(), Uint8Array.of(99)])(
-  "sends a full snapshot if the receiver's checkpoint description is missing or incompatible (description: %s)",
+  'sends a full snapshot if the receiver does not support incremental transfers (base: %s)',
   async (base) => {
     const [leader, other] = [await filled(), kvStateMachine()]
     await leader.persist(metaAt(1), { signal })
@@ -94,7 +94,7 @@ const step = fc.record({
   wait: fc.nat(40),
 })
 
-test('members converge despite replication lag, garbage collection and differing sequence numbers', async () => {
+test('members have identical state after random writes, compactions and snapshot transfers', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 25, size: 'max' }),
     async (steps) => {

@@ -47,7 +47,7 @@ const step = fc.oneof(
 )
 
 describe('B+tree index', () => {
-  test('bulk-loads pages and updates them without copying', () => {
+  test('pages added by a bulk load are updated in place', () => {
     const version = (ref: number): Newest => ({ ref, createRevision: 2, version: 1, lease: 0n })
     const keys = Array.from({ length: 600 }, (_, at) => `${at}/${'x'.repeat(1_500)}`)
     const [original, loaded] = [new Tree(), new Tree()]
@@ -62,7 +62,7 @@ describe('B+tree index', () => {
     expect([...walkPages(loaded.root)].every((page) => pages.has(page))).toBe(true)
   })
 
-  test('matches a sorted map under random writes, which do not affect earlier views', () => {
+  test('the index behaves like a sorted map under random writes', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 800, size: 'max' }), (steps) => {
         const tree = new Tree()

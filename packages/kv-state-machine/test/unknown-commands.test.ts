@@ -27,13 +27,13 @@ describe('stopAtUnknownCommand', () => {
   test.each([
     ['is empty', new Uint8Array(0)],
     ['is truncated', put.slice(0, -1)],
-    ['has two envelopes', ownCommand(ownCommand(put))],
+    ['has a duplicate header', ownCommand(ownCommand(put))],
     ['grants an invalid lease', Uint8Array.of(1, 5, ...new Uint8Array(16))],
-  ])('still skips a malformed command that %s', (_, data) => {
+  ])('skips a malformed command that %s', (_, data) => {
     expect(apply(data)).toEqual(skipped)
   })
 
-  test('does not throw on an unknown command reassembled from migration chunks', () => {
+  test('does not stop the node if a chunked migration command cannot be decoded', () => {
     const revisions = [[{ type: 'put', request: { key, value: new Uint8Array(200) } } as const]]
     const replay = { type: 'replay', granted: [], after: 1, revisions, ended: [] } as const
     const [first, ...rest] = encodeMigrationCommand(replay, 100)

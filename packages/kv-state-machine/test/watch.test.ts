@@ -57,7 +57,7 @@ describe('watch events', () => {
     expect(late.batches).toEqual(all.batches)
   })
 
-  test('events are delivered one stream at a time, regardless of watcher creation order', () => {
+  test('events are grouped by stream when they are delivered', () => {
     const machine = kvStateMachine()
     const [x, y] = [opened(machine).stream, opened(machine).stream]
     const order: string[] = []
@@ -134,7 +134,7 @@ describe('start revision', () => {
     expect([received.watcher.bookmark, stream.bookmark]).toEqual([7, 7])
   })
 
-  test('a watch that starts in compacted history is cancelled and receives the compacted revision', () => {
+  test('a watch is cancelled if its start revision has been compacted', () => {
     const machine = filled()
     applyCompact(machine, 4)
     const { stream, turns } = opened(machine)
@@ -147,7 +147,7 @@ describe('start revision', () => {
   })
 
   // Regression test for etcd issues #18089 and #19179.
-  test('a watch can start at the compacted revision, even if that revision deleted a key', () => {
+  test("a watch that starts at the compacted revision receives that revision's delete event", () => {
     for (const options of [{}, { sweepAtOnce: 0, sweepPerCommand: 1 }]) {
       const machine = filled(options)
       applyPut(machine, 'b', '2')
@@ -164,7 +164,7 @@ describe('start revision', () => {
 })
 
 describe('a paused stream', () => {
-  test('replays missed events from history on resume', () => {
+  test('a resumed stream receives the events that it missed', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const a = watch(stream, watchRequest('a'))
@@ -184,7 +184,7 @@ describe('a paused stream', () => {
     expect(a.events).toEqual(['6 a=3', '7 a=4', '8 a=5'])
   })
 
-  test('if one watcher pauses the stream, the other watchers receive their events after it resumes', () => {
+  test("no events are lost when a watcher's callback pauses the stream", () => {
     const machine = kvStateMachine()
     const { stream, turns } = opened(machine)
     const first = watch(stream, watchRequest('\0', '\0'), () => stream.pause())
@@ -196,7 +196,7 @@ describe('a paused stream', () => {
     expect(second.batches).toEqual(first.batches)
   })
 
-  test('cancels only watchers whose missed events are compacted', () => {
+  test('compaction cancels a paused watcher only if the watcher missed events', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const a = watch(stream, watchRequest('a'))
@@ -214,7 +214,7 @@ describe('a paused stream', () => {
 })
 
 describe('history replay', () => {
-  test('serves watchers round-robin in bounded batches', () => {
+  test('watchers that are catching up are served in round-robin order', () => {
     const machine = kvStateMachine({ replayPerTurn: 10 })
     for (let at = 0; at < 100; at++) applyPut(machine, at % 2 === 0 ? 'a' : 'b', `${at}`)
     const { stream, turns } = opened(machine)
@@ -235,7 +235,7 @@ describe('history replay', () => {
     expect(stream.bookmark).toBe(101)
   })
 
-  test('limits batches to 1000 revisions and roughly the configured size', () => {
+  test('a batch of historical events is limited to 1000 revisions and about replayBatchBytes', () => {
     const machine = kvStateMachine({ replayPerTurn: 100_000, replayBatchBytes: 100_000 })
     for (let at = 0; at < 1_500; at++) applyPut(machine, 'a')
     for (let at = 0; at < 5; at++) applyPut(machine, 'a', 'v'.repeat(60_000))
@@ -303,7 +303,7 @@ describe('snapshot restore', () => {
     expect(stream.bookmark).toBe(7)
   })
 
-  test('a watcher is cancelled if the revision it needs is compacted in the restored snapshot', async () => {
+  test('restoring a snapshot cancels watchers that need compacted revisions', async () => {
     const ahead = filled()
     applyCompact(ahead, 4)
     const machine = kvStateMachine()
