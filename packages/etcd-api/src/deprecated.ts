@@ -1,7 +1,7 @@
 /**
- * Deprecated exports. The client types are declared here instead of aliasing those in
- * `@coracle/etcd-client`. That package's interfaces have more members, which would break existing
- * implementations.
+ * Deprecated exports. The client types are not aliases of the `@coracle/etcd-client` types, because
+ * those have additional required members. Aliasing them would break user code that implements these
+ * interfaces.
  */
 import type * as current from '@coracle/etcd-client'
 import type { Bytes, Comparison, Keys } from '@coracle/etcd-client'

@@ -55,8 +55,8 @@ function encodeSnapshotInfo({
 }
 
 /**
- * Streams the current state in the legacy format (see {@link decodeSnapshotInfo}). While computing
- * the size, it periodically awaits the `turn` callback to yield to the event loop.
+ * Streams a snapshot of the current state in the legacy format (see {@link decodeSnapshotInfo}).
+ * `turn` must yield to the event loop. It is called repeatedly while the snapshot size is computed.
  */
 export async function* earlierSnapshotPieces(
   stateMachine: KvStateMachine,

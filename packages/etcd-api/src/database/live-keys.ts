@@ -1,12 +1,16 @@
 import type { KvChange } from '@coracle/kv-state-machine'
 
-/** Latin-1 decodes binary keys without collisions. */
+/**
+ * Keys are arbitrary bytes. Unlike UTF-8, Latin-1 maps every byte sequence to a distinct string.
+ */
 const latin1 = new TextDecoder('latin1')
 
 /**
- * Counts the existing keys in an ordered stream of changes. This normally takes constant memory,
- * because new keys are easy to recognize: a key appears at most once up to the compaction revision,
- * and a key created later has version 1. Only an interrupted compaction requires a set of keys.
+ * Counts the keys that exist after a sequence of changes, usually without storing the keys.
+ *
+ * Up to the compacted revision, each key appears only once, so every put counts as a key. After
+ * that revision, a put with version 1 adds a key and a delete removes one. If a compaction was
+ * interrupted, keys can appear repeatedly in the compacted history, and are tracked in a set.
  *
  * @internal
  */

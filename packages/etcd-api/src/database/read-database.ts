@@ -53,7 +53,7 @@ export async function readEtcdDatabase(file: EtcdDatabaseFile): Promise<KvConten
       const leases = await all(readEntries(buckets, 'lease'), ([, value], at) =>
         decodeLease(value, at + 1),
       )
-      // Sort again, because the file orders lease ids as unsigned numbers, but they are signed.
+      // Sort the leases by signed id. In the file, they are sorted as unsigned numbers.
       return leases.sort((a, b) => (a.id < b.id ? -1 : 1))
     },
     changes: () => changesIn(keys),
@@ -67,7 +67,10 @@ export async function appliedIndexOf(file: EtcdDatabaseFile): Promise<number> {
   return index === undefined ? 0 : decodeNumber(index)
 }
 
-/** Reads and checks the whole file. Rejects as {@link readEtcdDatabase} does. */
+/**
+ * Verifies an entire database file and returns its status. Fails with the same errors as
+ * {@link readEtcdDatabase}.
+ */
 export async function describeEtcdDatabase(file: EtcdDatabaseFile): Promise<EtcdDatabaseStatus> {
   checkObject('file', file)
   await checkBolt(file.source, file)
@@ -116,7 +119,10 @@ function requireBucket(buckets: Buckets, name: BucketName): BoltBucket {
   return bucket
 }
 
-/** Yields nothing for a missing bucket, because older etcd versions lack some buckets. */
+/**
+ * Iterates over a bucket's entries. A missing bucket is treated as empty, because older etcd
+ * versions do not create all buckets.
+ */
 async function* readEntries(buckets: Buckets, name: string): AsyncGenerator<Entry> {
   const bucket = buckets.get(name)
   if (bucket === undefined) return
@@ -149,7 +155,8 @@ async function* changesIn(keys: BoltBucket): AsyncGenerator<readonly KvChange[]>
   for await (const entries of keys.entries()) {
     const changes: KvChange[] = []
     for (const { key, value } of entries)
-      // `etcdutl snapshot restore --bump-revision` leaves an empty value at the new revision.
+      // Skip empty values. `etcdutl snapshot restore --bump-revision` writes one as a marker for
+      // the new revision.
       if (value !== null && value.length > 0) changes.push(decodeChange(key, value))
     yield changes
   }

@@ -104,15 +104,17 @@ export function encodeAlarm(alarm: Alarm): Uint8Array {
   return codecOf('etcdserverpb.AlarmMember').encode(alarmTo(alarm))
 }
 
-/** Returns an empty array for an unknown alarm type. */
+/**
+ * Decodes an alarm into a one-element array. Returns an empty array if the alarm type is unknown.
+ */
 export function decodeAlarm(key: Uint8Array): readonly Alarm[] {
   const alarm = alarmFrom(codecOf('etcdserverpb.AlarmMember').decode(key))
   return alarm === null ? [] : [alarm]
 }
 
 /**
- * Up to etcd 3.5, `--prefix ''` stored a permission with an empty start key. Converts such a
- * permission to the current form.
+ * Replaces an empty start key with a zero byte. etcd 3.5 and earlier stored an empty key for
+ * permissions granted with `--prefix ''`.
  */
 function withKey(permission: wire.Permission): wire.Permission {
   return permission.key.length > 0 ? permission : { ...permission, key: Uint8Array.of(0) }

@@ -11,7 +11,10 @@ export type BucketName =
   | 'members_removed'
   | 'meta'
 
-/** A revision key: 17 bytes, followed by `t` for a tombstone. */
+/**
+ * A decoded key from etcd's `key` bucket. On disk, it is a 17-byte revision, followed by the letter
+ * `t` for a tombstone.
+ */
 export interface ChangeKey {
   readonly main: number
   readonly sub: number

@@ -23,9 +23,11 @@ export interface SnapshotSource {
 }
 
 /**
- * Streams a snapshot in 32 KiB chunks, followed by its checksum. Each chunk reports the remaining
- * bytes, so a first pass computes the size. Both passes read the same copy-on-write view. Awaits
- * `turn` periodically to yield to the event loop.
+ * Streams a snapshot in 32 KiB chunks, followed by its checksum.
+ *
+ * Each chunk reports how many bytes remain, so the data is read twice: once to compute the size and
+ * once to send it. Concurrent writes do not affect either pass. `turn` is called periodically and
+ * must yield to the event loop.
  */
 export async function* etcdSnapshotPieces(
   source: SnapshotSource,

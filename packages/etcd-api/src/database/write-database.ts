@@ -19,8 +19,8 @@ export interface EtcdDatabase {
 }
 
 /**
- * Computes the file size up front, because the first page refers to the last page. Awaits `turn`
- * after each batch to yield to the event loop.
+ * Prepares an etcd database file for streaming. The file size is computed first, because bbolt's
+ * first page contains a pointer to the last page. Yields to the event loop after each batch.
  */
 export async function etcdDatabase(
   contents: KvContents,
@@ -112,9 +112,9 @@ const BUCKETS: readonly BucketName[] = [
 ]
 
 /**
- * Builds the small buckets. The member list is omitted, because a restore recreates it. The cluster
- * version is omitted, because it would prevent an older etcd from starting; etcd sets it at
- * startup.
+ * Builds all buckets other than keys and leases. Two things are deliberately left out:
+ * - The member list, which a restore recreates anyway.
+ * - The cluster version, which would stop an older etcd from starting. etcd sets it at startup.
  */
 function smallBuckets(
   contents: KvContents,
@@ -160,7 +160,10 @@ function sorted(entries: readonly Entry[]): readonly Entry[] {
   return entries.toSorted(([a], [b]) => Buffer.compare(a, b))
 }
 
-/** Ids sort as unsigned on disk, so negative ids come last. */
+/**
+ * Reorders leases to match etcd's file format. Ids are compared as unsigned numbers there, so
+ * negative ids come last.
+ */
 function inFileOrder(leases: readonly Lease[]): readonly Lease[] {
   const firstPositive = leases.findIndex(({ id }) => id >= 0n)
   return firstPositive <= 0

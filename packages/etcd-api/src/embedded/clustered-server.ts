@@ -28,8 +28,8 @@ const REPUBLISH_MS = 100
 export interface StartedMember extends AsyncDisposable {
   readonly node: RaftNode<KvResult>
   /**
-   * Starts a graceful shutdown, during which the node keeps serving requests. Disposing the member
-   * waits for the returned promise. Never rejects.
+   * Starts a graceful shutdown. The node keeps serving requests until the member is disposed, and
+   * disposal waits for this step to finish. Never rejects.
    *
    * @internal
    */
@@ -41,8 +41,8 @@ export interface StartedMember extends AsyncDisposable {
 export interface ClusteredServerOptions<Started extends StartedMember>
   extends EmbeddedOptions, Pick<EtcdServerOptions, 'autoCompaction'> {
   /**
-   * Starts the member with the given components:
-   * `(parts) => startMember({ ...parts, address, … })`.
+   * A function that starts the Raft member. It must pass the given options on to `startMember`, as
+   * in `(parts) => startMember({ ...parts, address, … })`.
    */
   readonly cluster: (
     parts: Pick<StartOptions<KvResult>, 'stateMachine' | 'trace' | 'copyCommands'>,
@@ -59,21 +59,22 @@ export interface ClusteredServerOptions<Started extends StartedMember>
     /** The name shown in the member list. Default: the member id. */
     readonly name: string | undefined
     /**
-     * If false, startup does not wait until a quorum has committed this member's name to the member
-     * list.
+     * Whether startup waits for this member's name to be committed to the member list, which
+     * requires a quorum.
      */
     readonly waitForMajority: boolean
   }
 }
 
 /**
- * A server in a multi-process cluster. It has no `reset` or `advanceTime` method, because these
- * would release locks held by other processes.
+ * A server that belongs to a multi-process cluster. The test helpers `reset` and `advanceTime` are
+ * not available, because they would release locks held by other processes.
  */
 export interface ClusteredServer<Started extends StartedMember>
   extends RunningEtcdServer, Pick<Controls, 'client' | 'connect'> {
   /**
-   * The member returned by `cluster`, which provides `leave` and `stopped`. Closed with the server.
+   * The cluster member created by the `cluster` option. Use it to access `leave` and `stopped`.
+   * Closing the server also closes the member.
    */
   readonly member: Started
 }
@@ -105,8 +106,8 @@ export async function startClusteredServer<Started extends StartedMember>(
   let published: Promise<void> | undefined
   const stop = async (): Promise<void> => {
     await using _ = started
-    // Start the member's shutdown first, so that its leader-only work stops and it is not elected
-    // while it drains requests.
+    // Tell the member to begin shutting down before draining requests. This stops its leader-only
+    // tasks, and prevents it from being elected during the drain.
     await Promise.all([started.retire?.(), server?.close().finally(() => clients.end())])
   }
   const close = (): Promise<void> => (stopped ??= stop().then(() => published))
@@ -147,22 +148,25 @@ export async function startClusteredServer<Started extends StartedMember>(
   }
 }
 
-/** Retries so that a leader change does not fail startup. Publishing is idempotent. */
+/**
+ * Adds the member's name and URLs to the member list. The update is idempotent, so it is retried if
+ * a leader change interrupts it.
+ */
 async function publishUntilKnown(member: Member, name: string): Promise<void> {
   try {
     await publish(member, name)
   } catch (error) {
     const code = error instanceof RaftError ? error.code : null
     if (code !== 'OUTCOME_UNKNOWN' && code !== 'PROPOSAL_DROPPED') throw error
-    // Rejects if quorum is lost.
+    // Wait for a leader before retrying. Without a quorum, this read throws and ends the retries.
     await member.node.read()
     await publishUntilKnown(member, name)
   }
 }
 
 /**
- * Retries until publishing succeeds or the node stops. Fatal errors are reported through
- * `node.stopped`.
+ * Adds the member's name and URLs to the member list, retrying until it succeeds or the node stops.
+ * Errors are ignored here, because fatal ones are reported through `node.stopped`.
  */
 async function publishEventually(
   member: Member,

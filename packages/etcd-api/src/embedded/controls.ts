@@ -25,10 +25,11 @@ export interface Controls {
    */
   reset(): Promise<void>
   /**
-   * Advances the clock for leases and in-process clients by `ms` milliseconds, simulating a client
-   * pause. A lease expires once the clock has been advanced by its TTL since its last renewal. The
-   * promise resolves after such leases are revoked. A lease that an in-process client keeps alive
-   * survives if `ms` is at most half its TTL.
+   * Advances the clock by `ms` milliseconds for leases and in-process clients, as if the clients
+   * had been paused. Resolves after expired leases have been revoked.
+   *
+   * A lease expires when the total time skipped since its last renewal reaches its TTL. To let an
+   * in-process client keep a lease alive, advance by at most half the TTL at a time.
    */
   advanceTime(ms: number): Promise<void>
 }

@@ -29,8 +29,8 @@ export interface GroupSlot {
 type GroupOptions = EmbeddedOptions & { readonly environment: Environment }
 
 /**
- * Gives an election timeout of 0.2 to 0.4 s. Process pauses affect all members equally, so they do
- * not trigger elections.
+ * The Raft tick interval, which gives an election timeout of 0.2 to 0.4 s. Such a short timeout is
+ * safe because all members share one process, so a pause stops all of their timers too.
  */
 const TICK_MS = 20
 const SETTLE_TICKS = 100 * ELECTION_TICKS

@@ -56,7 +56,7 @@ export function checkEmbedded(options: EmbeddedOptions): void {
   for (const address of listen) checkString('an address of listen', address)
 }
 
-/** Resolves without waiting for a leader. */
+/** Starts a Raft node and its etcd server. Does not wait for a leader to be elected. */
 export async function startMember(parts: NodeParts, options: ServerParts): Promise<Member> {
   const { environment = systemEnvironment() } = options
   const metrics = etcdMetrics(options)

@@ -34,9 +34,10 @@ export interface ClusterMember {
 }
 
 /**
- * An in-process cluster. `stop`, `restart`, `partition` and `heal` wait until leadership is stable:
- * the majority, if there is one, has a leader, and the other members report no leader. `client`
- * fails over between members.
+ * A cluster whose members all run in this process. Its `client` fails over between members.
+ *
+ * `stop`, `restart`, `partition` and `heal` resolve once the cluster has settled. At that point,
+ * members that can form a quorum agree on a leader, and all other members report no leader.
  */
 export interface EmbeddedCluster extends Controls, AsyncDisposable {
   readonly members: readonly ClusterMember[]

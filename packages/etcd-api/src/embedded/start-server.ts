@@ -35,12 +35,16 @@ export interface EmbeddedServer extends RunningEtcdServer, Controls {}
 
 /** A fixed URL keeps the member and cluster ids stable across restarts. */
 const PEER_URL = 'http://localhost:2380'
-/** A short tick is safe with a single voter, which elects itself in 0.1 to 0.2 s. */
+/**
+ * The Raft tick interval. With only one member there are no spurious elections, so it can be short.
+ * The member becomes leader within 0.1 to 0.2 s.
+ */
 const TICK_MS = 10
 
 /**
- * Starts a cluster member inside a service replica, and resolves once it has caught up. Keys are
- * held in memory; the log and snapshots go to the member's storage.
+ * Starts a cluster member inside the application's process, and resolves once it has caught up with
+ * the leader. Keys are held in memory, and the Raft log and snapshots are written to the member's
+ * storage.
  *
  * @deprecated Use `startEmbedded` from `@coracle/embedded`, which stores keys on disk.
  */
@@ -48,9 +52,9 @@ export function startServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
 ): Promise<ClusteredServer<Started>>
 /**
- * Starts a single-member cluster and resolves when it has a leader. `server.client` calls it
- * directly; other etcd clients connect to `listen`. Rejects with a TypeError or RangeError that names a
- * wrong option.
+ * Starts a single-member cluster and resolves when it is ready. Use `server.client` to call it
+ * in-process, or set `listen` to accept network clients. Rejects with a TypeError or RangeError if
+ * an option is invalid.
  *
  * @example
  * await using server = await startServer()
@@ -103,8 +107,9 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
 }
 
 /**
- * Option names that users often pass by mistake. They are rejected, because ignoring them would
- * leave the server without persistence or a listener.
+ * Maps commonly mistaken option names to the correct alternative. They are rejected rather than
+ * ignored: a user who passes `dataDir`, for example, would otherwise assume that the data is
+ * persisted.
  */
 const MISTAKEN = {
   dataDir: 'storage, or startEmbedded of @coracle/embedded',

@@ -15,7 +15,7 @@ export function countBytes(encoded: Encoded): number {
   return length
 }
 
-/** Concatenates the parts. */
+/** Concatenates a message's chunks into a single buffer. */
 export function joined(encoded: Encoded): Uint8Array {
   if (encoded instanceof Uint8Array) return encoded
   const whole = new Uint8Array(countBytes(encoded))

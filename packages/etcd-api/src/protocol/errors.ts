@@ -72,8 +72,8 @@ export interface FailureContext {
 }
 
 /**
- * Maps a proposal failure to an etcd error. Unknown outcomes are reported as timeouts, which etcd
- * clients treat as possibly applied.
+ * Converts a Raft proposal error to an etcd error. If the write may still be applied, the result is
+ * a timeout error, because etcd clients treat a timeout as an unknown outcome.
  */
 export function proposalError(error: unknown, context: FailureContext): EtcdError {
   if (error instanceof EtcdError) return error
@@ -83,8 +83,9 @@ export function proposalError(error: unknown, context: FailureContext): EtcdErro
   if (code === 'OUTCOME_UNKNOWN' || code === 'UNAVAILABLE') return timeoutError(context)
   if (code === 'STOPPED') return etcd.stopped
   if (code !== 'PROPOSAL_DROPPED' && code !== 'NOT_LEADER') return unexpected(error)
-  // The write was not applied: there was no leader, the entry was overwritten, or the leader is
-  // overloaded. Do not return the "leader changed" error, which etcd clients expect only for reads.
+  // The proposal was dropped because there was no leader, the leader changed, or the leader is
+  // overloaded. Report overload as "too many requests" and the other cases as timeouts. etcd's
+  // "leader changed" error is not used, because clients expect it only for reads.
   return context.hasLeader && !context.leaderChanged ? etcd.tooManyRequests : timeoutError(context)
 }
 
@@ -111,7 +112,10 @@ export function isTemporary({ code }: EtcdError): boolean {
   return code === Code.UNAVAILABLE || code === Code.RESOURCE_EXHAUSTED || code === Code.CANCELLED
 }
 
-/** Converts an error to UNAVAILABLE, the only status on which clients reopen a stream. */
+/**
+ * Changes an error's status to UNAVAILABLE. Clients reopen a failed stream only if it has this
+ * status.
+ */
 export function retryable(error: unknown): EtcdError {
   const known = unexpected(error)
   return known.code === Code.UNAVAILABLE ? known : refusal(Code.UNAVAILABLE, known.message)

@@ -15,7 +15,7 @@ export function memberId(peerUrls: readonly string[], clusterToken: string): Etc
   return firstEightBytes([...peerUrls].sort().join('') + clusterToken)
 }
 
-/** The id of a cluster with these initial members. */
+/** Derives the cluster id from the ids of the initial members. */
 export function clusterId(members: readonly EtcdId[]): EtcdId {
   checkArray('members', members)
   for (const id of members) checkId('a member id', id)
@@ -25,7 +25,10 @@ export function clusterId(members: readonly EtcdId[]): EtcdId {
   return firstEightBytes(new Uint8Array(bytes.buffer))
 }
 
-/** The member's node id in Raft: lower-case hexadecimal without padding, as etcd prints ids. */
+/**
+ * Converts a member id to a Raft node id. The node id is the unpadded lower-case hexadecimal form
+ * that etcd prints.
+ */
 export function nodeIdOf(id: EtcdId): NodeId {
   checkId('a member id', id)
   if (id <= 0n || id > MAX) throw new RangeError(`a member id is in (0, 2^64), not ${id}`)
@@ -40,7 +43,10 @@ export function memberIdOf(node: NodeId): EtcdId {
   return BigInt(`0x${node}`)
 }
 
-/** Requires a bigint, because numbers cannot represent most ids exactly. */
+/**
+ * Throws a TypeError unless the id is a bigint. A JavaScript number cannot represent most 64-bit
+ * ids exactly.
+ */
 export function checkId(name: string, id: EtcdId): void {
   if (typeof id !== 'bigint') throw wrongType(name, 'a bigint', id)
 }

@@ -1,6 +1,6 @@
 /**
- * A hand-written protobuf encoder for `mvccpb.KeyValue` as an element of a repeated field. Responses
- * may contain millions of pairs, and the codec would create an object for each.
+ * A specialized protobuf encoder for lists of `mvccpb.KeyValue`. A response can contain millions of
+ * key-value pairs, and the generic codec would allocate an object for each one.
  */
 import type { KeyValue, Pairs, WatchEvent } from '@coracle/kv-state-machine'
 

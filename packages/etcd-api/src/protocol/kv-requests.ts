@@ -1,8 +1,6 @@
 /**
- * Converts requests from the wire format to the state machine's types.
- *
- * Requests that only the wire format can express, such as an operation without a type or an unknown
- * sort order, are rejected here with etcd's errors.
+ * Converts protobuf requests to the state machine's request types. Values that have no equivalent
+ * in those types, such as an unknown sort order, are rejected with the same errors as in etcd.
  */
 import { toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
@@ -69,9 +67,9 @@ export function deleteRangeRequest(request: wire.DeleteRangeRequest): kv.DeleteR
 }
 
 /**
- * Validates and converts a transaction, checking for duplicate keys last. Each list is limited to
- * `maxOps` entries. For a nested transaction, the limit is reduced by the length of the parent's
- * longest list.
+ * Validates and converts a transaction. `compare`, `success` and `failure` may each have up to
+ * `maxOps` entries, and nested transactions share this limit with their parent. Duplicate keys are
+ * checked last.
  */
 export function txnRequest(request: wire.TxnRequest, maxOps: number): kv.TxnRequest {
   const converted = toTxn(request, maxOps)
@@ -122,11 +120,11 @@ function toOperation(operation: wire.RequestOp, maxOps: number): kv.Operation {
 const OPERATORS: readonly kv.CompareOperator[] = ['equal', 'greater', 'less', 'not-equal']
 
 /**
- * Follows etcd, which accepts unknown operators and targets. A comparison with an unknown operator
- * succeeds, unless it tests the value of a missing key. With an unknown target, both sides count as
- * equal.
+ * Converts a transaction comparison. Unknown enum values are handled as in etcd:
+ * - With an unknown operator, the comparison is true, unless it tests the value of a missing key.
+ * - With an unknown target, the two sides are treated as equal.
  *
- * Comparisons that are always true are dropped. Comparisons that are always false are replaced with
+ * A comparison that is always true is omitted. One that is always false is replaced with
  * `version < 0`.
  */
 function toCompares(compare: wire.Compare): kv.Compare[] {
@@ -141,8 +139,8 @@ function toCompares(compare: wire.Compare): kv.Compare[] {
 }
 
 /**
- * Reads the oneof field that matches the comparison target. Defaults to zero or empty if another
- * field is set.
+ * Returns the value to compare against. If the client set the wrong field for the target, such as
+ * `value` for a VERSION comparison, the result is zero or empty.
  */
 function toCompareTarget(compare: wire.Compare): kv.CompareTarget | null {
   const { VERSION, CREATE, MOD, VALUE, LEASE } = wire.Compare_CompareTarget

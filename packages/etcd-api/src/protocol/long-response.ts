@@ -66,7 +66,8 @@ export class LongResponse {
 }
 
 /**
- * Yields batches of pairs. A yielded promise is a pending disk read, which the caller must await.
+ * Iterates over key-value pairs in batches. When a batch must be read from disk, a promise is
+ * yielded first, and the caller must await it before continuing.
  */
 export function* fetchedPairs(pairs: Pairs): Generator<Iterable<KeyValue> | Promise<void>> {
   if (!isPlanned(pairs)) return yield pairs
@@ -77,7 +78,10 @@ export function* fetchedPairs(pairs: Pairs): Generator<Iterable<KeyValue> | Prom
   }
 }
 
-/** Returns the `LongResponse` in a transaction result and its field name, or null. */
+/**
+ * If a transaction operation has a large, lazily encoded response, returns its field name and the
+ * response. Otherwise returns null.
+ */
 export function findLongPart(
   response: Init<ResponseOp>,
 ): [name: keyof ResponseOp, part: LongResponse] | null {

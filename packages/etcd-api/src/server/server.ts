@@ -32,15 +32,17 @@ import { type EtcdServices, type MemberServices, memberServices } from '../servi
 
 export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
   /**
-   * Listen addresses: `host:port` (port 0 picks a free port) or `unix://path`. A socket file must
-   * not already exist, and is removed on shutdown. If `tls` is set, it applies to `host:port`,
-   * `https://` and `unixs://`, but not `http://`. `http://` and `https://` can share a port,
-   * because TLS is detected per connection.
+   * The addresses to listen on, as `host:port` or `unix://path`. Port 0 picks a free port. A Unix
+   * socket file must not already exist, and is removed on shutdown.
+   *
+   * If `tls` is set, it is used for `host:port`, `https://` and `unixs://` addresses, but not for
+   * `http://` addresses. The same port can be listed with both `http://` and `https://`, because
+   * TLS is detected per connection.
    */
   readonly listen: readonly string[]
   /**
-   * Certificate, key and other TLS options; `requestCert` and `ca` for client certificates. Default:
-   * no TLS.
+   * TLS options, such as the certificate and key. Set `requestCert` and `ca` to verify client
+   * certificates. Default: no TLS.
    */
   readonly tls?: TlsOptions
   /**
@@ -49,16 +51,25 @@ export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
    * accept all.
    */
   readonly admit?: (socket: Socket) => boolean
-  /** Called after a TLS handshake; throws to reject the client. Default: accept all. */
+  /**
+   * Called after each TLS handshake. Throw an error to reject the client. By default, all clients
+   * are accepted.
+   */
   readonly checkClient?: (socket: TLSSocket) => void
   /**
-   * Called for each rejected connection: the handshake failed, or `checkClient` threw. `shown` is the
-   * client's certificate, if there was one.
+   * Called when a connection is rejected because the TLS handshake failed or `checkClient` threw.
+   * The last argument is the certificate that the client presented, if any.
    */
   readonly onRefused?: (error: Error, socket: Socket, shown?: X509Certificate) => void
-  /** Additional addresses for health checks and metrics only, for up to 50 connections. Default: none. */
+  /**
+   * Additional addresses that serve only health checks and metrics. They accept up to 50
+   * connections. Default: none.
+   */
   readonly listenMetrics?: readonly string[]
-  /** Addresses for HTTP only; `listen` then serves gRPC only. Default: `listen` serves both. */
+  /**
+   * Separate addresses for HTTP requests. If set, the `listen` addresses serve only gRPC. By
+   * default, they serve both.
+   */
   readonly listenHttp?: readonly string[]
   /** Whether to serve the JSON gateway under `/v3/`. Default true. */
   readonly jsonGateway?: boolean
@@ -89,15 +100,18 @@ export interface EtcdServerOptions extends EtcdServicesOptions, AccessOptions {
 
 export interface EtcdServer
   extends AsyncDisposable, Pick<EtcdServices, 'answerForwarded' | 'raiseAlarm'> {
-  /** The bound addresses for `listen`. Unix socket paths are unchanged. */
+  /** The actual `listen` addresses, with port 0 replaced by the assigned port. */
   readonly addresses: readonly string[]
   /** A client in the same process. */
   readonly client: EtcdClient
-  /** The bound addresses for `listenHttp`. */
+  /** The actual `listenHttp` addresses, with port 0 replaced by the assigned port. */
   readonly httpAddresses: readonly string[]
-  /** The bound addresses for `listenMetrics`. */
+  /** The actual `listenMetrics` addresses, with port 0 replaced by the assigned port. */
   readonly metricsAddresses: readonly string[]
-  /** Renews the certificates for new connections. Throws a TypeError without TLS. */
+  /**
+   * Replaces the TLS certificates used for new connections. Throws a TypeError if TLS is not
+   * enabled.
+   */
   setSecureContext(tls: TlsOptions): void
 }
 
@@ -130,7 +144,7 @@ export interface RunningEtcdServer extends EtcdServer {
 const METRICS_CONNECTIONS = 50
 const SHUTDOWN_TIMEOUT_MS = 5_000
 
-/** etcd's allowance for the gRPC overhead of a request, on top of its size limit. */
+/** Extra bytes allowed above the request size limit for gRPC overhead. etcd uses the same value. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024
 
 /**
@@ -195,8 +209,8 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<RunningEtcd
           listen,
           services: handlers,
           limits,
-          // Return etcd's timeout error instead of DEADLINE_EXCEEDED, which would make etcd's
-          // client retry the call, even if it is a write.
+          // When a deadline passes, return etcd's timeout error instead of DEADLINE_EXCEEDED.
+          // etcd's client retries on DEADLINE_EXCEEDED, which could apply a write twice.
           deadlineStatus: timeout,
           ...(listenHttp.length === 0 ? { onHttp1: http.serve, onHttp2: http.handle } : {}),
         }),

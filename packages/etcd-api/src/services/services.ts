@@ -45,20 +45,23 @@ import { watchService } from './watch/watch-service.ts'
 import type { WatchSession } from './watch/watch-session.ts'
 
 /**
- * The services of a node. Disposal fails pending requests with "etcdserver: server stopped". The node
- * and the state machine keep running.
+ * The etcd services for one Raft node. Disposing them fails pending requests with "etcdserver:
+ * server stopped", but does not stop the node or the state machine.
  */
 export interface EtcdServices extends AsyncDisposable {
   /**
-   * All methods of the schema by path (`/etcdserverpb.KV/Range`), in the order of the schema. Methods
-   * without an implementation return UNIMPLEMENTED.
+   * All RPC methods in schema order, keyed by gRPC path, such as `/etcdserverpb.KV/Range`. Methods
+   * that are not implemented return UNIMPLEMENTED.
    */
   readonly rpcs: ReadonlyMap<string, Rpc>
-  /** Non-gateway HTTP endpoints, keyed by path. */
+  /** Plain HTTP endpoints such as `/health` and `/metrics`, keyed by path. */
   readonly endpoints: ReadonlyMap<string, Endpoint>
   /** Counters for bytes sent and received. The transports update them. */
   readonly traffic: Traffic
-  /** Executes a call that a follower forwarded to this member as the leader. Never rejects. */
+  /**
+   * Executes a call that a follower forwarded to the leader. Errors are returned in the result, so
+   * the promise never rejects.
+   */
   answerForwarded(path: string, request: Uint8Array): Promise<ForwardedAnswer>
   /** Raises an alarm for a member without waiting for the result. */
   raiseAlarm(type: AlarmType, about: NodeId): void
@@ -66,7 +69,10 @@ export interface EtcdServices extends AsyncDisposable {
   endStreams(): void
 }
 
-/** Throws a TypeError or RangeError for an invalid option. */
+/**
+ * Creates the etcd services without a network server. Throws a TypeError or RangeError if an option
+ * is invalid.
+ */
 export function createEtcdServices(options: EtcdServicesOptions): EtcdServices & Closable {
   return memberServices(options)
 }
@@ -106,7 +112,10 @@ export function memberServices(options: EtcdServicesOptions): MemberServices {
   const compactor =
     autoCompaction === undefined ? null : autoCompactor(compactorOptions, autoCompaction)
   const rpcs = new Map<string, Rpc>()
-  /** Methods for internal calls, which are not counted in the metrics, as in etcd. */
+  /**
+   * The methods as called by the lock and election services. As in etcd, these internal calls are
+   * not counted in the gRPC metrics.
+   */
   const internal = new Map<string, Rpc>()
   const kv = kvCalls(internal)
   const queue = ownerQueue(context, kv)

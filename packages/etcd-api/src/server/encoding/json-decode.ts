@@ -1,9 +1,11 @@
 /**
- * Decodes JSON to messages by reflection on the schema (proto3's JSON mapping).
+ * Decodes JSON into protobuf messages, following the proto3 JSON mapping. The resulting objects are
+ * the same as those from the binary codec.
  *
- * Field names may be the schema's (`range_end`) or lowerCamel (`rangeEnd`). 64-bit integers may be
- * strings, bytes are base64, standard or URL-safe, with or without padding, and enums are names or
- * numbers. Null means absent. Unknown fields are ignored. The result equals that of the binary codec.
+ * - Field names may be snake_case (`range_end`) or camelCase (`rangeEnd`).
+ * - 64-bit integers may be numbers or strings, and enums may be names or numbers.
+ * - Bytes are standard or URL-safe base64, with optional padding.
+ * - Null values and unknown fields are ignored.
  */
 import {
   emptyMessage,
@@ -23,13 +25,13 @@ export type JsonDecoder<Message> = (json: unknown) => Message
 /** Maximum message nesting depth, the same as in the protobuf codec. */
 const MAX_DEPTH = 100
 
-/** The decoder for the message with this full name. */
+/** Creates a JSON decoder for a message type, given its fully qualified name. */
 export function jsonDecoder<Message extends object>(name: string): JsonDecoder<Message> {
   const plan = planFields(name)
   return (json) => decodeMessage(plan, json, 0) as Message
 }
 
-/** `depth` is the enclosing message's nesting depth. `json` is never null. */
+/** Decodes a non-null JSON value. `depth` is the nesting depth of the message that contains it. */
 type DecodeValue = (json: unknown, depth: number) => unknown
 
 interface FieldPlan {
@@ -50,7 +52,10 @@ interface Plan {
 /** Cache keyed by fully qualified message name. */
 const plans = new Map<string, Plan>()
 
-/** Created on first use, because message types can be recursive. */
+/**
+ * Returns the field decoders for a message type. They are built lazily, because message types can
+ * be recursive.
+ */
 function planFields(type: string): Plan {
   const known = plans.get(type)
   if (known !== undefined) return known
@@ -110,7 +115,7 @@ function chooseDecoder({ type }: FieldSchema): DecodeValue {
   return (json, depth) => decodeMessage(planFields(type), json, depth + 1)
 }
 
-/** The name without the package and the enclosing messages. */
+/** Returns the unqualified name of a type, such as `KeyValue` for `mvccpb.KeyValue`. */
 function shortName(type: string): string {
   return type.slice(type.lastIndexOf('.') + 1)
 }
@@ -130,7 +135,10 @@ function decodeBool(json: unknown): boolean {
   return json
 }
 
-/** A lone surrogate cannot be encoded as UTF-8, so it is replaced. */
+/**
+ * Decodes a string. Lone surrogates are replaced with U+FFFD, because they cannot be encoded as
+ * UTF-8.
+ */
 function decodeString(json: unknown): string {
   if (!isString(json)) throw new JsonError(`must be a string, not ${describe(json)}`)
   return /\p{Surrogate}/u.test(json) ? Buffer.from(json).toString() : json
@@ -142,7 +150,7 @@ function decodeInteger(json: unknown, min: bigint, end: bigint): Int64 {
 
 function integer(json: unknown, min: bigint, end: bigint): bigint {
   const digits = toDigits(json)
-  // Numbers with too many digits are rejected without conversion.
+  // Check the length first, to avoid converting a huge string to a BigInt.
   if (digits === null || digits.length > 20 || !/^-?(?:0|[1-9]\d*)$/.test(digits))
     throw new JsonError(`must be an integer, not ${describe(json)}`)
   const value = BigInt(digits)
@@ -152,7 +160,10 @@ function integer(json: unknown, min: bigint, end: bigint): bigint {
 
 const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/
 
-/** Line breaks are accepted, as in Go; the `base64` tool prints them. */
+/**
+ * Decodes base64. As in Go, line breaks are ignored, so output from the `base64` command can be
+ * used directly.
+ */
 function decodeBytes(json: unknown): Uint8Array {
   if (!isString(json)) throw new JsonError(`must be base64, not ${describe(json)}`)
   const text = /[\r\n]/.test(json) ? json.replaceAll(/[\r\n]/g, '') : json
@@ -163,7 +174,7 @@ function decodeBytes(json: unknown): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
-/** Unknown numbers are kept, as in the binary codec. */
+/** Creates a decoder for an enum. Like the binary codec, it accepts unknown numeric values. */
 function enumDecoder(name: string, values: EnumSchema): DecodeValue {
   return (json) => {
     if (typeof json !== 'string') return Number(integer(json, -(2n ** 31n), 2n ** 31n))

@@ -13,10 +13,10 @@ import {
   toUnsigned,
 } from '@coracle/etcd-protocol'
 
-/** Accepts the messages that the binary codec encodes and decodes. */
+/** Converts a message object to JSON. Takes the same objects as the binary codec. */
 export type JsonEncoder<Message> = (message: Message) => string
 
-/** The encoder for the message with this full name. */
+/** Creates a JSON encoder for a message type, given its fully qualified name. */
 export function jsonEncoder<Message extends object>(name: string): JsonEncoder<Message> {
   return (message) => encodeMessage(name, message)
 }
@@ -31,14 +31,20 @@ interface FieldPlan {
   readonly isRepeated: boolean
   readonly isOneofMember: boolean
   readonly encode: EncodeValue
-  /** The default value as JSON, for use in lists and oneofs. */
+  /**
+   * The field's default value as JSON. Defaults are normally omitted, but must be written inside
+   * lists and oneofs.
+   */
   readonly zero: string
 }
 
 /** Cache keyed by fully qualified message name. */
 const plans = new Map<string, readonly FieldPlan[]>()
 
-/** Created on first use, because message types can be recursive. */
+/**
+ * Returns the field encoders for a message type. They are built lazily, because message types can
+ * be recursive.
+ */
 function planFields(type: string): readonly FieldPlan[] {
   const known = plans.get(type)
   if (known !== undefined) return known

@@ -3,7 +3,10 @@
  * to parse.
  */
 
-/** For malformed JSON, or JSON that does not match the schema. The message is sent to the client. */
+/**
+ * Thrown when JSON is malformed or does not match the schema. The error message is sent to the
+ * client.
+ */
 export class JsonError extends Error {
   override readonly name = 'JsonError'
 }
@@ -18,8 +21,8 @@ export interface JsonLimits {
   /** Maximum nesting depth of objects and arrays. */
   readonly maxDepth: number
   /**
-   * Maximum number of objects, arrays and elements. The limit applies to each top-level value and
-   * to each input chunk.
+   * The maximum number of JSON values (objects, arrays and their elements) in one request. The same
+   * limit applies to all requests that arrive in one chunk of input.
    */
   readonly maxValues: number
 }
@@ -87,7 +90,7 @@ export class JsonSplitter {
     return complete
   }
 
-  /** Returns whether the character ends a value. */
+  /** Processes one character, and returns true if it completes a top-level JSON value. */
   #take(character: number): boolean {
     if (this.#isInString) {
       this.#isInString = this.#isEscaped || character !== QUOTE

@@ -28,7 +28,10 @@ export function parseJson(text: string, limits: JsonLimits): unknown {
   }
 }
 
-/** The digits of an integer, given as a number or a string; null for any other value. */
+/**
+ * Returns the decimal digits of an integer field, which JSON may represent as a number or a string.
+ * Returns null for other types.
+ */
 export function toDigits(value: unknown): string | null {
   if (typeof value === 'string') return value.startsWith(MARK) ? value.slice(1) : value
   if (typeof value !== 'number' || !Number.isSafeInteger(value)) return null
@@ -58,7 +61,10 @@ function markLongNumbers(text: string): string {
   return marked + text.slice(from)
 }
 
-/** Uses a loop, because a regular expression could overflow the stack on many escapes. */
+/**
+ * Returns the index just past a JSON string literal. A regular expression is not used, because it
+ * could overflow the stack on a string with many escapes.
+ */
 function endOfString(text: string, start: number): number {
   let at = start + 1
   while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1

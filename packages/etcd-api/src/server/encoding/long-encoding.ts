@@ -18,7 +18,10 @@ const RESPONSE_OP = 'etcdserverpb.ResponseOp'
 /** Protobuf's wire type for length-delimited fields. */
 const DELIMITED = 2
 
-/** Yields message chunks. A yielded promise is a pending disk read, which the caller must await. */
+/**
+ * A generator of message chunks. When it needs to read from disk it yields a promise instead, which
+ * the caller must await before continuing.
+ */
 export type Pieces<Piece> = Generator<Piece | Promise<void>>
 
 interface LongPart {
@@ -27,8 +30,8 @@ interface LongPart {
 }
 
 /**
- * Protobuf puts the length before a message, so the sizes of all pairs are computed before the first
- * one is encoded.
+ * Prepares a large response for streaming as protobuf. Messages are length-prefixed, so the total
+ * size must be computed before any data is sent.
  */
 export function* encodeProtobuf(response: LongResponse): Task<LongMessage> {
   const message = yield* encodeMessage(response)
@@ -44,15 +47,16 @@ export function* encodeProtobuf(response: LongResponse): Task<LongMessage> {
   const next = (): IteratorResult<Uint8Array> => {
     const step = peeked
     if (step === null) {
-      // The rejection can be ignored. If the data is not loaded when it is needed, a synchronous
-      // read runs and throws any error.
+      // Ignore errors from the prefetch. If the data is missing, it is read again synchronously,
+      // and that read throws the error.
       ready()?.catch(() => {})
       return next()
     }
     peeked = null
     return step
   }
-  // Only ranges are safe to retry, because other calls may have modified the store.
+  // If sending fails, only a Range request can safely be retried. Other requests may already have
+  // modified the store.
   const isRepeatable = response.parts.type === 'etcdserverpb.RangeResponse'
   return { byteLength: message.byteLength, isRepeatable, ready, pieces: () => ({ next }) }
 }
@@ -93,7 +97,10 @@ function* encodeElements(pairs: Pairs, tag: number): Task<LongPart> {
   return { byteLength, pieces: () => elementPieces(pairs, tag) }
 }
 
-/** Reuses the store's existing protobuf encoding. */
+/**
+ * Streams key-value pairs from the store. They are already stored as protobuf, so they do not need
+ * to be encoded again.
+ */
 function* storedElements(pairs: PlannedPairs, field: number): Pieces<Uint8Array> {
   for (const batch of pairs.batches()) {
     const fetching = batch.fetch()

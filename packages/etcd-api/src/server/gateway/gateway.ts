@@ -117,7 +117,7 @@ function drained({ exchange: { response } }: HttpCall): Promise<void> {
   })
 }
 
-/** Stops reading when the body exceeds the limit. */
+/** Reads the request body. Stops reading and rejects as soon as the body exceeds the size limit. */
 function readBody({ request, response }: Exchange, codec: JsonCodec): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Uint8Array[] = []

@@ -58,8 +58,9 @@ export function readMetadata({ headers }: HttpRequest, name: string): string | u
 }
 
 /**
- * Returns metadata that identifies the web console's user, so that request logs show the original
- * HTTP client.
+ * Builds call metadata with the address and certificate name of a web console user. The console
+ * calls the server in-process, so without this metadata the request logs could not identify the
+ * user.
  *
  * @internal
  */
@@ -109,7 +110,7 @@ export class HttpCall implements Call {
     else this.exchange.response.once('close', listener)
   }
 
-  /** Starts a response that is one message of unknown length. */
+  /** Sends the headers for a large response whose body will be written in chunks. */
   beginMessage(): void {
     this.#isWithinMessage = true
     this.exchange.response.writeHead(200, HEADERS)

@@ -4,7 +4,7 @@ import { Code } from '@coracle/grpc-server'
 import { EtcdError } from '../../protocol/errors.ts'
 import { JsonError } from '../encoding/json-splitter.ts'
 
-/** grpc-gateway's HTTP status for each gRPC status code, in the order of the codes. */
+/** The HTTP status for each gRPC status code, indexed by code. Matches grpc-gateway. */
 const HTTP_STATUS: readonly number[] = [
   200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
 ]
@@ -20,7 +20,10 @@ export function errorBody({ code, message }: EtcdError): string {
   return JSON.stringify({ error: message, code, message })
 }
 
-/** Formats a stream's final error line for both old and new etcd clients. */
+/**
+ * Formats the error that ends a stream. It includes the fields of both the old and the new error
+ * format, so that all etcd clients can parse it.
+ */
 export function errorLine(error: EtcdError): string {
   const { code, message } = error
   const http = toHttpStatus(error)

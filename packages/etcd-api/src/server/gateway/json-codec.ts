@@ -36,8 +36,9 @@ export interface JsonCodec {
   /** Creates the error for an oversized request. */
   tooLarge(bytes: number): EtcdError
   /**
-   * Requires authentication before a large request is decoded. Returns null if no check is needed,
-   * or a promise that rejects with an EtcdError for an unauthenticated caller.
+   * Checks that the sender of a large request is authenticated, so that anonymous clients cannot
+   * trigger expensive parsing. Returns null if no check is needed. Otherwise returns a promise,
+   * which rejects with an EtcdError if authentication fails.
    */
   admit(length: number, call: Call): Promise<void> | null
   /** Throws a JsonError for a malformed request and an EtcdError for one that is too large. */
@@ -48,7 +49,10 @@ export interface JsonCodec {
   encodeLong(message: LongResponse): AsyncIterable<string>
 }
 
-/** Allows for base64 expansion (33%), field names and whitespace. */
+/**
+ * A JSON request may be this many times larger than the protobuf size limit. The margin covers
+ * base64 encoding (33%), field names and whitespace.
+ */
 const JSON_OVERHEAD = 2
 
 /** Converts a protobuf size limit to a JSON size limit. */
@@ -57,26 +61,27 @@ export function textBytesFor(maxMessageBytes: number): number {
 }
 
 /**
- * A JSON request smaller than this fraction of the size limit cannot exceed the limit as protobuf.
- * In the worst case, the three characters `-1,` become ten bytes.
+ * The protobuf size check is skipped for JSON requests below this fraction of the limit. Protobuf
+ * is never four times as large as JSON: in the worst case, the three characters `-1,` become ten
+ * bytes.
  */
 const MIN_JSON_RATIO = 1 / 4
 
 /**
- * Maximum request size decoded without authentication. Large enough for logins, and for returning
- * etcd's validation errors to anonymous callers.
+ * The largest request that is decoded before authentication. Small anonymous requests must be
+ * decoded so that clients can log in, and so that they get the same validation errors as from etcd.
  */
 const ANONYMOUS_LENGTH = 16 * 1024
 
 /**
- * More than twice the message nesting limit, because each level can add both an array and an
- * object.
+ * The maximum JSON nesting depth. It must be at least twice the protobuf limit of 100, because a
+ * nested message can take two JSON levels: an array and an object.
  */
 const MAX_DEPTH = 256
 const MIN_VALUES = 100_000
 /**
- * The number of JSON values allowed per transaction operation. Covers one comparison and two
- * operations with every field set.
+ * The number of JSON values allowed for each unit of `maxTxnOps`. It is enough for one comparison,
+ * one success operation and one failure operation with all fields set.
  */
 const VALUES_PER_TXN_OP = 50
 

@@ -18,7 +18,10 @@ interface BufferedInput {
   isFinished: boolean
 }
 
-/** Fails the call on a malformed, oversized or unauthenticated request. */
+/**
+ * Parses the JSON requests of a stream. Closes the stream with an error if a request is malformed,
+ * too large or fails authentication.
+ */
 export class JsonRequests {
   readonly #call: TextCall
   readonly #codec: JsonCodec
@@ -83,7 +86,8 @@ export class JsonRequests {
     }
     const { rest, hasStrayText } = this.#splitter
     if (rest.length > this.#codec.maxTextBytes) throw this.#codec.tooLarge(rest.length)
-    // Fail early, because the buffered input can never become a valid request.
+    // Text outside a JSON object can never become a valid request. Decode it now to report the
+    // error immediately.
     if (hasStrayText) this.#codec.decode(rest)
   }
 

@@ -68,7 +68,7 @@ export function gatewayPaths(): ReadonlyMap<string, string> {
   return byPath
 }
 
-/** Maps the paths of etcd 3.3 (`/v3beta/`) to the current ones. */
+/** Rewrites a legacy `/v3beta/` path from etcd 3.3 to `/v3/`. */
 export function withoutBeta(path: string): string {
   return path.startsWith('/v3beta/') ? `/v3/${path.slice('/v3beta/'.length)}` : path
 }

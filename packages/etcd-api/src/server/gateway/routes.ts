@@ -8,7 +8,7 @@ export interface Route {
   readonly codec: JsonCodec
 }
 
-/** Null if the path has no method. */
+/** Looks up the route for an HTTP path. Returns null if there is none. */
 export type FindRoute = (path: string) => Route | null
 
 export function gatewayRoutes(

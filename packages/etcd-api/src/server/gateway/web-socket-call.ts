@@ -24,8 +24,8 @@ export const NORMAL_CLOSURE = 1_000
 const GOING_AWAY = 1_001
 
 /**
- * One call per WebSocket. As in etcd, incoming messages are concatenated, so requests need not
- * align with message boundaries. Half-close is not supported: closing the WebSocket ends the call.
+ * An RPC over a WebSocket. Each WebSocket carries a single call, and closing it ends the call in
+ * both directions. As in etcd, a JSON request may span several WebSocket messages.
  */
 export class WebSocketCall implements TextCall {
   readonly commonName = undefined
@@ -59,7 +59,10 @@ export class WebSocketCall implements TextCall {
     return this.#isOver
   }
 
-  /** Browsers cannot set headers, so the token may follow `Bearer` in the list of subprotocols. */
+  /**
+   * Reads a metadata value. Browsers cannot set headers on a WebSocket, so the auth token is also
+   * accepted as `Sec-WebSocket-Protocol: Bearer, <token>`.
+   */
   metadata(name: string): string | undefined {
     const { request } = this.#open
     const given = readMetadata(request, name)

@@ -77,7 +77,9 @@ export function webSockets({
   }
 }
 
-/** Serves the first request; further ones are ignored. */
+/**
+ * Handles a method that takes a single request. Any further requests on the WebSocket are ignored.
+ */
 function serveFirst(
   rpc: Exclude<Rpc, { kind: 'duplex' }>,
   call: WebSocketCall,

@@ -19,8 +19,8 @@ import { LongResponse } from '../../protocol/long-response.ts'
 /** A method codec that also records traffic metrics. */
 interface MethodCodec {
   /**
-   * Decodes a request. For malformed input, returns an EtcdError, which the interceptors then
-   * throw.
+   * Decodes a request. If the input is malformed, an EtcdError is returned instead of thrown, so
+   * that the failed call still passes through the interceptors.
    */
   decode(bytes: Uint8Array): object
   encode(message: object): Uint8Array

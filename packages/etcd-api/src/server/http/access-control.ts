@@ -6,16 +6,19 @@ import { isBrowserRequest, isWebSocketHandshake } from './browser-request.ts'
 
 export interface AccessOptions {
   /**
-   * Allowed CORS origins, such as `https://admin.example`, or `*` for any. Other origins receive
-   * status 403. The special value `self` allows WebSockets from same-origin pages and non-browser
-   * clients, and is always included for embedded servers. Default: `self` for embedded servers, `*`
-   * for `etcdServer`.
+   * Allowed CORS origins, such as `https://admin.example`, or `*` for any. Requests from other
+   * origins are rejected with status 403.
+   *
+   * The special value `self` allows WebSocket connections from same-origin pages and from
+   * non-browser clients. Embedded servers always include it. Default: `self` for embedded servers,
+   * `*` for `etcdServer`.
    */
   readonly corsOrigins?: readonly string[]
   /**
-   * Host names that browsers may use without TLS, in addition to `localhost` and IP addresses, or `*` for
-   * any. Other names get status 421, which prevents DNS rebinding. Non-browser clients are not affected.
-   * Default: none for embedded servers, `*` for `etcdServer`.
+   * The host names that browsers may use to reach this server over plain HTTP, or `*` for any.
+   * `localhost` and IP addresses are always allowed. Other names are rejected with status 421 to
+   * prevent DNS rebinding. Non-browser clients are not affected. Default: none for embedded
+   * servers, `*` for `etcdServer`.
    */
   readonly browserHosts?: readonly string[]
   /**
@@ -97,9 +100,9 @@ export function accessControl(options: AccessOptions): AccessControl {
 }
 
 /**
- * Prevents DNS rebinding, in which a page points its own host name at this server to appear
- * same-origin. Plaintext requests need a `Host` check. With TLS, certificate validation blocks the
- * attack.
+ * Validates the `Host` header to prevent DNS rebinding. In that attack, a malicious site points its
+ * own domain at this server, so that the browser treats requests as same-origin. TLS requests need
+ * no check, because the certificate would not match that domain.
  */
 function hostRule({ hostWhitelist, browserHosts, corsOrigins }: AccessOptions): Rule {
   const whitelist = setOrAny(hostWhitelist)
@@ -119,7 +122,11 @@ function hostRule({ hostWhitelist, browserHosts, corsOrigins }: AccessOptions): 
   }
 }
 
-/** Omitting the CORS headers is not enough: simple POSTs and WebSockets are sent without a preflight. */
+/**
+ * Rejects requests from origins that are not allowed. Merely omitting the CORS headers would not
+ * stop them, because browsers send simple POSTs and WebSocket handshakes without a preflight
+ * request.
+ */
 function originRule(origins: ReadonlySet<string> | null): Rule {
   return (request) => {
     const { origin } = request.headers
@@ -135,7 +142,8 @@ function originRule(origins: ReadonlySet<string> | null): Rule {
 
 function isCrossOrigin({ method, headers, socket }: HttpRequest): boolean {
   const { origin, host, 'sec-fetch-site': site, 'sec-fetch-dest': destination } = headers
-  // Allow navigation, which has no side effects and exposes nothing to the linking page.
+  // Allow links from other sites. Navigating to a page has no side effects, and the other site
+  // cannot read the response.
   if (method === 'GET' && destination === 'document') return false
   // Prefer `Sec-Fetch-Site`, because proxies may rewrite `Host`. Browsers send it only over HTTPS
   // or to loopback addresses.
@@ -149,7 +157,10 @@ function bypassesDns(host: string): boolean {
   return host === 'localhost' || isIP(host.replace(/^\[(.*)\]$/, '$1')) !== 0
 }
 
-/** Returns null if any name is allowed. As in etcd, an empty list allows any name. */
+/**
+ * Converts an allowlist to a set, or to null if it allows everything. As in etcd, an empty list
+ * allows everything.
+ */
 function setOrAny(names: readonly string[] = []): ReadonlySet<string> | null {
   return names.length === 0 || names.includes(ANY) ? null : new Set(names)
 }

@@ -1,7 +1,10 @@
 /** Distinguishes browsers from other HTTP clients. */
 import type { HttpRequest } from '@coracle/grpc-server'
 
-/** Does not match `Mozilla`, which PowerShell and uptime monitors also send. */
+/**
+ * Matches a browser's `User-Agent` by its rendering engine. Matching `Mozilla` would not work,
+ * because PowerShell and uptime monitors send it too.
+ */
 const BROWSER_ENGINE = /\b(?:AppleWebKit|Gecko)\//
 
 /**
@@ -14,12 +17,15 @@ export function isBrowserRequest(request: Pick<HttpRequest, 'method' | 'headers'
   // Node's fetch sends `Sec-Fetch-Mode` and `Accept-Language: *`, so neither identifies a browser.
   if ('sec-fetch-site' in headers || BROWSER_ENGINE.test(headers['user-agent'] ?? '')) return true
   if (headers.origin === undefined) return false
-  // WebSocket libraries also send `Origin`, so use `Accept-Language` to detect browsers with a
-  // custom user agent.
+  // An `Origin` header normally indicates a browser, but WebSocket libraries send it too. For
+  // WebSockets, also require a real `Accept-Language` header.
   return !isWebSocketHandshake(request) || (headers['accept-language'] ?? '*') !== '*'
 }
 
-/** Does not rely on `Upgrade`, which some proxies add to every request. */
+/**
+ * Detects a WebSocket handshake by its `Sec-WebSocket-Key` header. The `Upgrade` header is
+ * unreliable, because some proxies add it to every request.
+ */
 export function isWebSocketHandshake({
   method,
   headers,

@@ -1,4 +1,4 @@
-/** Serves non-gateway endpoints such as `/health`. */
+/** Serves plain HTTP endpoints, such as `/health` and `/metrics`. */
 import { type Endpoint, type EndpointResponse, text } from '../../services/endpoints/endpoint.ts'
 import { HttpCall, type Exchange } from '../gateway/http-call.ts'
 
@@ -9,7 +9,7 @@ const NOT_FOUND = text(404, '404 page not found\n')
 const NOT_GET = text(405, 'Method Not Allowed\n')
 const INTERNAL_ERROR = text(500, 'Internal Server Error\n')
 
-/** Serves the request from its endpoint, or responds with 404. */
+/** Dispatches a request to the endpoint for its path, or responds with 404. */
 export async function serveEndpoint(
   endpoints: ReadonlyMap<string, Endpoint>,
   { pathname, searchParams }: URL,

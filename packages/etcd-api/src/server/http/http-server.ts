@@ -31,8 +31,8 @@ const LIMITS = {
   /** Disabled, because a watch's request body stays open indefinitely. */
   requestTimeout: 0,
   /**
-   * As in etcd, there is no idle timeout, which would race with proxies reusing pooled connections.
-   * TCP keepalive detects dead clients.
+   * Never close idle connections, as in etcd. A proxy might reuse a pooled connection just as the
+   * server closes it. Dead clients are detected by TCP keepalive instead.
    */
   keepAliveTimeout: 0,
 }
@@ -64,8 +64,8 @@ export function httpServer(options: HttpServerOptions): HttpServer {
     server.on('upgrade', (request, socket, head) =>
       gateway.webSockets.open(parseUrl(request).pathname, request, socket, head),
     )
-  // Node starts enforcing `headersTimeout` on `listening`. Emit it manually, because this server
-  // never calls `listen`.
+  // Node only enforces `headersTimeout` after the `listening` event. This server receives its
+  // sockets from the gRPC server and never calls `listen`, so emit the event manually.
   server.emit('listening')
   return {
     handle,

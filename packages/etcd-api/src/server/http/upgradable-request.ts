@@ -1,10 +1,12 @@
-/** Requests with an `Upgrade` header that the server may ignore. */
+/** Lets the HTTP server ignore `Upgrade` headers that it does not support. */
 import { IncomingMessage } from 'node:http'
 
 /**
- * Decides per request whether to upgrade. With an upgrade listener, Node otherwise upgrades every
- * request that has an `Upgrade` header, which breaks the optional h2c offers from Java and
- * `curl --http2`.
+ * Creates a request class that upgrades a connection only if `accepts` returns true.
+ *
+ * By default, a Node server with an `upgrade` listener treats every request with an `Upgrade`
+ * header as an upgrade. That breaks Java and `curl --http2`, which add `Upgrade: h2c` to ordinary
+ * requests.
  */
 export function upgradableRequest(
   accepts: (request: IncomingMessage) => boolean,

@@ -43,8 +43,8 @@ interface QueuedMessage {
 const MAX_QUEUED = 16
 
 /**
- * A duplex stream between the server (as {@link DuplexCall}) and a client in the same process, which
- * reads messages one by one.
+ * An in-memory bidirectional stream between the server and an in-process client. The server uses it
+ * as a {@link DuplexCall}, and the client uses `send` and `next`.
  */
 export class InProcessStream extends InProcessCall implements DuplexCall<object, object> {
   readonly #queue: QueuedMessage[] = []

@@ -21,8 +21,8 @@ import { InProcessCall, InProcessStream } from './in-process-call.ts'
 import { copyOfLong } from './long-copy.ts'
 
 /**
- * Acts as both transport and connection. Copies responses, because they reference the store's
- * buffers.
+ * Connects an in-process client directly to the services. Responses are copied, so that the client
+ * cannot modify the store's buffers.
  */
 export class InProcessTransport implements Carrier, Connection {
   readonly endpoint = 'in-process'
@@ -87,8 +87,8 @@ export class InProcessTransport implements Carrier, Connection {
     const rpc = this.#findRpc(method)
     this.#inFlight.checkOpen()
     const stream = new InProcessStream(metadata)
-    // Shutdown waits for a server stream until the client closes it after the last message. It does
-    // not wait for bidirectional streams, which stay open indefinitely.
+    // Count a server-streaming call as in flight until the client closes it, so that shutdown waits
+    // for it. Bidirectional streams such as watches are not counted, because they never finish.
     const release = rpc.kind === 'server-stream' ? this.#inFlight.add() : null
     if (rpc.kind === 'duplex') this.#inServer(() => rpc.call(stream))
     if (rpc.kind === 'server-stream') stream.serve((request) => rpc.call(request, stream))

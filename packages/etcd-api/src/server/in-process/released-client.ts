@@ -1,6 +1,6 @@
 /**
- * Preserves the original `server.client` behaviour where it differs from `@coracle/etcd-client`
- * defaults.
+ * Wraps the client to keep `server.client` backward compatible. Its original behaviour differs in
+ * some details from the defaults of `@coracle/etcd-client`.
  */
 import {
   type CallOptions,
@@ -44,8 +44,8 @@ export function releasedClient(
 }
 
 /**
- * Removes properties that the client would reject as options. Existing callers pass objects with
- * extra properties, as in `lease(session.ttl, session)`.
+ * Removes option names that the client would reject. This keeps older code working that passes an
+ * unrelated object as options, such as `lease(session.ttl, session)`.
  */
 function stripRejectedOptions<Options extends CallOptions>(options?: Options): Options | undefined {
   const given = Object.entries(options ?? {})
@@ -53,14 +53,17 @@ function stripRejectedOptions<Options extends CallOptions>(options?: Options): O
   return kept.length === given.length ? options : (Object.fromEntries(kept) as Options)
 }
 
-/** Strips extra properties from a key range, to support calls like `range(query, query)`. */
+/**
+ * Removes unknown properties from a key range. Older code may pass the same object as both the
+ * range and the options, as in `range(query, query)`.
+ */
 function toReadKeys(keys: Keys): Keys {
   if (typeof keys !== 'object' || keys === null || 'prefix' in keys || !('from' in keys))
     return prefixFirst(keys)
   return keys.to === undefined ? { from: keys.from } : { from: keys.from, to: keys.to }
 }
 
-/** A prefix overrides `from` and `to`. */
+/** Drops `from` and `to` from a key range that also has a `prefix`. */
 function prefixFirst(keys: Keys): Keys {
   return typeof keys === 'object' && keys !== null && 'prefix' in keys
     ? { prefix: keys.prefix }
@@ -71,12 +74,18 @@ function withWholeLimit(options?: RangeOptions): RangeOptions | undefined {
   return options?.limit === undefined ? options : { ...options, limit: truncated(options.limit) }
 }
 
-/** Passes non-numbers through, so that the client's validation rejects them. */
+/**
+ * Truncates a number to an integer. Other types are returned unchanged, so that the client's
+ * validation rejects them.
+ */
 function truncated(value: number): number {
   return typeof value === 'number' ? Math.trunc(value) : value
 }
 
-/** Avoids a generator, because its `return()` would block until the next event. */
+/**
+ * Makes a rejected watch throw the underlying cancellation error, for backward compatibility. This
+ * is not an async generator, because a generator's `return()` would block until the next event.
+ */
 function canceledIfRefused(watch: AsyncIterable<WatchedEvent>): AsyncIterable<WatchedEvent> {
   return {
     [Symbol.asyncIterator]() {

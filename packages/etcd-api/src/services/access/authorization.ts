@@ -1,9 +1,10 @@
 /**
  * Authenticates and authorizes calls when authentication is enabled.
  *
- * A lagging member may have stale permissions, so it catches up with the leader and checks again
- * before denying a request. If there is no leader, a unary call is denied anyway. A stream gets a
- * transient error instead, because clients never retry a denied stream request.
+ * This member's permissions may be out of date, so before denying a request it catches up with the
+ * leader and checks again. That is impossible when there is no leader. In that case, unary calls
+ * are simply denied. Streams fail with a retryable error, because clients treat a denial on a
+ * stream as permanent.
  */
 import type { Identity } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
@@ -16,14 +17,14 @@ import type { Caller } from './stream-permissions.ts'
 import type { Tokens } from './tokens.ts'
 
 /**
- * Authorizes a stream request. Returns or resolves to null if it is allowed, and resolves to an
- * error if it is denied. Rejects on a transient failure, which closes the stream so that the client
- * reconnects.
+ * Checks permission for one request on a stream. The result is null if the request is allowed, or
+ * an error if it is denied. If the check itself fails temporarily, the promise rejects, and the
+ * stream is closed so that the client reconnects.
  */
 export type Permit<Request> = (request: Request) => null | Promise<EtcdError | null>
 
 export interface Authorizer {
-  /** Authentication is disabled. */
+  /** True if authentication is disabled. */
   readonly isDisabled: boolean
   /** Runs `execute` if the rule permits the call. Rejects with an EtcdError if not. */
   run<Answer>(
@@ -42,10 +43,14 @@ export interface Authorizer {
   /** The authenticated identity; null if authentication is disabled or the client sent no credentials. */
   findIdentity(call: Cancellable): Identity | null
   /**
-   * Like `findIdentity`, but includes the password hash so that streams can be revalidated later.
+   * Like `findIdentity`, but also returns the user's password hash. Streams use the hash to detect
+   * a later password change.
    */
   findCaller(call: Cancellable): Caller | null
-  /** Authenticates the call again. Returns whether its identity now has a newer auth revision. */
+  /**
+   * Authenticates the call again after users or roles have changed. Returns true if this produced a
+   * newer auth revision, in which case the request can be retried.
+   */
   reauthenticate(call: Cancellable): boolean
 }
 
@@ -53,7 +58,10 @@ interface AuthorizerContext {
   readonly options: ResolvedOptions
   readonly leadership: Leadership
   readonly tokens: Tokens
-  /** Resolves when the store may be read linearizably. Rejects with an EtcdError. */
+  /**
+   * Waits until this member has caught up with the leader, so that local reads are linearizable.
+   * Rejects with an EtcdError.
+   */
   readBarrier(call: Cancellable): Promise<unknown>
 }
 
@@ -63,7 +71,10 @@ export function authorizer(context: AuthorizerContext): Authorizer {
 
 class CallAuthorizer implements Authorizer {
   readonly #context: AuthorizerContext
-  /** Stored separately from the calls, to keep authentication out of the transports. */
+  /**
+   * The authenticated user of each call. A WeakMap is used so that the transports' call objects
+   * need no authentication fields.
+   */
   readonly #callers = new WeakMap<Cancellable, Caller & { readonly call: Call }>()
 
   constructor(context: AuthorizerContext) {
@@ -144,7 +155,10 @@ class CallAuthorizer implements Authorizer {
     return typeof confirmed === 'number' ? null : confirmed
   }
 
-  /** Retries both authorization and the read if users or roles changed concurrently. */
+  /**
+   * Authorizes and executes a read. If users or roles change during the read, both steps are
+   * repeated.
+   */
   async #read<Answer>(
     { check, writes }: Extract<Rule, { when: 'reading' }>,
     request: object,
@@ -208,7 +222,10 @@ class CallAuthorizer implements Authorizer {
     return this.#remember(call, identity)
   }
 
-  /** Ignores the certificate of etcd's gRPC gateway, because all gateway clients share it. */
+  /**
+   * Authenticates a call by its client certificate. Calls proxied by etcd's gRPC gateway are
+   * excluded, because the certificate identifies the gateway rather than the user.
+   */
   #identityOfCertificate(call: Call): Identity | null {
     const { commonName: user = '' } = call
     if (!this.#context.options.auth.clientCertificates || user === '') return null
@@ -224,7 +241,10 @@ class CallAuthorizer implements Authorizer {
   }
 }
 
-/** Since etcd 3.6.13, the `authorization` header may have the prefix `Bearer`. */
+/**
+ * Reads the auth token from the call metadata. A `Bearer` prefix is accepted, as in etcd 3.6.13 and
+ * later.
+ */
 function readToken(call: Call): string | undefined {
   return call.metadata('token') ?? call.metadata('authorization')?.replace(/^bearer /i, '')
 }

@@ -1,7 +1,7 @@
 /**
- * JSON Web Tokens (RFC 7519) containing the user, expiry time and auth revision. They are valid on
- * all members and across restarts. As in etcd, any user or role change invalidates them for reads
- * and writes.
+ * JSON Web Tokens (RFC 7519) that contain the user name, expiry time and auth revision. A token
+ * works on every member and survives restarts. As in etcd, after any change to users or roles,
+ * older tokens can no longer be used to read or write keys.
  */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto'
 import type { Identity, KvStateMachine } from '@coracle/kv-state-machine'
@@ -23,7 +23,10 @@ interface Claims {
   readonly expiresAt: number
 }
 
-/** Verifying a signature costs as much as a put, so the claims of up to this many tokens are cached. */
+/**
+ * The maximum number of verified tokens to cache. Verifying a signature takes about as long as a
+ * put, so it should not happen on every request.
+ */
 const MAX_CACHED_TOKENS = 10_000
 
 export interface JwtTokensOptions {

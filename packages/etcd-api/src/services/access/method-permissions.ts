@@ -1,6 +1,6 @@
 /**
- * The permission that each method requires once authentication is enabled. A method without a rule
- * cannot be served.
+ * Defines the permission that each method requires when authentication is enabled. Every method
+ * must be listed here, or the server fails to start.
  */
 import { intervalOf } from '@coracle/etcd-client'
 import { type MethodSchema, toBigInt } from '@coracle/etcd-protocol'
@@ -31,8 +31,9 @@ export type Rule =
   /** No authentication required. */
   | { readonly when: 'never' }
   /**
-   * Checked at apply time, using the identity replicated with the command. Anonymous requests are
-   * rejected up front, before the quota check and the proposal.
+   * The state machine checks permissions when it applies the command, which includes the user's
+   * identity. Unauthenticated requests are rejected earlier, before they reach the quota check or
+   * the Raft log.
    */
   | { readonly when: 'applied'; readonly check: Check }
   /** The method delegates to other methods, which perform their own checks. */
@@ -40,8 +41,9 @@ export type Rule =
   /** Checked before the method runs. */
   | { readonly when: 'before'; readonly check: Check }
   /**
-   * Checked before a read. If users or roles change concurrently, the check and the read are
-   * repeated. Writes are checked when they are applied instead, and are never repeated.
+   * Permissions are checked before the read. If users or roles change during the read, the request
+   * is checked and executed again. A request that writes is never repeated, because the state
+   * machine checks its permissions.
    */
   | {
       readonly when: 'reading'
@@ -56,7 +58,7 @@ const delegated: Rule = { when: 'delegated' }
 const user = before((access) => access.user())
 const root = before((access) => access.root())
 const readRange: Rule = reading((access, { key, range_end }: wire.RangeRequest) =>
-  // An empty key is an invalid request, which the service rejects.
+  // Skip the permission check for an empty key. The handler rejects that request as invalid.
   key.length === 0 ? null : access.read({ key, rangeEnd: range_end }),
 )
 const readPrefix: Rule = reading((access, { prefix }: wire.PrefixRequest) => {
@@ -163,14 +165,16 @@ export function findRule({ service, method }: MethodSchema): Rule {
 }
 
 /**
- * Write transactions are authorized at apply time, except that anonymous callers are rejected here.
+ * Checks permissions for a read-only transaction. For a transaction that writes, this only rejects
+ * unauthenticated callers, and the state machine does the full check.
  */
 function readTxn(
   access: Access,
   request: wire.TxnRequest,
   { limits }: CheckContext,
 ): AuthErrorCode | null {
-  // Large transactions are validated later in batches, to avoid blocking the event loop.
+  // Avoid converting a large transaction here if possible, because that would block the event loop.
+  // The handler validates it in batches.
   if (isLongTxn(request) && access.user() === 'USER_EMPTY') return 'USER_EMPTY'
   if (isLongTxn(request) && txnWrites(request)) return null
   const asked = txnRequest(request, limits.maxTxnOps)
@@ -181,7 +185,10 @@ export function txnWrites({ success, failure }: wire.TxnRequest): boolean {
   return [success, failure].some((list) => list.some(({ request_range }) => !request_range))
 }
 
-/** Passes `range_end` through unchanged, because `Access` handles unbounded ranges. */
+/**
+ * Requires read permission for the watched range. `Access` itself handles a `range_end` that means
+ * "no upper bound".
+ */
 function watch(access: Access, { create_request }: wire.WatchRequest): AuthErrorCode | null {
   if (!create_request) return null
   const key = create_request.key.length === 0 ? ZERO : create_request.key
@@ -211,7 +218,10 @@ type CheckOf<Request> = (
   context: CheckContext,
 ) => AuthErrorCode | null
 
-/** Runs `validate` first, because etcd reports validation errors before authentication errors. */
+/**
+ * Creates the rule for a method that the state machine authorizes. The request is validated first,
+ * because etcd reports validation errors before authentication errors.
+ */
 function applied(validate?: (request: never) => unknown): Rule {
   const check: Check = (access, request) => {
     validate?.(request)

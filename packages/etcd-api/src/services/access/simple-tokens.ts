@@ -1,10 +1,13 @@
 /**
- * Opaque tokens (etcd's `simple` tokens) with sliding expiry.
+ * Opaque auth tokens, equivalent to etcd's `simple` tokens. A token expires after a period without
+ * use.
  *
- * Tokens are issued through the log and include their log index, so a member can distinguish an
- * invalid token from one it has not applied yet. Members periodically replicate token digests and
- * expiry times, which keeps tokens valid on all members and across restarts. etcd tracks expiry in
- * memory per member, which locks out clients that authenticate only once.
+ * Tokens are issued through the Raft log and contain their log index. A member that does not
+ * recognize a token can therefore tell whether it is invalid or just not replicated yet.
+ *
+ * Members also replicate token hashes and expiry times, so a token that is in use stays valid on
+ * every member and across restarts. In etcd, each member expires tokens independently, which can
+ * lock out a client that logs in only once.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -58,19 +61,20 @@ const FORM = /^[a-zA-Z]{16}\.(\d{1,16})$/
 class SimpleTokens implements Tokens, AuthObserver {
   readonly #options: SimpleTokensOptions
   /**
-   * Tokens in LRU order, which is also expiry order. No size limit is needed, because bcrypt limits
-   * how many tokens can be issued within one TTL.
+   * The tokens known to this member, least recently used first. The map needs no size limit: tokens
+   * expire, and slow password hashing limits the rate of new logins.
    */
   readonly #localTokens = new Map<string, LocalToken>()
   /**
-   * The last log index at startup. Tokens in replayed entries are ignored, because they may have
-   * expired.
+   * The last log index when this member started. Logins up to this index are ignored when the log
+   * is replayed, because their tokens may already have expired.
    */
   readonly #startIndex: number
   /** Whether this member has caught up with the leader once since it started. */
   #hasCaughtUp = false
   /**
-   * The current replication round. Requests made during a round are coalesced into the next round.
+   * The token replication in progress. Updates requested in the meantime are batched and sent after
+   * it completes.
    */
   #replicating: Promise<void> = Promise.resolve()
   #nextRound: Promise<void> | null = null
@@ -82,8 +86,7 @@ class SimpleTokens implements Tokens, AuthObserver {
     this.#startIndex = node.status().lastIndex
     node.read().then(
       () => this.#caughtUp(),
-      // Safe to ignore: the next call with an unknown token tries again to catch up with the
-      // leader.
+      // Ignore the error. This member will try to catch up again when it receives an unknown token.
       () => {},
     )
     this.#undo = [
@@ -161,7 +164,7 @@ class SimpleTokens implements Tokens, AuthObserver {
     this.#localTokens.set(token, { user, digest, deadline })
   }
 
-  /** Replicates locally extended token expiry times. */
+  /** Replicates the new expiry times of tokens that were recently used on this member. */
   #replicateUses(): Promise<void> {
     this.#nextRound ??= this.#replicating
       .catch(() => {})
@@ -183,7 +186,8 @@ class SimpleTokens implements Tokens, AuthObserver {
         tokens: uses.slice(0, MAX_TOKENS_PER_ENTRY),
       } as const
       const result = await proposeOwn(encodeCommand({ type: 'auth', request }))
-      // A concurrent auth change may have revoked tokens, so rebuild the batch in that case.
+      // Give up on any error except AUTH_REVISION_OLD. That error means that users or roles just
+      // changed, so retry with the tokens that are still valid.
       if (result.type === 'failure' && result.code !== 'AUTH_REVISION_OLD') return
     }
   }
@@ -199,15 +203,15 @@ class SimpleTokens implements Tokens, AuthObserver {
       })
   }
 
-  /** Another member issued the token, and this member has not applied that log entry yet. */
+  /** Whether the token was issued by a log entry that this member has not applied yet. */
   #isNotYetApplied(token: string): boolean {
     const index = Number(FORM.exec(token)?.[1] ?? 0)
     return index > this.#options.node.status().appliedIndex
   }
 
   /**
-   * Catches up with the leader, then looks up the token. At that point, this member has every token
-   * issued so far.
+   * Waits until this member has caught up with the leader, then looks up the token. A token that is
+   * still unknown is invalid.
    */
   async #findAfterBarrier(token: string, call: Call): Promise<Identity | null> {
     await this.#options.readBarrier(call)
@@ -233,7 +237,9 @@ function hashToken(token: string): string {
   return createHash('sha256').update(token).digest('base64url')
 }
 
-/** Generates 91 bits of entropy, using rejection sampling to avoid modulo bias. */
+/**
+ * Generates 16 random letters (91 bits of entropy). Uses rejection sampling to avoid modulo bias.
+ */
 function lettersFrom(randomBytes: (length: number) => Uint8Array): string {
   let letters = ''
   while (letters.length < SECRET_LETTERS) {

@@ -17,7 +17,7 @@ export interface Caller {
 }
 
 export interface StreamPermission {
-  /** Whether the permission is still granted in this member's applied state. */
+  /** Whether the user still has the permission, according to this member's current state. */
   readonly holds: boolean
 }
 

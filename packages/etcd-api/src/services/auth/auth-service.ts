@@ -12,14 +12,14 @@ import { permissionFrom, permissionTo } from '../../protocol/permission.ts'
 import { grantPermission } from './grant-permission.ts'
 import { type Passwords, passwords } from './passwords.ts'
 
-/** The service and its password hashing thread. */
+/** The Auth service. Disposing it stops the password hashing thread. */
 export interface AuthService extends AsyncDisposable {
   readonly methods: Record<string, Method>
 }
 
 /**
- * Hashing runs at about ten passwords per second, so requests beyond this limit would time out
- * anyway.
+ * The maximum number of passwords waiting to be hashed. Only about ten are hashed per second, so
+ * requests in a longer queue would time out anyway.
  */
 const MAX_QUEUED_PASSWORDS = 1_000
 
@@ -49,8 +49,8 @@ function toggles(context: ServiceContext, passwordHashes: Passwords): Record<str
         return { header, enabled, authRevision: revision }
       }),
     ),
-    // No need to wait for the initial sync, because the handler itself waits until this member has
-    // caught up. This also lets `retryable` convert a failure of that wait.
+    // Skip the usual wait for a new member to catch up with the leader. This handler does its own
+    // wait, so that a timeout is reported as a retryable error.
     Authenticate: unary(retryable(authenticate(context, passwordHashes)), {
       beforeInitialSync: true,
     }),
@@ -158,7 +158,9 @@ function roles(context: ServiceContext): Record<string, Method> {
   }
 }
 
-/** A method that proposes a command and responds with a header only. */
+/**
+ * Creates a handler for a method that modifies users or roles. Its response contains only a header.
+ */
 function change<Request>(
   context: ServiceContext,
   toRequest: (request: Request, call: Cancellable) => AuthRequest | Promise<AuthRequest>,
@@ -182,9 +184,9 @@ function read<Request, Response>(
 }
 
 /**
- * Replaces transient errors with a Coracle-specific message. etcd's Go client closes a watch
- * permanently if re-authentication fails with any standard etcd message, regardless of the status
- * code.
+ * Wraps the login handler so that temporary failures use a non-standard error message. When etcd's
+ * Go client logs in again to resume a watch, it treats every standard etcd error as fatal and
+ * closes the watch, whatever the status code.
  */
 function retryable<Request, Response>(handle: UnaryHandler<Request, Response>) {
   return async (request: Request, call: Call): Promise<Response> => {
@@ -197,8 +199,8 @@ function retryable<Request, Response>(handle: UnaryHandler<Request, Response>) {
 }
 
 /**
- * Verifies the password locally, without replicating it, and then issues a token through the Raft
- * log. If users or roles change between these steps, the password is verified again.
+ * Handles a login. The password is verified on this member and never written to the Raft log. If
+ * users or roles change before the token is issued, the password is verified again.
  */
 function authenticate(context: ServiceContext, passwordHashes: Passwords) {
   const { stateMachine } = context.options

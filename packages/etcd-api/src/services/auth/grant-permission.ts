@@ -1,9 +1,10 @@
 /**
  * Grants a permission, replacing the role's existing permission for the same key range.
  *
- * As in etcd, the grant command checks only the first permission with the same start key, and can
- * leave a duplicate. Its semantics cannot change without breaking log replay and mixed-version
- * clusters, so duplicates are removed with separate revoke and grant commands.
+ * The state machine has the same bug as etcd: if several permissions share a start key, a grant can
+ * add a duplicate instead of replacing the old permission. Fixing it there would make members on
+ * different releases diverge. Instead, this module detects the duplicate, revokes the range and
+ * grants it again.
  */
 import {
   type AuthRequest,
@@ -31,8 +32,8 @@ export async function grantPermission(
   for (let granted = await grant(); ;) {
     const { revision } = outcome(granted, 'auth')
     if (allowsExactly(context.options.stateMachine.auth.role(role), permission)) return revision
-    // Propose the revoke and the grant together, so that they are adjacent in the log. A write
-    // between them would be denied.
+    // Propose both commands at once, so that they are adjacent in the log. The role has no
+    // permission between the two, so a client write in that gap would be denied.
     granted = (await Promise.all([revoke(), grant()]))[1]
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Runs bcrypt in a worker thread to avoid blocking the event loop. Falls back to the main thread in
- * bundles where the worker cannot load bcrypt.
+ * Hashes and verifies passwords with bcrypt, in a worker thread to avoid blocking the event loop.
+ * In a bundled application the worker may be unable to load bcrypt, and the main thread is used
+ * instead.
  */
 import { createRequire } from 'node:module'
 import { isAbsolute } from 'node:path'
@@ -9,9 +10,12 @@ import type { Cancellable } from '../call/call.ts'
 import * as errors from '../../protocol/errors.ts'
 
 export interface Passwords extends AsyncDisposable {
-  /** The hash to store. Rejects if the password exceeds bcrypt's limit. */
+  /** Hashes a password for storage. Rejects if the password exceeds bcrypt's length limit. */
   hash(password: string, call: Cancellable): Promise<string>
-  /** Verifies a password. A null hash never matches, but takes the same time to check. */
+  /**
+   * Verifies a password. Pass a null hash for an unknown user: the result is false, but the check
+   * takes just as long.
+   */
   matches(password: string, hash: string | null, call: Cancellable): Promise<boolean>
 }
 
@@ -160,8 +164,9 @@ class BcryptThread implements Passwords {
 }
 
 /**
- * Resolves the path to bcryptjs. Returns null in bundles, which may lack `import.meta.url` or
- * node_modules, or use module ids instead of paths.
+ * Returns the file path of the bcryptjs module, or null if it cannot be resolved. Resolution can
+ * fail in a bundled application, which may have no `import.meta.url` or node_modules, or may use
+ * module ids instead of paths.
  */
 function locateBcrypt(): string | null {
   try {

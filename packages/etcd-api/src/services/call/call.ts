@@ -38,9 +38,12 @@ export interface Receiver<Request> {
 
 /** A duplex stream: both sides send messages independently. */
 export interface DuplexCall<Request, Response> extends Call {
-  /** Starts to deliver requests. Called once. */
+  /** Starts delivering the client's requests to `receiver`. Call it only once. */
   receive(receiver: Receiver<Request>): void
-  /** Backpressure: stops reading from the client. Requests that it has sent already may still arrive. */
+  /**
+   * Stops reading from the client, to apply backpressure. Requests that are already in transit may
+   * still be delivered.
+   */
   pause(): void
   resume(): void
   /**

@@ -13,13 +13,16 @@ export interface InitialSync {
   /** Waits for the initial sync. Rejects with an EtcdError on timeout. */
   wait(call: Cancellable): Promise<void>
   /**
-   * Marks the sync as complete. Call it once the member has applied one of its own proposals, which
-   * proves that it has caught up. The first request then needs no quorum.
+   * Marks the member as caught up. Call this once the member has applied one of its own proposals.
+   * The first client request then does not have to contact the leader.
    */
   end(): void
 }
 
-/** A member that restarts with existing data skips the initial sync, like any lagging follower. */
+/**
+ * Tracks whether a new member has caught up with the leader. A member that restarts with existing
+ * data is considered ready immediately.
+ */
 export function trackInitialSync(
   node: EtcdNode,
   readBarrier: (call: Cancellable) => Promise<unknown>,

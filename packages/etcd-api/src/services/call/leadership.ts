@@ -10,7 +10,7 @@ export interface Leadership extends AsyncDisposable {
    * progress.
    */
   readonly isLeaderless: boolean
-  /** This member is a learner. */
+  /** True if this member is a learner. */
   readonly learner: boolean
   /** The number of observed leader changes, including re-elections in a new term. */
   readonly changes: number
@@ -32,8 +32,9 @@ type Clock = Pick<Environment, 'now'>
 const MAX_RECENT_CHANGES = 20
 
 /**
- * Tracks the current leader until disposal or until the node stops. During an election, a missing
- * leader is reported only after `electionTimeoutMs`, which allows for network and disk latency.
+ * Tracks the current leader until disposed or until the node stops. When an election starts, it
+ * waits `electionTimeoutMs` before reporting that there is no leader, so that a normal election
+ * does not fail requests.
  */
 export function followLeadership(
   node: EtcdNode,
@@ -68,8 +69,9 @@ class LeadershipCache implements Leadership {
 
   observe(status: NodeStatus): void {
     if (status.term < this.term) return
-    // Assume an election only if the leader is known to be down or the term has increased. A
-    // partitioned member sees neither, so it reports "no leader" immediately.
+    // Start the grace period only if an election is likely, because the leader is known to be down
+    // or the term has increased. Otherwise this member is probably partitioned, and reports "no
+    // leader" immediately.
     const isElecting = status.isLeaderDown === true || status.term > this.term
     if (this.leader !== null && status.leader === null)
       this.#electingUntil = isElecting ? this.#clock.now() + this.#electionTimeoutMs : -Infinity
@@ -89,7 +91,7 @@ class LeadershipCache implements Leadership {
     try {
       for await (const status of node.watch({ signal: this.#stop.signal })) this.observe(status)
     } catch {
-      // The error is surfaced by subsequent requests.
+      // The node has failed. Later requests will report the error.
     }
     this.leader = null
   }

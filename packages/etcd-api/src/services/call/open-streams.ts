@@ -1,6 +1,6 @@
 /**
- * Tracks long-lived streams. Closes them on shutdown, or on leader loss if the client requires a
- * leader.
+ * Tracks long-lived streams, so that they can be closed on shutdown. Streams opened with
+ * `hasleader` metadata are also closed when the cluster has no leader.
  */
 import type { Environment } from '@coracle/raft-core'
 import * as errors from '../../protocol/errors.ts'
@@ -19,7 +19,10 @@ export interface OpenStreams extends Disposable {
   endAll(): void
 }
 
-/** As in etcd, a stream ends after this many consecutive checks without a leader. */
+/**
+ * As in etcd, streams that require a leader are closed after this many election timeouts without
+ * one.
+ */
 const MAX_CHECKS_WITHOUT_LEADER = 3
 
 export function openStreams(

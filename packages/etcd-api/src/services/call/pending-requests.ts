@@ -1,9 +1,11 @@
 /**
- * Admission limits, timeouts and error mapping for requests that wait on Raft.
+ * Tracks requests that are waiting for Raft, and enforces their limits and timeouts.
  *
- * A per-request AbortSignal would add 10% to the cost of a put, so cancellation is polled instead:
- * periodically here, and by the node before it forwards a command. Cancelled and timed-out requests
- * count towards the limits until the node completes them, which also bounds the node's memory.
+ * Cancellation is detected by polling, because an AbortSignal per request would make puts 10% more
+ * expensive. This module polls on a timer, and the node checks before it forwards a command.
+ *
+ * A request that is cancelled or times out still uses memory in the node, so it counts towards the
+ * limits until the node finishes it.
  */
 import type { Environment } from '@coracle/raft-core'
 import * as errors from '../../protocol/errors.ts'
@@ -34,12 +36,14 @@ export interface RequestCounts {
   timedOut: number
 }
 
-/** Called with the time that a call spent waiting, just before it resumes. */
+/** Called when a request stops waiting for Raft, with the wait time in milliseconds. */
 export type WaitObserver = (call: Cancellable, ms: number) => void
 
 export interface PendingRequests extends Disposable {
   onWaited: WaitObserver | null
-  /** Sends a request and resolves with the result. Rejects with an {@link EtcdError} in all cases. */
+  /**
+   * Sends a request and resolves with the result. Any failure is converted to an {@link EtcdError}.
+   */
   run<Answer>(request: ClusterRequest<Answer>): Promise<Answer>
 }
 
@@ -66,7 +70,10 @@ export function zeroCounts(): RequestCounts {
   return { pending: 0, failed: 0, timedOut: 0 }
 }
 
-/** Checking 20 times per timeout period detects a timeout at most 5% late. */
+/**
+ * How many times per timeout period to check for expired requests. With 20 checks, a request times
+ * out at most 5% late.
+ */
 const CHECKS_PER_TIMEOUT = 20
 
 class Pending implements PendingRequests {
@@ -75,8 +82,8 @@ class Pending implements PendingRequests {
   readonly #limits: EtcdLimits
   readonly #environment: Environment
   /**
-   * Unordered. Avoids a Set, because V8 retains deleted entries in old hash tables until the next
-   * full garbage collection.
+   * The requests that are waiting, in no particular order. This is an array because a Set in V8 can
+   * keep deleted entries alive until the next full garbage collection.
    */
   readonly #waiting: PendingRequest[] = []
   /** The number of in-flight requests, including cancelled requests. */
@@ -136,7 +143,10 @@ class Pending implements PendingRequests {
     for (const request of this.#waiting.slice()) this.#abort(request, errors.stopped)
   }
 
-  /** Returns whether the client was still waiting. */
+  /**
+   * Removes a completed request from the limits. Returns false if it had already timed out or been
+   * cancelled.
+   */
   #end(request: PendingRequest, bytes: number): boolean {
     this.#requests -= 1
     this.#bytes -= bytes
@@ -144,7 +154,7 @@ class Pending implements PendingRequests {
     return this.#stopWaiting(request)
   }
 
-  /** Returns whether the client was still waiting. */
+  /** Removes a request from the waiting list. Returns false if it was already removed. */
   #stopWaiting(request: PendingRequest): boolean {
     const { slot } = request
     if (slot < 0) return false

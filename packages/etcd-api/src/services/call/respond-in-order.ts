@@ -6,9 +6,9 @@ import type { DuplexCall } from './call.ts'
 const MAX_IN_PROGRESS = 1_024
 
 /**
- * Handles the requests of a stream concurrently and sends the responses in request order, with
- * backpressure. Ends the stream when the client has half-closed it and has all responses, or at the
- * first request that fails.
+ * Processes a stream's requests concurrently, and sends the responses in request order, with
+ * backpressure. The stream ends when a request fails, or when the client has finished sending and
+ * all responses have been written.
  */
 export function respondInOrder<Request, Response>(
   call: DuplexCall<Request, Response>,

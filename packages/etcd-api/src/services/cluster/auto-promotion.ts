@@ -1,7 +1,7 @@
 /**
- * Automatic learner promotion. The low bits of a member id indicate whether the learner should be
- * promoted. Storing the flag in the id commits it atomically with the new member, and older
- * releases preserve it.
+ * Automatic learner promotion. A learner that should be promoted gets a member id with a special
+ * suffix. Unlike a separate flag, the suffix is committed atomically with the membership change,
+ * and older releases cannot lose it.
  */
 import type { NodeId } from '@coracle/raft-core'
 import type { EtcdId } from '../../protocol/ids.ts'
@@ -45,8 +45,8 @@ export function promoteLearners(
 }
 
 /**
- * Returns the most up-to-date eligible learner. Finds none on a follower, whose status lists no
- * peers.
+ * Returns the learner that is ready for promotion and has replicated the most entries. Always
+ * returns undefined on a follower, because only the leader tracks replication progress.
  */
 function findReadyLearner({ options: { node, stateMachine } }: ServiceContext): NodeId | undefined {
   return node

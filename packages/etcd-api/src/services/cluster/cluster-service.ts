@@ -26,7 +26,7 @@ export function clusterService(
 ): ClusterService {
   const changesFor = memberChanges(context)
   const members = (membership: Membership): wire.Member[] => listMembers(context, membership)
-  // As in etcd, headers of this service have no revision.
+  // As in etcd, Cluster responses do not include a revision.
   const header = (): wire.ResponseHeader => context.header(0)
   const add = async (
     peerUrls: readonly string[],
@@ -73,7 +73,10 @@ export function clusterService(
   return { methods, ownMethods, [Symbol.dispose]: () => promoting[Symbol.dispose]() }
 }
 
-/** No member has the id 0. */
+/**
+ * Converts a member id to a Raft node id. The id 0 is never valid, and results in "member not
+ * found".
+ */
 function toNodeId(id: EtcdId): string {
   if (id === 0n) throw errors.memberNotFound
   return nodeIdOf(id)

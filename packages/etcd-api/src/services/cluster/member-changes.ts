@@ -137,8 +137,8 @@ class Changes implements MemberChanges {
   }
 
   /**
-   * Polls the local log to find out whether the change took effect. Used when this member lost
-   * leadership or removed itself.
+   * Waits for a membership change whose outcome is unknown, by polling the committed membership.
+   * The outcome is unknown if this member lost leadership or removed itself.
    */
   async #awaitOutcome(change: MembershipChange, error: RaftError): Promise<Membership> {
     const { node, environment, electionTimeoutMs } = this.#context.options
@@ -152,9 +152,11 @@ class Changes implements MemberChanges {
   }
 
   /**
-   * As in etcd, resolves once a majority of the old voters has persisted the change, so that every
-   * future leader has it. Waiting for the commit could deadlock. The new voter counts towards the
-   * quorum immediately (§6), but operators usually start it only after this call returns.
+   * Waits until a majority of the existing voters has persisted the addition of a new voter, which
+   * guarantees that every future leader has it. etcd responds at the same point.
+   *
+   * Waiting for the commit could deadlock. The new voter counts towards the quorum immediately
+   * (Raft paper, §6), but operators usually start it only after this call returns.
    */
   #persistedByOldQuorum(before: NodeStatus, changed: Promise<Membership>): Promise<Membership> {
     const { node, environment } = this.#context.options
@@ -173,7 +175,10 @@ class Changes implements MemberChanges {
     })
   }
 
-  /** A leader cannot change its own address: it transfers leadership, and its successor makes the change. */
+  /**
+   * Transfers leadership and throws NOT_LEADER, so that the request is retried on the new leader.
+   * This is needed because a leader cannot change its own address.
+   */
   async #transferLeadership(): Promise<never> {
     const { node } = this.#context.options
     await node.transferLeadership().catch(() => {})
@@ -181,12 +186,13 @@ class Changes implements MemberChanges {
   }
 
   /**
-   * Checks that adding an unstarted voter does not cause quorum loss. Learners do not affect the
-   * quorum.
+   * Checks that the cluster keeps its quorum while the new member is not running yet. Learners do
+   * not count towards the quorum.
    */
   async #checkAdd({ membership: { voters } }: NodeStatus, isLearner: boolean): Promise<void> {
     if (!this.#context.options.strictReconfigCheck) return
-    // Exempt single-member clusters, which could not grow otherwise.
+    // Do not count the new voter in a single-member cluster. The check would always fail, and the
+    // cluster could never grow.
     const next = isLearner || voters.length === 1 ? voters : [...voters, NEW_MEMBER]
     if (!isLearner) this.#quorum.checkStarted(next)
     await this.#quorum.checkActive(next)
@@ -238,7 +244,8 @@ class Changes implements MemberChanges {
 }
 
 /**
- * After these checks pass, raft-core can still reject a promotion because the learner is lagging.
+ * Converts a rejection from raft-core to an etcd error. If it rejects a promotion that passed this
+ * module's checks, the learner is still too far behind.
  */
 function toEtcdError(change: MembershipChange, error: RaftError): Error {
   return change.type === 'promote-learner' ? errors.learnerNotReady : error

@@ -1,6 +1,6 @@
 /**
- * etcd's `--strict-reconfig-check`: a membership change must not cause quorum loss. The quorum is
- * that of the voters after the change.
+ * Implements etcd's `--strict-reconfig-check`, which rejects a membership change if the resulting
+ * cluster would have no quorum.
  */
 import { encodeCommand, ownCommand } from '@coracle/kv-state-machine'
 import { type NodeId, RaftError } from '@coracle/raft-core'
@@ -10,11 +10,11 @@ import * as errors from '../../protocol/errors.ts'
 
 export interface QuorumCheck {
   /**
-   * Throws unless a quorum of `voters` has started. A member counts as started once it has
-   * published its name and client URLs. The member passed as `running` always counts.
+   * Throws unless a majority of `voters` has been started. A member is considered started once it
+   * has published its name. `running` optionally names a member that is known to be running anyway.
    */
   checkStarted(voters: readonly NodeId[], running?: NodeId): void
-  /** Rejects unless a quorum of these voters is active now and keeps up with the log. */
+  /** Rejects unless a majority of `voters` is currently reachable and replicating the log. */
   checkActive(voters: readonly NodeId[]): Promise<void>
 }
 
@@ -34,8 +34,8 @@ export function quorumCheck({ options }: ServiceContext): QuorumCheck {
     },
 
     async checkActive(voters) {
-      // Past responses do not prove liveness, so propose a no-op and check which members replicate
-      // it.
+      // Propose a no-op and see which members replicate it. Earlier heartbeats are not enough,
+      // because a member may have failed since then.
       const noop = encodeCommand({ type: 'forget-members', request: { ids: [] } })
       const { index } = await node.propose(ownCommand(noop))
       const deadline = environment.now() + 2 * electionTimeoutMs

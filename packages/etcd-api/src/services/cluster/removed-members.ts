@@ -44,8 +44,8 @@ function formerMembers({ options: { node, stateMachine } }: ServiceContext): rea
   const published = stateMachine.members().map(({ id }) => id)
   const alarmed = stateMachine.alarms().map(({ memberId }) => memberId)
   const gone = new Set(membership.removed.map(({ id }) => id))
-  // An alarm raised for an id that never belonged to a member is not cleaned up here. An operator
-  // must clear it.
+  // Only clear the alarms of members that were actually removed. An alarm can also be raised for an
+  // arbitrary id, and an operator must clear that one manually.
   return [
     ...published.filter((id) => !present.has(id) && !NOT_MEMBERS.has(id)),
     ...alarmed.filter((id) => gone.has(id) && !published.includes(id)),

@@ -49,7 +49,10 @@ export function electionService(
   }
 }
 
-/** Compares the create revision to detect a key that was deleted and recreated. */
+/**
+ * Builds a condition that the leader's key still exists. It compares the create revision, so a key
+ * that was deleted and recreated does not match.
+ */
 function isUnchanged({ key, rev }: wire.LeaderKey): Init<wire.Compare> {
   return { target: wire.Compare_CompareTarget.CREATE, key, create_revision: rev }
 }
@@ -70,8 +73,8 @@ async function campaign(
 }
 
 /**
- * Attaches a default lease if none is given. Otherwise the key would outlive its owner and block
- * the election permanently.
+ * Updates the leader's value, granting a default lease if the request has none. Without a lease,
+ * the key would never expire, and a crashed leader would block the election forever.
  */
 async function proclaimWithLease(
   queue: OwnerQueue,
@@ -99,8 +102,8 @@ async function proclaim(
 }
 
 /**
- * Yields the current leader, then every leader change and proclaimed value. Blocks while there is
- * no leader.
+ * Yields the current election leader, and yields again whenever the leader or its value changes.
+ * Waits if there is no leader.
  */
 async function* observe(
   context: ServiceContext,
@@ -119,14 +122,18 @@ async function* observe(
     const single = { key: first.key, rangeEnd: new Uint8Array(0), startRevision }
     const permission = context.streamPermissions.toRead(call, single)
     for await (const event of watchKeys(context, call, single)) {
-      // If permission was revoked, the next read fails with the appropriate error.
+      // Restart the outer loop if the leader resigned or the caller lost permission. In the second
+      // case, the next read throws the permission error.
       if (event.type === 'delete' || !permission.holds) break
       yield { header: context.header(event.kv.modRevision), kv: keyValue(event.kv) }
     }
   }
 }
 
-/** The watch starts right after the read, so that no candidate is missed. */
+/**
+ * Waits until a candidate joins the election. `startRevision` must directly follow the last read,
+ * so that no candidate is missed.
+ */
 async function untilCandidate(
   context: ServiceContext,
   name: Uint8Array,

@@ -1,6 +1,7 @@
 /**
- * The wait queue for locks and elections. Keys under a prefix are ordered by create revision, and
- * the oldest key is the owner. Interoperates with etcd's client-side implementation.
+ * The wait queue behind locks and elections. Each client creates a key under a common prefix, and
+ * the client with the oldest key holds the lock or is the leader. This is compatible with etcd's
+ * client-side implementation.
  */
 import { type Init, type Int64, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
@@ -27,8 +28,8 @@ export interface OwnerQueue {
   /** Returns the given lease, or grants a 60 s lease if the id is 0. */
   leaseOrDefault(lease: Int64, call: Call): Promise<Int64>
   /**
-   * Joins the queue, reusing the lease's existing entry if present. Grants a 60 s lease if none is
-   * given.
+   * Adds the caller to the queue. If a key with the same lease is already queued, it keeps its
+   * position. If no lease is given, a 60 s lease is granted.
    */
   join(name: Uint8Array, lease: Int64, value: Uint8Array, call: Call): Promise<QueueEntry>
   /**
@@ -88,7 +89,8 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
           success: [{ request_put: { key, value, lease: owned } }],
           failure: [{ request_range: { key } }],
         },
-        // Ignore cancellation, because the result is needed to clean up the entry.
+        // Wait for the result even if the client cancels. Otherwise, the key could be created and
+        // never cleaned up.
         ignoringCancellation(call),
       )
       const { header, succeeded, responses } = answer
@@ -98,8 +100,9 @@ export function ownerQueue(context: ServiceContext, kv: KvCalls): OwnerQueue {
       return { prefix, key, revision, lease: owned, isNew: succeeded, value: stored, header }
     },
     async untilOwner(entry, call) {
-      // Delete the key on cancellation only if this call created it or is still waiting in the
-      // queue. Otherwise, another call with the same lease may already hold the lock.
+      // Decide whether to delete the key if this call fails. Calls with the same lease share one
+      // key, so another call may be holding the lock with it. Deleting is safe if this call created
+      // the key, or if the key is not first in the queue.
       let mayDelete = entry.isNew
       try {
         for (;;) {
@@ -161,7 +164,7 @@ function ignoringCancellation(call: Call): Call {
   }
 }
 
-/** All keys with this prefix, which ends in a slash. */
+/** Returns the key range for a prefix. The prefix must end with a slash. */
 export function prefixRange(prefix: Uint8Array): { key: Uint8Array; range_end: Uint8Array } {
   const end = prefix.slice()
   end[end.length - 1] = (end[end.length - 1] ?? 0) + 1

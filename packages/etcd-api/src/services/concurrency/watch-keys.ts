@@ -6,8 +6,9 @@ import * as errors from '../../protocol/errors.ts'
 import type { EtcdError } from '../../protocol/errors.ts'
 
 /**
- * Yields events from `startRevision`, with backpressure. Throws an EtcdError on cancellation,
- * shutdown, compaction, or leader loss if the client requires a leader.
+ * Yields watch events from `startRevision`, with backpressure. Throws an EtcdError if the call is
+ * cancelled, the server stops or the revision is compacted. If the client set `hasleader`, it also
+ * throws when the cluster loses its leader.
  */
 export async function* watchKeys(
   context: ServiceContext,

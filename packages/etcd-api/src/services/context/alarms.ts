@@ -12,9 +12,11 @@ import { outcome } from '../call/outcome.ts'
 import { alarmTo, alarmTypeFrom } from '../../protocol/alarm.ts'
 
 /**
- * Lists, raises or clears alarms. Listing is linearizable, because `etcdctl endpoint health` uses
- * it as a quorum check. A raise or clear request affects exactly one alarm. As in etcd, the member
- * id defaults to 0 and is not validated.
+ * Lists, raises or clears alarms.
+ *
+ * Listing is linearizable, because `etcdctl endpoint health` relies on it to check for a quorum.
+ * Raising or clearing affects a single alarm. As in etcd, the alarm's member id defaults to 0 and
+ * does not have to exist.
  */
 export async function handleAlarm(
   context: ServiceContext,

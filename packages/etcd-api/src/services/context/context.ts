@@ -46,17 +46,21 @@ export interface ServiceContext extends AsyncDisposable {
   /** Creates a response header for the given revision. */
   header(revision: number): ResponseHeader
   /**
-   * Replicates a command with the caller's identity and resolves when it is applied here. Rejects
-   * with an EtcdError.
+   * Proposes a command on behalf of the calling user, and resolves once this member has applied it.
+   * Rejects with an EtcdError.
    */
   propose(command: Uint8Array, call: Cancellable): Promise<KvResult>
   /** Proposes an internal command, bypassing authorization. */
   proposeOwn(command: Uint8Array): Promise<KvResult>
-  /** The read barrier: resolves when the store may be read linearizably. Rejects with an EtcdError. */
+  /**
+   * Waits until this member has caught up with the leader, so that local reads are linearizable.
+   * Rejects with an EtcdError.
+   */
   readBarrier(call: Cancellable): Promise<unknown>
   /**
-   * Runs a cluster operation with the request timeout. Rejects with an EtcdError. `send` should
-   * check `isWanted` before each step.
+   * Runs an operation that depends on other members, subject to the request timeout. Rejects with
+   * an EtcdError. `send` receives a function that returns false once the request is cancelled, and
+   * should check it before each step.
    */
   wait<Answer>(send: ClusterRequest<Answer>['send'], call: Cancellable): Promise<Answer>
   /** Sets the callback that receives request wait times, replacing any previous callback. */

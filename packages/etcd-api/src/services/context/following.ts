@@ -22,8 +22,9 @@ export function checkWritable({ options, authorizer }: ServiceContext, call: Cal
 }
 
 /**
- * Rejects lease renewals after the leases were migrated to a cluster that cannot pause lease
- * expiry.
+ * Rejects lease renewals on a migration source whose leases are already expiring on the target
+ * cluster. A renewal here would not extend the lease there. This applies only to targets that
+ * cannot pause lease expiry.
  */
 export function checkRenewable(stateMachine: KvStateMachine): void {
   for (const { type, memberId } of stateMachine.alarms())

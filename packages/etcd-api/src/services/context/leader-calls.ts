@@ -10,7 +10,8 @@ import { type Method, unary } from './method.ts'
 import { sleep } from '../call/sleep.ts'
 
 /**
- * `isWanted` returns false once the client has cancelled, after which nothing should be proposed.
+ * Executes a request on the leader. It must not propose anything after `isWanted` returns false,
+ * which means that the client has cancelled.
  */
 type Execute<Request, Response> = (request: Request, isWanted: () => boolean) => Promise<Response>
 
@@ -25,7 +26,10 @@ export interface LeaderCalls {
     path: Path,
     execute: Execute<RequestOf<Path>, ResponseOf<Path>>,
   ): void
-  /** Executes a call that another member forwarded, and never forwards it again. Never rejects. */
+  /**
+   * Executes a call that another member forwarded. The call is not forwarded a second time. Errors
+   * are returned in the result, so the promise never rejects.
+   */
   answer(path: string, request: Uint8Array): Promise<ForwardedAnswer>
 }
 
@@ -60,8 +64,8 @@ export function leaderCalls(context: ServiceContext): LeaderCalls {
         const entry = entries.get(path)
         if (entry === undefined) throw errors.notLeader
         const request = entry.requests.decode(bytes) as never
-        // If this fails with "not leader", the member that forwarded the call retries it. The error
-        // is not returned to the client, which would treat the outcome as unknown.
+        // If this member is no longer the leader, return "not leader" so that the forwarding member
+        // retries. The client never sees that error, which it would treat as an unknown outcome.
         const response = await context.wait(
           (isWanted) => executeLocally(entry, request, isWanted),
           {
@@ -100,7 +104,10 @@ async function executeOnLeader(context: ServiceContext, call: LeaderCall): Promi
   throw errors.timeout
 }
 
-/** Returns null, with no side effects, if this member is not the leader. */
+/**
+ * Executes a leader-only call on this member. Returns null without side effects if it is not the
+ * leader.
+ */
 async function executeLocally(
   entry: Entry,
   request: never,
@@ -114,7 +121,10 @@ async function executeLocally(
   }
 }
 
-/** Returns null if the leader is unknown, unreachable or has stepped down. */
+/**
+ * Forwards a call to the leader. Returns null if the leader is unknown, is unreachable or has
+ * stepped down.
+ */
 async function forwardToLeader(
   context: ServiceContext,
   { path, entry, request }: LeaderCall,
@@ -134,8 +144,8 @@ async function forwardToLeader(
     if (answer.message === errors.notLeader.message) return null
     throw new EtcdError(answer.code, answer.message)
   }
-  // Wait until this member has applied the change, so that the client can read its own write. The
-  // timeout is needed because a removed member receives no more log entries.
+  // Wait until this member has applied the change, so that the client can read its own write. Limit
+  // the wait, because if the change removed this member, it will never catch up.
   await Promise.race([node.read().catch(() => 0), sleep(environment, electionTimeoutMs)])
   return { ...entry.responses.decode(answer.response), header: context.header(0) }
 }

@@ -25,7 +25,7 @@ export type StreamHandler<Request, Response> = (
 ) => AsyncIterable<Response>
 
 /**
- * Receives requests and sends responses independently, until the call ends. `permit` authorizes a
+ * The handler of a bidirectional stream. Its second argument checks permissions for an incoming
  * request.
  */
 export type DuplexHandler<Request, Response> = (
@@ -33,7 +33,7 @@ export type DuplexHandler<Request, Response> = (
   permit: Permit<Request>,
 ) => void
 
-/** The implementation of a method. Methods without one return UNIMPLEMENTED. */
+/** The implementation of an RPC method. Unimplemented methods return the UNIMPLEMENTED status. */
 export type Method =
   | {
       readonly kind: 'unary'
@@ -55,7 +55,10 @@ type LearnerRule = (request: never) => boolean
 interface MethodOptions<Request> {
   /** Whether a learner can serve the request. Default: false. */
   readonly onLearner?: (request: Request) => boolean
-  /** Whether the method is served before the initial sync. Default: false. */
+  /**
+   * Whether a new member serves this method before it has caught up with the leader. Default:
+   * false.
+   */
   readonly beforeInitialSync?: boolean
 }
 
@@ -179,7 +182,10 @@ function streamCall(
   }
 }
 
-/** Prefetches the first message, so that the store is read within the authorization check. */
+/**
+ * Reads a stream's first message immediately. Generators are lazy, so otherwise the store would be
+ * read after the permission check had finished, when permissions might have changed.
+ */
 async function withFirstRead(messages: AsyncIterable<object>): Promise<AsyncIterable<object>> {
   const iterator = messages[Symbol.asyncIterator]()
   const first = await iterator.next()
@@ -207,7 +213,10 @@ function duplexCall(
   }
 }
 
-/** Delays each request on an open stream until the initial sync completes. */
+/**
+ * Wraps a stream's permission check so that requests wait until this member has caught up with the
+ * leader.
+ */
 function afterInitialSync(
   initialSync: InitialSync,
   permit: Permit<never>,

@@ -1,6 +1,6 @@
 /**
- * The backend quota. It counts live data, so compaction frees space immediately, whether or not
- * memory has been defragmented.
+ * The storage quota. Only data that is in use counts towards it, so compaction is enough to get
+ * below the quota. Defragmentation is not required.
  */
 import type { PutRequest, RequestOp, TxnRequest } from '@coracle/etcd-protocol/wire'
 import type { ServiceContext } from './context.ts'
@@ -10,8 +10,8 @@ import { raiseAlarm } from './alarms.ts'
 
 export interface Quota {
   /**
-   * Throws `noSpace` if a request of this cost exceeds the quota, and raises the NOSPACE alarm: every
-   * member then rejects writes that need space until the alarm is cleared manually.
+   * Checks that `costBytes` more bytes fit within the quota. If not, raises the NOSPACE alarm and
+   * throws. All members then reject writes that add data, until an operator clears the alarm.
    */
   check(costBytes: number): void
 }
@@ -39,9 +39,9 @@ export function quota(context: ServiceContext): Quota {
 const CHECK_INTERVAL_MS = 100
 
 /**
- * Raises NOSPACE if replicated writes exceed the local quota, since quotas can differ between
- * members. As in etcd, an alarm that is cleared without freeing space is raised again on the next
- * put.
+ * Periodically checks this member's quota, and raises the NOSPACE alarm if it is exceeded. This
+ * catches writes accepted by other members, which may have a larger quota. As in etcd, if the alarm
+ * is cleared without freeing space, the next put raises it again.
  */
 export function monitorQuota(context: ServiceContext): Disposable {
   const { stateMachine, limits, environment } = context.options
@@ -63,7 +63,7 @@ export function reportedQuota({ quotaBackendBytes }: EtcdLimits): number {
   return quotaBackendBytes === 0 ? -1 : quotaBackendBytes
 }
 
-/** One bbolt page. An etcd database never has size 0. */
+/** The smallest database size to report: one bbolt page. A real etcd database is never empty. */
 const MIN_REPORTED_BYTES = 4_096
 
 /**
@@ -82,8 +82,8 @@ export function putCost(request: PutRequest): number {
 }
 
 /**
- * Returns the cost of the more expensive branch, including nested transactions. Only puts have a
- * cost.
+ * Estimates how many bytes a transaction adds to the store. Adds up the puts in each branch,
+ * including nested transactions, and returns the larger total.
  */
 export function txnCost(request: TxnRequest): number {
   return Math.max(branchCost(request.success), branchCost(request.failure))

@@ -1,4 +1,4 @@
-/** Types and helpers for non-gateway HTTP GET endpoints. */
+/** Types and helpers for plain HTTP endpoints, such as `/health` and `/metrics`. */
 import type { Call } from '../call/call.ts'
 
 export interface EndpointResponse {

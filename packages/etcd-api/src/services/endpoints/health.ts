@@ -8,7 +8,10 @@ import { type EndpointResponse, type Endpoint, json, text } from './endpoint.ts'
 /** Resolves with an error message, or null if the check passes. */
 type Check = (context: ServiceContext, call: Call) => Promise<string | null>
 
-/** A local read can only fail on a disk error, so check the disk directly. */
+/**
+ * Checks that this member can serve local reads. Only a disk error can make them fail, so this
+ * checks disk health instead of reading a key.
+ */
 const serializableRead: Check = async ({ options: { stateMachine } }) => {
   const fault = (await stateMachine.disk?.check()) ?? null
   // Omit the full file path, because these endpoints are unauthenticated.
@@ -83,7 +86,7 @@ function countedCheck(check: Check, count: (isHealthy: boolean) => void): Check 
 
 type EndpointRequest = Parameters<Endpoint>[0]
 
-/** Serves /health as JSON, with the first failed check as the reason. */
+/** Handles `/health`. If a check fails, the JSON response gives the first failure as `reason`. */
 async function overall(
   context: ServiceContext,
   counts: HealthCounts,
@@ -124,7 +127,10 @@ function selected(
   )
 }
 
-/** As in Kubernetes: `ok`, or a line per check if one failed or if `verbose` is set. */
+/**
+ * Runs health checks and formats the result like Kubernetes does. The body is `ok` on success. If a
+ * check fails or `verbose` is set, the body lists each check on its own line.
+ */
 async function probe(
   context: ServiceContext,
   checks: Readonly<Record<string, Check>>,

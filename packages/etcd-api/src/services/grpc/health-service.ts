@@ -19,7 +19,10 @@ export function healthService(): Record<string, Method> {
   }
 }
 
-/** The empty name stands for the whole server. All services have the same status. */
+/**
+ * The service names that a health check accepts. An empty name refers to the whole server. All
+ * services report the same status.
+ */
 const NAMES: ReadonlySet<string> = new Set(['', ...METHODS.map(({ service }) => service)])
 
 function check(request: HealthCheckRequest): HealthCheckResponse {
@@ -27,7 +30,10 @@ function check(request: HealthCheckRequest): HealthCheckResponse {
   return { status: Status.SERVING }
 }
 
-/** Sends the status once: it does not change until the connection closes. */
+/**
+ * Sends the status once and keeps the stream open. The status never changes while the server is
+ * running.
+ */
 async function* watch(
   request: HealthCheckRequest,
   call: Call,

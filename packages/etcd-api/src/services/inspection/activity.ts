@@ -19,7 +19,8 @@ const MAX_SLOW_REQUESTS = 10
 const MAX_KEY_BYTES = 200
 
 /**
- * The sampling rate drops after every SAMPLE_STEP requests in an interval: 1, 1/2, 1/3 and so on.
+ * Controls how sampling slows down under load. In each interval, the first 100 requests are all
+ * sampled, the next 100 with probability 1/2, the next 100 with probability 1/3, and so on.
  */
 const SAMPLE_STEP = 100
 /** Writes above this size are always sampled, because they can dominate the byte totals. */
@@ -32,7 +33,8 @@ interface Observed {
   readonly info: RequestInfo
   readonly call: Call
   /**
-   * Sample weights: `loadWeight` for load statistics, and `timeWeight` for latencies and failures.
+   * How many requests this sample represents. `loadWeight` applies to request and byte counts, and
+   * `timeWeight` applies to latencies and failures.
    */
   readonly loadWeight: number
   readonly timeWeight: number
@@ -81,8 +83,9 @@ export class Activity implements Disposable {
       if (isOfOwnConsole(call) || request instanceof EtcdError) return rpc.call(request, call)
       const info = toRequestInfo(request as never)
       const loadWeight = this.#count(info)
-      // Measure only a sample of small puts, because they tend to be slow or fail together. Measure
-      // every other request, to catch outliers.
+      // Time only a sample of the puts, because concurrent puts tend to have the same latency and
+      // outcome. Requests of all other types are always timed, so that a single slow one is not
+      // missed.
       const timeWeight = method === 'Put' ? loadWeight : 1
       return timeWeight === 0
         ? rpc.call(request, call)
@@ -145,7 +148,10 @@ export class Activity implements Disposable {
     }
   }
 
-  /** Runs after the call completes, when the user has been authenticated. */
+  /**
+   * Records a completed call. This must happen after the call, because the user is not known until
+   * authentication has run.
+   */
   #add({ method, info, call, loadWeight, timeWeight }: Observed, startedAt: number): void {
     const { key, isWrite, writtenBytes } = info
     const endedAt = this.#environment.now()
@@ -201,7 +207,10 @@ function slowest(requests: Slow[]): readonly Slow[] {
   return requests.sort((a, b) => b.ms - a.ms).slice(0, MAX_SLOW_REQUESTS)
 }
 
-/** Copies the key prefix, because a view would retain the entire request buffer. */
+/**
+ * Copies the first bytes of a key into a string. Keeping the original slice would keep the entire
+ * request in memory.
+ */
 function copyKeyStart(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1', 0, MAX_KEY_BYTES)
 }

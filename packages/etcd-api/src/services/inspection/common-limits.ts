@@ -1,6 +1,7 @@
 /**
- * Computes the minimum transaction limits across all members. A larger transaction could stall a
- * member or be rejected by the leader.
+ * Finds the transaction size limits that every member accepts. Members can be configured
+ * differently, and exceeding the lowest limit could stall a member or make the leader reject the
+ * transaction.
  */
 import { codecsOf } from '@coracle/etcd-protocol'
 import type { LimitsResponse } from '@coracle/etcd-protocol/wire'
@@ -17,8 +18,8 @@ const ANSWER_MS = 500
 const MAX_UINT32 = 2 ** 32 - 1
 
 /**
- * If a member does not respond, its last known limits are used. A member whose limits are unknown
- * is ignored.
+ * Queries all members and returns the lowest limits. If a member does not respond, its previous
+ * response is used, or the member is skipped if it has never responded.
  */
 export function commonLimits(context: ServiceContext, calls: LeaderCalls): Method {
   const { node, forward, environment, limits } = context.options
@@ -31,11 +32,15 @@ export function commonLimits(context: ServiceContext, calls: LeaderCalls): Metho
     const answer = await forward?.(call).catch(() => null)
     if (!answer) return null
     if ('response' in answer) return codecsOf(PATH).responses.decode(answer.response)
-    // Older releases return "not leader" for unknown methods.
+    // An older release responds with "not leader" because it does not have this method. Assume that
+    // it uses the default limits.
     return answer.message === errors.notLeader.message ? toResponse(resolveLimits({})) : null
   }
 
-  /** Late responses are cached for the next request. */
+  /**
+   * Fetches and caches a member's limits. A response that arrives after the timeout is still cached
+   * for the next request.
+   */
   const refresh = async (peer: Peer): Promise<void> => {
     const answer = await ask(peer)
     if (answer !== null) known.set(peer.id, answer)

@@ -1,4 +1,7 @@
-/** coracle.Inspection: console diagnostics that etcd's API does not provide. */
+/**
+ * The coracle.Inspection service, which provides diagnostics for the web console that etcd's API
+ * lacks.
+ */
 import { Code, codecsOf, fromBigInt, type ResponseOf, toUnsigned } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import type { Registry } from 'prom-client'
@@ -80,8 +83,8 @@ export function inspectionService(
 }
 
 /**
- * Defines a method that can be proxied to any member, because a browser may only be able to reach
- * one.
+ * Defines a method that is forwarded to the member named in the request. This lets the web console
+ * inspect members that the browser cannot reach directly.
  */
 function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`>(
   context: ServiceContext,
@@ -103,7 +106,7 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
     }).catch(() => null)
     if (!answer) throw UNREACHABLE
     if ('response' in answer) return codecsOf(path).responses.decode(answer.response)
-    // Older releases return "not leader" for unknown methods.
+    // An older release responds with "not leader" because it does not have this method.
     if (answer.message === errors.notLeader.message)
       throw errors.unimplemented('coracle.Inspection', path)
     throw new errors.EtcdError(answer.code, answer.message)

@@ -1,7 +1,7 @@
 /** Counts requests by client and key prefix, using bounded memory. */
 
 export interface Load {
-  /** Empty for the overflow row that aggregates low-traffic clients. */
+  /** The client's name. It is empty in the row that combines all low-traffic clients. */
   readonly client: string
   /** The key prefix as a Latin-1 string. */
   readonly prefix: string
@@ -14,15 +14,15 @@ const MAX_ROWS = 512
 /** Maximum number of path segments in a prefix, as in `/registry/pods/default/`. */
 const MAX_DEPTH = 3
 /**
- * When rows are ranked for eviction, this many written bytes count as one request. This keeps rows
- * with rare but large writes in the table.
+ * The number of written bytes that count as one request when rows are ranked by activity. Without
+ * this weighting, a client that makes a few very large writes would be evicted as inactive.
  */
 const BYTES_PER_REQUEST = 1_024
 
 /**
- * Tracks hierarchical heavy hitters. When the table is full, the least active half of the rows is
- * merged into parent prefixes. Totals stay exact: for example, many `/users/ID/` rows roll up into
- * `/users/`.
+ * A fixed-size table of the busiest clients and key prefixes. When it is full, the less active half
+ * of the rows is merged into shorter prefixes, so totals stay exact. For example, `/users/1/` and
+ * `/users/2/` are merged into `/users/`.
  */
 export class LoadTable {
   readonly #rows = new Map<string, Load>()
@@ -54,7 +54,10 @@ export class LoadTable {
   }
 }
 
-/** Truncates a key to its aggregation prefix. Keys without separators are returned unchanged. */
+/**
+ * Returns the prefix under which a key is counted, such as `/users/` for `/users/1`. A key without
+ * a slash is returned unchanged.
+ */
 export function toCountedPrefix(key: string): string {
   let end = 0
   for (let depth = 0; depth < MAX_DEPTH; depth++)

@@ -4,7 +4,10 @@ import type { Registry } from 'prom-client'
 import { SHORT_SECONDS } from '../metrics/histograms.ts'
 
 export interface RecentFsyncs extends Disposable {
-  /** The upper bound of the bucket with the 99th percentile, in microseconds; 0 without writes. */
+  /**
+   * Returns the 99th percentile fsync latency in microseconds, rounded up to a histogram bucket.
+   * Returns 0 if there were no writes.
+   */
   p99Micros(): Promise<number>
 }
 
@@ -24,8 +27,8 @@ export function recentFsyncs(registry: Registry, environment: Environment): Rece
       const recent = (await counts()).map((count, at) => count - (before[at] ?? 0))
       const total = recent.at(-1) ?? 0
       if (total === 0) return 0
-      // Round the rank down, so that a single outlier on an idle member does not indicate a slow
-      // disk.
+      // Round down when locating the 99th percentile. Otherwise, on a member with few writes, one
+      // slow fsync would make the disk look slow.
       const bucket = recent.findIndex((count) => count >= Math.max(Math.floor(0.99 * total), 1))
       return Math.round(1e6 * (SHORT_SECONDS[bucket] ?? Math.max(...SHORT_SECONDS)))
     },

@@ -21,7 +21,10 @@ export const REQUEST_INFO: Readonly<Record<string, (request: never) => RequestIn
   Txn: ofTxn,
 }
 
-/** `user@host`, or the host alone. The port is left out, because it changes with each connection. */
+/**
+ * Formats a client as `user@host`, or just `host` if it is anonymous. The port is omitted, because
+ * it changes with each connection.
+ */
 export function formatClient(
   { authorizer }: Pick<ServiceContext, 'authorizer'>,
   call: Call,
@@ -45,8 +48,8 @@ function ofDelete({ key }: wire.DeleteRangeRequest): RequestInfo {
 }
 
 /**
- * Attributes a transaction to the first key that it writes. Keys without a lease are preferred,
- * because leased keys usually hold internal metadata, for example in `@coracle/tables`.
+ * Summarizes a transaction for statistics, using the first key that it writes. Keys with a lease
+ * are skipped if possible, because they usually hold bookkeeping data, as in `@coracle/tables`.
  */
 function ofTxn({ success, failure }: wire.TxnRequest): RequestInfo {
   const ofSuccess = ofBranch(success)

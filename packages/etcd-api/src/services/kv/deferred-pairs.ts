@@ -1,13 +1,13 @@
 /**
- * Lazily loads key-value pairs in command results, such as `prev_kv`, so that only the responding
- * member reads them.
+ * Loads the key-value pairs that a write returns, such as `prev_kv`. Every member applies the
+ * write, but only the member that serves the client needs to read these values.
  */
 import type { MaybePromise, OperationResult, Pairs, PlannedPairs } from '@coracle/kv-state-machine'
 import type { Call } from '../call/call.ts'
 
 /**
- * Loads small result lists immediately. Large lists are loaded while the response is sent, and
- * their data is retained until then.
+ * Loads the key-value pairs of a command result. Small lists are loaded immediately. Large lists
+ * are streamed with the response, so their files are pinned until the call ends.
  */
 export function withPairs<Result extends OperationResult>(
   result: Result,
@@ -20,14 +20,18 @@ export function withPairs<Result extends OperationResult>(
   return fetchAll(lists.filter(({ isShort }) => isShort)).then(
     () => result,
     (cause: unknown) => {
-      // Avoid UNAVAILABLE, which would make clients retry an applied write.
+      // Throw a plain error rather than UNAVAILABLE. The write has already been applied, so the
+      // client must not retry it.
       const message = `the request was applied at revision ${result.revision}, but its pairs cannot be read`
       throw new Error(`${message}: ${String(cause)}`, { cause })
     },
   )
 }
 
-/** Returns the large list that {@link withPairs} did not load, if any. */
+/**
+ * Returns a result's key-value pairs if there are too many to load at once. Otherwise returns
+ * undefined.
+ */
 export function findLongPairs({
   deferred,
 }: {
@@ -43,8 +47,8 @@ function collectDeferred(result: OperationResult, lists: PlannedPairs[] = []): P
 }
 
 /**
- * Loads the lists and releases their storage right away. Waiting for the call to end could take
- * days, for example with Lock.
+ * Loads the lists, pinning their files only during the read. Pinning them until the call ends would
+ * be wasteful, because a Lock call can wait for days.
  */
 async function fetchAll(lists: readonly PlannedPairs[]): Promise<void> {
   const unpin = pinAll(lists)

@@ -52,8 +52,8 @@ export function txnResponse(
 }
 
 /**
- * As in etcd, operation headers contain only the revision, and nested transaction headers are
- * empty.
+ * Converts the result of one transaction operation. As in etcd, its header contains only the
+ * revision, or nothing for a nested transaction.
  */
 function responseOp(result: kv.OperationResult | kv.RangeReading): Init<wire.ResponseOp> {
   const header = { revision: result.revision }

@@ -48,7 +48,10 @@ type Handler<Path extends keyof wire.Methods> = (
   call: Call,
 ) => ResponseOf<Path> | Promise<ResponseOf<Path>>
 
-/** Serializable reads use local state. Linearizable reads first wait for the read barrier. */
+/**
+ * Handles a Range request. A serializable read is served immediately, and a linearizable read first
+ * waits for this member to catch up with the leader.
+ */
 function range(
   context: ServiceContext,
   store: CooperativeKvStateMachine,

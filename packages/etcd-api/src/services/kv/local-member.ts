@@ -12,11 +12,15 @@ const NOT_ASCII = /[\x80-\uffff]/
 export function localMember(context: ServiceContext): LocalMember {
   const { node, stateMachine, environment } = context.options
   const store = stateMachine.cooperative(environment)
-  /** Allow direct reads only when the RPC interceptors would have nothing to check. */
+  /**
+   * Direct reads bypass the usual request checks. Allow them only if authentication is disabled,
+   * this member has caught up, and learner restrictions do not apply.
+   */
   const mayRead = (): boolean =>
     context.authorizer.isDisabled && context.initialSync.isDone && !context.isRestricted
   const read = <Result>(lookup: Lookup, convert: (pairs: KeyValue[]) => Result): Result | null => {
-    // Fall back to an RPC on an asynchronous disk read, a disk error or invalid UTF-8.
+    // Return null if the read must wait for the disk, fails, or finds invalid UTF-8. The client
+    // then falls back to a normal request.
     try {
       const pairs = mayRead() ? store.lookUp?.(lookup) : null
       if (pairs instanceof Promise) pairs.catch(() => {})
@@ -59,8 +63,8 @@ export function localMember(context: ServiceContext): LocalMember {
 }
 
 /**
- * A sole voter does not need to confirm its read index, because nothing can commit without it
- * (thesis 6.4).
+ * Whether this member is the only voter and has applied its entire log. Local reads are then
+ * linearizable without ReadIndex, because no other member can commit entries (Raft thesis, §6.4).
  */
 function isAloneAndIdle({ id, role, membership, appliedIndex, lastIndex }: NodeStatus): boolean {
   const { voters, outgoing } = membership

@@ -7,8 +7,9 @@ import { keyValue } from '../../protocol/key-value.ts'
 import { fetchedPairs } from '../../protocol/long-response.ts'
 
 /**
- * As in etcd, a stream supports ascending order by key only; without a sort order, the sort target is
- * ignored.
+ * Rejects options that RangeStream does not support. As in etcd, results can only be sorted by
+ * ascending key, and revision filters are not allowed. A sort target without a sort order is
+ * accepted.
  */
 export function checkStreamable(request: RangeRequest): void {
   const { sortOrder, sortTarget } = request
@@ -20,14 +21,16 @@ export function checkStreamable(request: RangeRequest): void {
 }
 
 const FIRST_CHUNK_KEYS = 10
-/** Larger chunks would block the event loop during encoding. */
+/** The maximum number of keys per message. Encoding a larger message would block the event loop. */
 const MAX_CHUNK_KEYS = 1_000
 
 /**
- * Yields adaptively sized chunks, reading pairs lazily. The first chunk is small to reduce latency.
- * The key count doubles after a chunk under half of `chunkBytes`, and halves after an oversized
- * chunk. A chunk is flushed early at twice `chunkBytes`. The last chunk carries the header, `count`
- * and `more`.
+ * Splits a range result into messages of roughly `chunkBytes` each. Only the last message includes
+ * the header, `count` and `more`.
+ *
+ * The first message has few keys, so that the client gets a fast response. The number of keys then
+ * doubles if a message is under half the target size, and halves if it is over the target. A
+ * message is cut off when it reaches twice the target.
  */
 export async function* rangeChunks(
   header: ResponseHeader,

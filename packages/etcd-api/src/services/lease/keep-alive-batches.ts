@@ -1,8 +1,8 @@
 /**
- * Batches keep-alives into shared log entries (group commit).
+ * Batches lease keep-alives, so that many of them share one Raft log entry.
  *
- * Replicating renewals guarantees that a quorum confirmed them, lets any member accept them, and
- * preserves them across leader changes.
+ * Keep-alives go through the log so that any member can accept them, and so that an acknowledged
+ * renewal is stored on a quorum and survives a leader change.
  */
 import { encodeCommand } from '@coracle/kv-state-machine'
 import type { ServiceContext } from '../context/context.ts'
@@ -21,8 +21,8 @@ export interface KeepAliveBatches extends Disposable {
 const BATCH_INTERVAL_MS = 5
 const MAX_PER_ENTRY = 10_000
 /**
- * Sizes for estimating a log entry: the bytes per renewal, and an upper bound on the fixed
- * overhead.
+ * The encoded size of one renewal, and the maximum size of the entry header. Used to work out how
+ * many renewals fit in a log entry.
  */
 const RENEWAL_BYTES = 8
 const ENTRY_OVERHEAD_BYTES = 16
@@ -37,7 +37,10 @@ interface PendingRenewal {
   readonly reject: (reason: unknown) => void
 }
 
-/** An entry contains the renewals of many clients, so a single client cannot cancel it. */
+/**
+ * A placeholder call that is never cancelled. A batch contains renewals from many clients, so one
+ * client must not be able to cancel it.
+ */
 const NO_CLIENT = { cancelled: false }
 
 class LeaseBatches implements KeepAliveBatches {

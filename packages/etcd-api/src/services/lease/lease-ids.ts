@@ -10,8 +10,9 @@ const TIME_AND_COUNT_BITS = 48n
 const POSITIVE = (1n << 63n) - 1n
 
 /**
- * Uses etcd's layout: a 2-byte member id prefix and a 6-byte counter. The counter starts at a
- * random value instead of a timestamp, which is safe because duplicate ids are rejected.
+ * Creates a lease id generator. As in etcd, an id consists of two bytes of the member id and a
+ * six-byte counter. Unlike in etcd, the counter starts at a random value. Collisions are harmless,
+ * because the grant is retried with a new id.
  */
 export function leaseIds(member: EtcdId, random: () => number): LeaseIds {
   const prefix = (member & 0xffffn) << TIME_AND_COUNT_BITS

@@ -1,4 +1,4 @@
-/** etcdserverpb.Lease: grant, revocation, keep-alive and remaining time of leases. */
+/** The etcdserverpb.Lease service, which grants, revokes, renews and queries leases. */
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import { encodeCommand, isLeaseHeld, migrationOf } from '@coracle/kv-state-machine'
@@ -57,7 +57,7 @@ export function leaseService(context: ServiceContext): LeaseService {
 /** The size of a lease in etcd's quota calculation. */
 const LEASE_COST_BYTES = 64
 
-/** As in etcd, short TTLs are raised to the minimum. */
+/** Handles LeaseGrant. As in etcd, a TTL below the minimum is increased to the minimum. */
 function grant(context: ServiceContext, ids: LeaseIds) {
   const { electionTimeoutMs } = context.options
   const backendQuota = quota(context)
@@ -101,8 +101,8 @@ function revoke(context: ServiceContext) {
 type KeepAliveCall = DuplexCall<wire.LeaseKeepAliveRequest, Init<wire.LeaseKeepAliveResponse>>
 
 /**
- * As in etcd, the header has the revision before the renewal, and a TTL of 0 means that there is no
- * such lease.
+ * Handles LeaseKeepAlive. As in etcd, the response has a TTL of 0 if the lease does not exist, and
+ * its header contains the revision from before the renewal.
  */
 function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
   const renew = async ({
@@ -110,7 +110,8 @@ function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
   }: wire.LeaseKeepAliveRequest): Promise<Init<wire.LeaseKeepAliveResponse>> => {
     const header = context.header(context.options.stateMachine.revision)
     const TTL = await batches.renew(toBigInt(ID))
-    // Check after the renewal is applied, so that any alarm earlier in the log has taken effect.
+    // Check for a migration only after the renewal is applied. A migration is signalled by an alarm
+    // in the log, which a lagging member might not have seen before now.
     checkRenewable(context.options.stateMachine)
     return { header, ID, TTL }
   }
@@ -144,8 +145,8 @@ function timeToLive(context: ServiceContext, deadlines: LeaseDeadlines) {
 }
 
 /**
- * Returns the remaining TTL in whole seconds, excluding the grace period added after a leader
- * change.
+ * Returns a lease's remaining TTL in whole seconds. The result never exceeds the granted TTL, even
+ * if a leader change extended the lease.
  */
 function remainingSeconds(context: ServiceContext, { lease, deadline }: TimedLease): number {
   if (isLeaseHeld(migrationOf(context.options.stateMachine), lease)) return lease.ttl

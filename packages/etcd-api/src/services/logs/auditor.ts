@@ -8,8 +8,8 @@ import { callGuarded } from './guarded.ts'
 import type { Redaction } from './redaction.ts'
 
 /**
- * The maximum number of list items per audit record, equal to the default `maxTxnOps`. Denied
- * requests have a lower limit, because anyone can send them.
+ * The maximum number of operations or URLs listed in one audit record. It equals the default
+ * `maxTxnOps`. Denied requests use a lower limit, so that anonymous clients cannot flood the log.
  */
 const MAX_ITEMS = 128
 

@@ -23,7 +23,10 @@ export class BoundedWarnings {
     this.#message = message
   }
 
-  /** `describe` is not called for a warning that is suppressed. */
+  /**
+   * Logs a warning unless the rate limit has been reached. `describe` builds the log fields, and is
+   * called only if the warning is logged.
+   */
   add(now: number, tookMs: number, describe: () => Fields): void {
     if (this.#count === 0) this.#windowEnd = now + WINDOW_MS
     this.#count += 1
@@ -32,7 +35,8 @@ export class BoundedWarnings {
   }
 
   /**
-   * Flushes the summary when the window ends. Call periodically, and with `Infinity` on shutdown.
+   * If the rate limit window has ended, logs how many warnings were suppressed and starts a new
+   * window. Call this periodically, and pass `Infinity` on shutdown.
    */
   advanceTo(now: number): void {
     if (now < this.#windowEnd) return

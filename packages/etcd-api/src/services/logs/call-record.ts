@@ -25,7 +25,10 @@ export interface EndedCall {
   readonly topic: Topic
   readonly request: object
   readonly call: Call
-  /** Captured when the call starts, because a closed socket has no address. */
+  /**
+   * The client's address. It is saved when the call starts, because it is unavailable once the
+   * socket closes.
+   */
   readonly peer: string | undefined
   /** The response, or an EtcdError. */
   readonly result: object
@@ -54,7 +57,8 @@ export function toRecord(
   const { method, topic, request, call, peer, result } = ended
   const error = result instanceof EtcdError ? result : null
   const response: { header?: ResponseHeader } | null = error === null ? result : null
-  // Avoid `findIdentity`, which returns null after a successful AuthDisable call.
+  // Use `findCaller` because it still works when authentication is off. With `findIdentity`, the
+  // log would not show who called AuthDisable.
   const user = authorizer.findCaller(call)?.identity.user
   const browser = peer === undefined ? call.metadata(CONSOLE_REMOTE) : undefined
   const certificate =
@@ -76,7 +80,8 @@ export function toRecord(
 }
 
 /**
- * Reuses the client's error classification, so that the log and the client report the same outcome.
+ * Classifies an error as denied, failed or unknown. It uses the same rules as the client library,
+ * so that the log agrees with what the client reports.
  */
 function classify(error: EtcdError, { topic, request }: EndedCall): CallRecord['outcome'] {
   if (isDenial(error)) return 'denied'

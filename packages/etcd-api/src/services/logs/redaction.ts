@@ -1,7 +1,9 @@
 /**
- * Redacts `@coracle/tables` keys in logs, because they contain application data. There is no
- * registry of databases, so a database prefix is detected by its metadata keys, either in the store
- * or in a request. All strings in this file are Latin-1.
+ * Redacts `@coracle/tables` keys in logs, because row and index keys contain application data.
+ *
+ * A tables database can use any key prefix, and the server has no list of them. A prefix is
+ * recognized as a database if the library's metadata keys appear under it, either in the store or
+ * in a request. Keys are handled as Latin-1 strings in this file.
  */
 import { createHmac } from 'node:crypto'
 import { TablesLayout } from '@coracle/etcd-protocol'
@@ -13,8 +15,8 @@ const SECRET_BYTES = 32
 const DIGEST_LENGTH = 16
 const MAX_RECENT_DATABASES = 1_024
 /**
- * The metadata keys that identify a database all contain a dot, so keys without a dot can be
- * skipped.
+ * Every `@coracle/tables` metadata key contains a dot, which gives a quick way to rule out other
+ * keys.
  */
 const DOT = 0x2e
 
@@ -32,8 +34,9 @@ export class Redaction {
   }
 
   /**
-   * Detects database prefixes in a request. An idle database may have no metadata keys in the
-   * store, but each of its transactions starts by requesting the catalog key.
+   * Remembers the prefix of any tables database that the request uses. Checking the store is not
+   * enough, because an idle database may have no metadata keys. However, every tables transaction
+   * starts by reading its catalog key, which reveals the prefix.
    */
   noteRequest(request: object): void {
     const database = findDatabase(request)
@@ -48,8 +51,9 @@ export class Redaction {
     this.#format(key, (prefix) => this.#recent.has(prefix))
 
   /**
-   * Returns the key formatter for an audit record. It ignores prefixes detected in earlier
-   * requests. Otherwise, a crafted read could cause other clients' keys to be redacted.
+   * Returns a function that redacts keys for the audit log. It does not use prefixes remembered
+   * from earlier requests. Otherwise, a client could send a fake catalog read to hide other
+   * clients' keys in the audit log.
    */
   forAuditLog(request: object): KeyFormatter {
     const database = findDatabase(request)
@@ -86,7 +90,7 @@ function findDatabase({ compare = [], success = [] }: Partial<TxnRequest>): stri
   return undefined
 }
 
-/** Decodes the key as Latin-1, up to the length that can appear in a log. */
+/** Decodes a key as Latin-1, truncated to the maximum length that is logged. */
 function toLatin1({ buffer, byteOffset, length }: Uint8Array): string {
   return Buffer.from(buffer, byteOffset, Math.min(length, MAX_TEXT_BYTES)).toString('latin1')
 }

@@ -17,9 +17,12 @@ import { canBeSlow, SlowRequests } from './slow-requests.ts'
 import { findTopic, NO_TOPIC } from './subjects.ts'
 
 export interface RequestLogs extends Disposable {
-  /** Wraps a unary method or a server stream. */
+  /** Adds logging to a unary or server-streaming method. */
   observe(rpc: Rpc): Rpc
-  /** Wraps a duplex method, whose requests are authorized individually. */
+  /**
+   * Adds audit logging to a bidirectional streaming method, by wrapping its per-request permission
+   * check.
+   */
   observePermits(schema: MethodSchema, method: Method | undefined): Method | undefined
   /** Wraps `Authorizer.checkCaller` to audit requests that are rejected before decoding. */
   readonly checkCaller: (call: Call, schema: MethodSchema) => ReturnType<Authorizer['checkCaller']>
@@ -95,7 +98,9 @@ function observeUnary(rpc: UnaryRpc, { audit, slow, now }: Observers): UnaryRpc[
   }
 }
 
-/** Audits a server stream on its first response and on failure. */
+/**
+ * Writes an audit record when a server stream sends its first response, and another if it fails.
+ */
 function auditStream(rpc: StreamRpc, audit: Audit): StreamRpc['call'] {
   const { method } = rpc.schema
   const topic = findTopic(method)

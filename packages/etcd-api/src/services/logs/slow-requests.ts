@@ -14,7 +14,10 @@ const REQUEST_MS = 300
 const APPLY_MS = 100
 /** Interval of the timer that measures event-loop stalls. */
 const BEAT_MS = 100
-/** Waits below this fraction of the slow request threshold are not recorded, to reduce overhead. */
+/**
+ * A wait for Raft is recorded only if it exceeds this fraction of the slow request threshold. Fast
+ * requests therefore pay no tracking cost.
+ */
 const NOTED_SHARE = 1 / 20
 
 /**
@@ -60,7 +63,7 @@ export class SlowRequests implements Disposable {
     this.#stop = environment.every(BEAT_MS, () => this.#beat(environment.now()))
   }
 
-  /** Must be called before each request runs. */
+  /** Scans a request for key prefixes that must be redacted. Call it before the request runs. */
   noteRequest(request: object): void {
     this.#redaction.noteRequest(request)
   }
@@ -114,8 +117,9 @@ export class SlowRequests implements Disposable {
   }
 
   /**
-   * Returns a timing breakdown in which `total` is `cluster` plus `local`. The `disk` and `stall`
-   * times overlap with those two and indicate possible causes.
+   * Breaks down the duration of a slow request. `cluster` is the time spent waiting for Raft, and
+   * `local` is the rest. As hints at the cause, `disk` is the longest log write and `stall` is the
+   * longest event-loop stall during the request.
    */
   #accountFor(call: Cancellable, startedAt: number, now: number): Record<string, unknown> {
     const total = Math.round(now - startedAt)

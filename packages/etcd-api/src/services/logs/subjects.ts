@@ -12,7 +12,7 @@ type Subject = Readonly<Record<string, unknown>>
 export type KeyFormatter = (key: Uint8Array) => string
 
 interface WithKeys {
-  /** Like `toText`, with redaction. */
+  /** Formats a key for logging, redacting it if necessary. */
   readonly toKeyText: KeyFormatter
 }
 
@@ -37,8 +37,8 @@ export const MAX_TEXT_BYTES = 256
 const NEEDS_ESCAPE = /[^ -~]|\\/
 
 /**
- * Escapes and truncates text for logging. Escaping never produces `\.`, so the truncation marker is
- * unambiguous.
+ * Escapes a string or key for logging. Long input is truncated and ends with `\...`, a sequence
+ * that escaping never produces.
  */
 export function toText(text: Uint8Array | string): string {
   const bytes = typeof text === 'string' ? Buffer.from(text.slice(0, MAX_TEXT_BYTES + 1)) : text
@@ -52,7 +52,10 @@ const nothing: Describe = () => undefined
 const read = (describe: Describe): Topic => ({ describe, isAudited: () => false })
 const audited = (describe: Describe): Topic => ({ describe, isAudited: () => true })
 
-/** Keyed by method name. The two `MoveLeader` methods share a request type. */
+/**
+ * The logging rules for each method, keyed by method name. `MoveLeader` exists in two services, and
+ * both use the same entry.
+ */
 const TOPICS: Readonly<Record<string, Topic>> = {
   Range: read(ofRange),
   RangeStream: read(ofInterval),
@@ -194,7 +197,10 @@ function ofDelete(
 
 type TxnAnswer = Partial<wire.TxnResponse> | null
 
-/** Describes the executed writes, or the reads of a read-only transaction. */
+/**
+ * Returns the log fields for a transaction. Only writes are listed, unless the transaction is
+ * read-only.
+ */
 function ofTxn(
   request: wire.TxnRequest,
   { response, maxItems, toKeyText }: Circumstances<TxnAnswer>,
@@ -211,7 +217,10 @@ function ofTxn(
   return { succeeded, operations, omitted: omitted || undefined }
 }
 
-/** If there is no response, visits both branches, because it is unknown which one ran. */
+/**
+ * Visits the operations in the branch that was executed. If the call failed, that branch is
+ * unknown, so both are visited.
+ */
 function visitOperations(
   { success, failure }: wire.TxnRequest,
   response: TxnAnswer,
@@ -263,7 +272,10 @@ function ofNewMember(
   return { member, urls: toUrls(peerURLs, maxItems), learner: isLearner }
 }
 
-/** Omits unknown user names, which are often passwords typed into the wrong field. */
+/**
+ * Returns the log fields for a login. An unknown user name is not logged, because it is often a
+ * password typed into the wrong field.
+ */
 function ofLogin(request: wire.AuthenticateRequest, { auth }: Circumstances): Subject | undefined {
   return auth.user(request.name) === null ? undefined : ofUser(request)
 }

@@ -15,8 +15,9 @@ import { ETCD_STORAGE_VERSION } from '../../protocol/version.ts'
 const CLUSTER_VERSION = ETCD_STORAGE_VERSION
 
 /**
- * Unlike etcd, rejects `enable`, because older versions cannot read the data. A downgrade started
- * by an older release can still be cancelled.
+ * Handles a Downgrade request. Unlike etcd, this server refuses to start a downgrade, because older
+ * versions cannot read its data. A downgrade that was started under an older release can still be
+ * cancelled.
  */
 export async function downgrade(
   context: ServiceContext,
@@ -38,7 +39,10 @@ export async function downgrade(
   return { header: context.header(stateMachine.revision), version: CLUSTER_VERSION }
 }
 
-/** The target must be exactly one minor version lower; the patch is ignored. */
+/**
+ * Checks that the downgrade target is exactly one minor version below the current version. The
+ * patch version is ignored.
+ */
 function checkTarget(version: string): void {
   const [, major, minor] =
     /^(\d{1,9})\.(\d{1,9})(?:\.\d+(?:[-+][0-9A-Za-z.+-]*)?)?$/.exec(version) ?? []

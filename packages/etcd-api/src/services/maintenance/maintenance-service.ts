@@ -50,7 +50,9 @@ export function maintenanceService(
   }
 }
 
-/** The local state of this member, without a read barrier, so that it works without a leader. */
+/**
+ * Returns this member's status. It uses only local state, so it works even when there is no leader.
+ */
 export function readStatus(context: ServiceContext): Init<StatusResponse> {
   const { node, stateMachine, limits, isDiskFull, isCatchingUp } = context.options
   const status = node.status()
@@ -105,14 +107,16 @@ async function hashKv(
     header: context.header(result.revision),
     hash: result.hash,
     compact_revision: result.compactRevision,
-    // Echo a negative revision unchanged, because it may be outside the safe integer range.
+    // For a negative revision, return the request's original 64-bit value, because converting it to
+    // a number may have lost precision.
     hash_revision: result.hashRevision < 0 ? request.revision : result.hashRevision,
   }
 }
 
 /**
- * Defragments memory and disk, coalescing concurrent calls. Unlike in etcd, this does not block
- * requests and is optional, because compaction already frees space.
+ * Handles a Defragment request for both memory and disk. Concurrent requests share one run. Unlike
+ * in etcd, defragmentation does not block other requests. It is also optional, because compaction
+ * already frees space.
  */
 function defragment(context: ServiceContext, times: MaintenanceTimes): () => Promise<object> {
   const { stateMachine, environment, defragment: defragmentDisk } = context.options
@@ -152,7 +156,10 @@ async function* snapshot(
   }
 }
 
-/** Responds once the target becomes leader. As in etcd, the response has no header. */
+/**
+ * Transfers leadership, and responds once the target member is the leader. As in etcd, the response
+ * has no header.
+ */
 export async function moveLeader(
   context: ServiceContext,
   request: MoveLeaderRequest,

@@ -5,8 +5,8 @@ import { FastHistogram, fastHistograms } from './fast-histogram.ts'
 import { SHORT_SECONDS } from './histograms.ts'
 
 /**
- * etcd's threshold for a slow apply. etcd measures each request, whereas this server measures each
- * batch.
+ * The duration above which an apply counts as slow. etcd uses the same threshold, but applies it to
+ * single requests rather than batches.
  */
 const SLOW_SECONDS = 0.1
 

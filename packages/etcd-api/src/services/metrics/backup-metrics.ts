@@ -1,4 +1,7 @@
-/** Metrics derived from the backup agent's status key. Omitted if there is no continuous backup. */
+/**
+ * Metrics for continuous backup, read from a key in which the backup agent stores its status. They
+ * are omitted if no backup is configured.
+ */
 import {
   BACKUP_KEYS,
   type BackupStatus,
@@ -18,7 +21,8 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
       help,
       registers: [registry],
       async collect() {
-        // A disk error must not fail the scrape, which also carries the disk fault metrics.
+        // Ignore read errors. The scrape must still succeed, because it is how operators learn
+        // about disk faults.
         const found = await readStatus(context).catch(() => null)
         if (found === null) metric.remove({})
         else metric.set(read(found))
@@ -53,8 +57,8 @@ interface Found {
 async function readStatus({ options }: ServiceContext): Promise<Found | null> {
   const { stateMachine, environment } = options
   const store = stateMachine.cooperative(environment)
-  // Check for the key first, so that scrapes do not inflate the range counter when there is no
-  // backup.
+  // Check whether the key exists before reading it. Otherwise, every scrape would increment the
+  // range request metric, even without a backup.
   const [newest] = store.inspect?.().versions(KEY, stateMachine.revision) ?? []
   if (newest === undefined) return null
   const result = await store.range({ key: KEY })

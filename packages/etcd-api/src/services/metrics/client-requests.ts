@@ -16,7 +16,10 @@ export interface ClientRequests {
 
 /** etcd's label for clients that send no version, such as JSON clients. */
 const UNKNOWN = 'unknown'
-/** Limits on label cardinality. Versions beyond either limit are counted as unknown. */
+/**
+ * Limits on the length and number of client version labels, to bound metric cardinality. Versions
+ * that exceed them are reported as `unknown`.
+ */
 const MAX_CHARACTERS = 32
 const MAX_VERSIONS = 100
 

@@ -18,7 +18,10 @@ export function counter(registry: Registry, description: Description, read: () =
   counters(registry, description, () => [[read()]])
 }
 
-/** Drops series that `read` no longer returns, for example after a peer is removed. */
+/**
+ * Registers a gauge with labels. A series disappears when `read` stops returning it, for example
+ * after a peer is removed.
+ */
 export function gauges(
   registry: Registry,
   { name, help, labels = [] }: Description,

@@ -73,7 +73,10 @@ export function countDuplex(
   }
 }
 
-/** Records the server's status code, or CANCELLED if the client disconnected first. */
+/**
+ * Wraps a stream to count its messages and final status. The status is CANCELLED if the client
+ * disconnects first.
+ */
 class CountedCall implements DuplexCall<object, object> {
   readonly #call: DuplexCall<object, object>
   readonly #counts: Counts

@@ -1,6 +1,6 @@
 /**
- * A histogram for the hot path. Avoids the Prometheus client's per-observation label lookup, which
- * would add 10% to the cost of a put.
+ * A lightweight histogram for the hot path. The Prometheus client's histogram looks up labels on
+ * every observation, which would make puts 10% more expensive.
  */
 import type { Histogram, Registry } from 'prom-client'
 import type { Description } from './collect.ts'
@@ -53,7 +53,10 @@ interface Sample {
   readonly value: number
 }
 
-/** Registers the histograms that `read` returns with their labels; empty ones are omitted. */
+/**
+ * Registers a histogram metric. `read` returns one histogram for each set of labels. Histograms
+ * with no observations are not exported.
+ */
 export function fastHistograms(
   registry: Registry,
   { name, help }: Description,

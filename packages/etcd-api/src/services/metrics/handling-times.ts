@@ -9,7 +9,7 @@ const BUCKETS: readonly number[] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1,
 /** Wraps a method to record call durations. Streams are timed until they close. */
 export type Timed = (rpc: Rpc) => Rpc
 
-/** `now` is in milliseconds. */
+/** Registers the call duration histogram. `now` returns the current time in milliseconds. */
 export function handlingTimes(registry: Registry, now: () => number): Timed {
   const histogram = new Histogram({
     name: 'grpc_server_handling_seconds',

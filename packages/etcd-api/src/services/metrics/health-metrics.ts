@@ -2,9 +2,9 @@
 import { Counter, Gauge, type Registry } from 'prom-client'
 
 export interface HealthCounts {
-  /** The result of `/health`. */
+  /** Records the result of a `/health` request. */
   overall(isHealthy: boolean): void
-  /** The result of a single check of `livez` or `readyz`. */
+  /** Records the result of one `/livez` or `/readyz` check. */
   check(type: string, name: string, isHealthy: boolean): void
 }
 

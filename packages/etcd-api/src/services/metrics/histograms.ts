@@ -16,7 +16,7 @@ export function doubling(first: number, count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => first * 2 ** i)
 }
 
-/** From 1 ms to 8 s, as in etcd. */
+/** Histogram buckets from 1 ms to 8 s, as in etcd. */
 export const SHORT_SECONDS: readonly number[] = doubling(0.001, 14)
-/** From 0.1 s to 51 s, for slow operations. */
+/** Histogram buckets from 0.1 s to 51 s, for slow operations. */
 export const LONG_SECONDS: readonly number[] = doubling(0.1, 10)

@@ -1,10 +1,11 @@
 /**
- * Records how long recent runs of an operation took, in milliseconds, to find the slowest. Runs
- * must not overlap.
+ * Tracks the longest recent duration of a repeated operation, such as a disk write. Durations are
+ * in milliseconds. Only one operation may be in progress at a time.
  */
 export class LongSpans {
   /**
-   * A monotonic queue: durations decrease, so the first entry after a given time is the maximum.
+   * Completed operations, oldest first. An entry is dropped when a longer operation completes after
+   * it, so each entry is the longest from its time onwards.
    */
   readonly #ended: { readonly endedAt: number; readonly ms: number }[] = []
   #startedAt: number | null = null
@@ -20,7 +21,7 @@ export class LongSpans {
     if (this.#ended.push({ endedAt: now, ms }) > MAX_SPANS) this.#ended.shift()
   }
 
-  /** Returns the duration of the longest span that ended after `since` or is still running. */
+  /** Returns the duration of the longest operation that ended after `since` or is still running. */
   findLongestMs(since: number, now: number): number {
     const longest = this.#ended.find(({ endedAt }) => endedAt > since)
     return Math.max(longest?.ms ?? 0, this.#findRunningMs(now))

@@ -14,7 +14,7 @@ export interface MaintenanceTimes {
   readonly snapshot: StartTimer
 }
 
-/** `now` is in milliseconds. */
+/** Registers the maintenance metrics. `now` returns the current time in milliseconds. */
 export function maintenanceMetrics(registry: Registry, now: () => number): MaintenanceTimes {
   let defragmenting = 0
   const inFlight = {

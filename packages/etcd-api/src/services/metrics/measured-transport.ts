@@ -35,7 +35,7 @@ export interface PeerTraffic {
   readonly receivedSnapshots: SnapshotTransfers
 }
 
-/** An estimate of a message's size without entries and commands. */
+/** The estimated size of a Raft message, excluding its payload. */
 const MESSAGE_BYTES = 48
 
 export function measuredTransport(

@@ -10,7 +10,7 @@ type Numbers = readonly (readonly [name: string, help: string, read: () => numbe
 export function mvccMetrics(registry: Registry, store: KvStateMachine, events: EventCounts): void {
   contents(registry, store)
   const { counts } = store
-  // As in etcd, each lookup of a previous value for a watcher counts as a range.
+  // As in etcd, reading `prev_kv` for a watch event counts as a range read.
   const ranges = (): number => counts.ranges + events.previous
   const operations: Numbers = [
     ['put', 'Puts, including those in transactions.', () => counts.puts],

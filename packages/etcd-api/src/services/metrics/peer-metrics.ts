@@ -5,10 +5,10 @@ import { doubling, histogram } from './histograms.ts'
 import { Link, type PeerTraffic } from './measured-transport.ts'
 import { snapshotTransfers } from './snapshot-transfers.ts'
 
-/** From 0.1 ms to 3 s, as in etcd. */
+/** Histogram buckets from 0.1 ms to 3 s, as in etcd. */
 const ROUND_TRIP_BUCKETS = doubling(1e-4, 16)
 
-/** `now` is in milliseconds. */
+/** Registers the peer traffic metrics. `now` returns the current time in milliseconds. */
 export function peerTraffic(registry: Registry, now: () => number): PeerTraffic {
   const roundTrips = histogram(
     registry,

@@ -40,8 +40,8 @@ export function processMetrics(registry: Registry): void {
 }
 
 /**
- * Reads network namespace totals, like the Prometheus Go client, because Linux has no per-process
- * counters.
+ * Reads a network byte counter. Linux has no per-process counters, so this returns the total for
+ * the network namespace, as the Prometheus Go client does.
  */
 function readTraffic(field: string): readonly Sample[] {
   try {
@@ -87,7 +87,10 @@ function virtualMemory(): number | null {
   }
 }
 
-/** The index of `vsize`, relative to the `state` field. */
+/**
+ * The position of `vsize` in `/proc/self/stat`, counting from the first field after the program
+ * name.
+ */
 const VIRTUAL_MEMORY = 20
 /** The value that Go programs report for "unlimited". */
 const UNLIMITED = 2 ** 64

@@ -4,7 +4,10 @@ import type { Registry } from 'prom-client'
 import type { EtcdNode } from '../options/node.ts'
 import { counter, counters, gauge, gauges, type Sample } from './collect.ts'
 
-/** Trace event counters. Plain numbers are used because most events fire on every message. */
+/**
+ * Counters for Raft trace events. They are updated for every message, so they are plain numbers
+ * rather than slower Prometheus counters.
+ */
 export interface RaftCounts {
   readonly trace: Trace
   readonly sent: Map<MessageType, number>
@@ -19,7 +22,9 @@ export interface RaftCounts {
 
 /** `onApplied` receives the time from commit to apply, in seconds. */
 export function raftCounts(now: () => number, onApplied: (seconds: number) => void): RaftCounts {
-  /** The index and timestamp of the oldest unapplied commit. */
+  /**
+   * The oldest commit that has not been applied yet: its log index and the time it was committed.
+   */
   let committed: { readonly index: number; readonly at: number } | null = null
   const trace = (event: RaftEvent): void => {
     switch (event.type) {

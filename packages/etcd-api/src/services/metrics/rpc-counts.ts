@@ -24,8 +24,8 @@ export const CODES: readonly string[] = [
 ]
 
 /**
- * Call counters for one method. They are plain numbers for speed, because every call updates
- * several.
+ * Call counters for one method. They are updated on every call, so they are plain numbers rather
+ * than slower Prometheus counters.
  */
 export class Counts {
   started: number = 0

@@ -60,7 +60,8 @@ function register(registry: Registry, all: readonly Counts[], traffic: Traffic):
       CODES.map((code, i): Sample => [counts.handled[i] ?? 0, ...counts.labels, code]),
     ),
   )
-  // Includes the gateway's clients, as in etcd, whose gateway calls the server over gRPC.
+  // These gRPC byte counters also include JSON gateway traffic. This matches etcd, where the
+  // gateway forwards requests over gRPC.
   const bytes = (name: string, help: string, read: () => number): void =>
     counter(registry, { name: `etcd_network_client_grpc_${name}`, help }, read)
   bytes('received_bytes_total', 'Bytes of requests.', () => traffic.received)

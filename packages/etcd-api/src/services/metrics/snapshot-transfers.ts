@@ -5,7 +5,7 @@ import { counters, type Description, gauges, type Sample } from './collect.ts'
 import { histogram, LONG_SECONDS } from './histograms.ts'
 
 export interface SnapshotTransfers {
-  /** Runs a transfer and counts it for its peer. A rejection counts as a failure. */
+  /** Runs a snapshot transfer, and records its duration and outcome in the peer's metrics. */
   run(peer: NodeId, transfer: () => Promise<void>): Promise<void>
 }
 
@@ -15,7 +15,10 @@ interface Transfers {
   failed: number
 }
 
-/** `now` is in milliseconds. Peers without transfers have no series. */
+/**
+ * Registers the snapshot transfer metrics. A peer appears only after its first transfer. `now`
+ * returns the current time in milliseconds.
+ */
 export function snapshotTransfers(
   registry: Registry,
   direction: 'send' | 'receive',

@@ -6,7 +6,7 @@ import { gauge } from './collect.ts'
 import { FastHistogram, fastHistograms } from './fast-histogram.ts'
 import { doubling } from './histograms.ts'
 
-/** etcd's names of replicated commands. Commands that etcd does not have are not counted. */
+/** Maps command types to etcd's `op` labels. Commands with no etcd equivalent are not measured. */
 const OPERATIONS: Readonly<Record<string, string>> = {
   put: 'Put',
   'delete-range': 'DeleteRange',
@@ -32,7 +32,7 @@ const OPERATIONS: Readonly<Record<string, string>> = {
   'auth role-revoke-permission': 'AuthRoleRevokePermission',
 }
 
-/** From 0.1 ms to 52 s, as in etcd. */
+/** Histogram buckets from 0.1 ms to 52 s, as in etcd. */
 const BOUNDS = doubling(0.0001, 20)
 
 /** Success and failure histograms for one operation type. */

@@ -74,7 +74,10 @@ async function renewCopies(context: ServiceContext, epoch: number, call: Call): 
   }
 }
 
-/** Sets or clears the migration target flag, using only commands that older releases support. */
+/**
+ * Marks or unmarks this cluster as the target of a migration. It uses only commands that older
+ * releases understand, so it works in a mixed-version cluster.
+ */
 async function follow(
   context: ServiceContext,
   { following }: wire.FollowRequest,

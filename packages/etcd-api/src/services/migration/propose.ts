@@ -7,12 +7,15 @@ import type { ServiceContext } from '../context/context.ts'
 import { outcome } from '../call/outcome.ts'
 import * as errors from '../../protocol/errors.ts'
 
-/** The call is authorized already, so the command carries no identity. */
+/**
+ * A placeholder call with no user. The request has already been authorized, so the command needs no
+ * identity.
+ */
 const NO_CLIENT = { cancelled: false }
 
 /**
- * Replicates a command without a size limit, and resolves with the resulting revision. Rejects with
- * an EtcdError.
+ * Proposes a migration command, splitting it across several log entries if it is too large for one.
+ * Resolves with the new revision, or rejects with an EtcdError.
  */
 export async function proposeMigration(
   context: ServiceContext,

@@ -30,7 +30,8 @@ export function replayStream(
       const { revision } = context.options.stateMachine
       await new Promise<void>((sent) => call.write({ header: context.header(revision) }, sent))
     }
-    // Process requests sequentially with reading paused, and stop at the first failure.
+    // Process one request at a time, and stop at the first failure. The stream is paused while a
+    // request is being processed.
     let last = Promise.resolve()
     const inTurn = (step: () => void | Promise<void>): void => {
       call.pause()

@@ -12,7 +12,10 @@ export interface EtcdAuthOptions {
   readonly tokenTtlMs?: number
   /** The bcrypt cost factor, from 4 to 31. Each increment doubles the hashing time. Default: 10. */
   readonly bcryptCost?: number
-  /** Authenticate clients without a token by the common name of their verified certificate. Default false. */
+  /**
+   * If true, a client that sends no token is authenticated as the user named in its verified
+   * certificate's common name. Default false.
+   */
   readonly clientCertificates?: boolean
   /** Source of time and randomness. Default: the system clock and secure random bytes. */
   readonly environment?: AuthEnvironment

@@ -1,6 +1,6 @@
 /** JWT options. */
 
-/** The signing methods with the kind of key (and curve) that each requires. */
+/** Maps each signing method to the key type and elliptic curve that it requires. */
 export const KEYS = {
   RS256: 'rsa',
   RS384: 'rsa',

@@ -2,16 +2,16 @@
 import { checkWholeNumber } from './whole-number.ts'
 
 export interface EtcdLimits {
-  /** The maximum request size in bytes, as etcd's `--max-request-bytes`. Default 1.5 MiB. */
+  /** The maximum request size in bytes (etcd's `--max-request-bytes`). Default 1.5 MiB. */
   readonly maxRequestBytes: number
   /**
-   * The maximum number of comparisons, or operations per branch, in a transaction (etcd's
+   * The maximum length of a transaction's `compare`, `success` and `failure` lists (etcd's
    * `--max-txn-ops`). Default: 128.
    */
   readonly maxTxnOps: number
   /**
-   * The backend quota in bytes of live data, as etcd's `--quota-backend-bytes`: writes that exceed it
-   * are rejected. 0 for no quota. Default 2 GiB.
+   * The storage quota in bytes (etcd's `--quota-backend-bytes`). Writes are rejected if the data in
+   * use would exceed it. 0 disables the quota. Default 2 GiB.
    */
   readonly quotaBackendBytes: number
   /**

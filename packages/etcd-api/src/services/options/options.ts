@@ -19,23 +19,24 @@ export interface EtcdServicesOptions extends RequestLogOptions {
   readonly cluster: {
     readonly id: EtcdId
     /**
-     * Overrides `id` once it returns a non-null value.
+     * Returns the cluster id once it is known, and null until then. A non-null result overrides
+     * `id`.
      *
      * @internal
      */
     readonly findId?: () => number | null
     /**
-     * Converts a peer's address to the peer URLs that clients see. Default: the address, split at
-     * commas, with `http://` where there is no scheme. An added member's address is its URLs, joined
-     * by commas.
+     * Converts a Raft peer's address to the peer URLs shown to clients. By default, the address is
+     * treated as a comma-separated list of URLs, and `http://` is added where the scheme is
+     * missing. MemberAdd stores addresses in this format.
      */
     readonly peerUrls?: (peer: Peer) => readonly string[]
     /**
-     * Reject membership changes that would cause quorum loss, as etcd's `--strict-reconfig-check`.
-     * Default true.
+     * Whether to reject membership changes that would cause quorum loss (etcd's
+     * `--strict-reconfig-check`). Default true.
      */
     readonly strictReconfigCheck?: boolean
-    /** The maximum number of learners, as etcd's `--max-learners`. Default 1. */
+    /** The maximum number of learners (etcd's `--max-learners`). Default 1. */
     readonly maxLearners?: number
   }
   readonly member: { readonly id: EtcdId }
@@ -43,21 +44,23 @@ export interface EtcdServicesOptions extends RequestLogOptions {
   /** The metrics to update. Default: a new instance, without storage or peer instrumentation. */
   readonly metrics?: EtcdMetrics
   /**
-   * `extensive` also measures the duration of calls per method, as etcd's `--metrics=extensive`, at a
-   * small cost per call. Default `basic`.
+   * The level of detail for metrics (etcd's `--metrics`). `extensive` adds a latency histogram for
+   * each method, at a small cost per call. Default `basic`.
    */
   readonly metricsDetail?: 'basic' | 'extensive'
   /**
-   * The node's election timeout, in milliseconds. Default: 1000.
+   * The Raft node's election timeout, in milliseconds. Default: 1000. Several timings are derived
+   * from it:
    *
-   * The minimum lease TTL is 1.5 timeouts, and a leader change extends leases by one timeout.
-   * Streams that require a leader close after three timeouts without a leader. Other calls that
-   * require a leader are accepted for up to one timeout during an election.
+   * - The minimum lease TTL is 1.5 times the timeout.
+   * - After a leader change, leases are extended by one timeout.
+   * - Streams with `hasleader` metadata are closed after three timeouts without a leader.
+   * - During an election, new calls with `hasleader` metadata are accepted for one more timeout.
    */
   readonly electionTimeoutMs?: number
   /**
-   * Whether to keep statistics of requests, clients and the disk for `coracle.Inspection`, in bounded
-   * memory. Default false.
+   * Whether to collect request, client and disk statistics for the `coracle.Inspection` service.
+   * Their memory usage is bounded. Default false.
    */
   readonly statistics?: boolean
   /** The server version reported by `coracle.Inspection`. Default: none. */
@@ -70,7 +73,10 @@ export interface EtcdServicesOptions extends RequestLogOptions {
   /** The node's `leaderPriority`, which `coracle.Inspection` reports. Default: none. */
   readonly leaderPriority?: number | undefined
   readonly auth?: EtcdAuthOptions
-  /** Forwards calls that only the leader can execute. Default: followers reject them. */
+  /**
+   * A function that forwards leader-only calls, such as membership changes, to the leader. If
+   * omitted, followers reject these calls.
+   */
   readonly forward?: Forward
   /** Automatic compaction of the history. Default: none. */
   readonly autoCompaction?: AutoCompaction

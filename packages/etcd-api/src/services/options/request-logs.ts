@@ -29,7 +29,7 @@ export interface CallRecord {
   readonly outcome: 'ok' | 'denied' | 'failed' | 'unknown'
   /** The error message returned to the caller. Absent on success. */
   readonly error?: string | undefined
-  /** The revision of the store in the response. */
+  /** The store revision reported in the response header. */
   readonly revision?: number | undefined
 }
 
@@ -39,8 +39,9 @@ export interface CallRecord {
  */
 export interface AuditLog {
   /**
-   * Called before the response is sent, so it must not block. If it throws or rejects, the call is not
-   * affected, and the record counts in `coracle_audit_records_lost_total`.
+   * Writes an audit record. It is called before the response is sent, so it must not block. If it
+   * throws or rejects, the request still completes, and `coracle_audit_records_lost_total` is
+   * incremented.
    */
   write(record: CallRecord): void
   /** Bytes buffered for writing, exported as `coracle_audit_pending_bytes`. Default: 0. */
@@ -48,8 +49,8 @@ export interface AuditLog {
 }
 
 /**
- * Receives slow request warnings. Each type is limited to ten per ten seconds, followed by a count
- * of suppressed warnings.
+ * Receives warnings about slow requests. At most ten warnings of each type are logged every ten
+ * seconds. The number of suppressed warnings is logged afterwards.
  */
 export interface SlowRequestLog {
   /** Logs a warning, using pino's signature. If it throws or rejects, the warning is dropped. */

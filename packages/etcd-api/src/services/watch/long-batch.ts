@@ -1,4 +1,7 @@
-/** Splits large event batches, so that encoding does not block the event loop: one revision may change a million keys. */
+/**
+ * Splits large batches of watch events into chunks. A single revision can change a million keys,
+ * and encoding them all at once would block the event loop.
+ */
 import type { WatchBatch, WatchEvent } from '@coracle/kv-state-machine'
 
 /** Batches up to this size are encoded without yielding to the event loop. */

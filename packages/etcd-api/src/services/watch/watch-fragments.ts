@@ -1,11 +1,14 @@
-/** Fragments watch responses above the request size limit, for clients that set `fragment`. */
+/**
+ * Splits watch responses that exceed the request size limit, if the client enabled the `fragment`
+ * option.
+ */
 import { codecOf, type Init } from '@coracle/etcd-protocol'
 import type { Event, WatchResponse } from '@coracle/etcd-protocol/wire'
 
 const responses = codecOf('etcdserverpb.WatchResponse')
 const events = codecOf('mvccpb.Event')
 
-/** The tag and the length in front of each encoded event. */
+/** The maximum size of the protobuf tag and length prefix for one event. */
 const FRAMING_BYTES = 6
 
 /**

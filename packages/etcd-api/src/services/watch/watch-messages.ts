@@ -12,23 +12,25 @@ import { fragments } from './watch-fragments.ts'
 const responses = codecOf('etcdserverpb.WatchResponse')
 
 /**
- * Fan-out: the events of a batch are encoded once and shared by all watchers that receive them.
- * Concatenated protobuf messages merge into one, so only the watch id is encoded for each watcher.
+ * Encodes watch responses. Events are encoded only once, however many watchers receive them.
+ * Protobuf fields can simply be concatenated, so each response combines the shared bytes with the
+ * watcher's own id.
  */
 export class WatchMessages {
   readonly #context: ServiceContext
   /**
-   * The most recently encoded batch, cached because it is delivered to its watchers consecutively.
+   * The most recently encoded batch. Caching one is enough, because a batch is sent to all of its
+   * watchers before the next batch starts.
    */
   #batch: WatchBatch | null = null
   #header: Uint8Array = new Uint8Array(0)
   #events: readonly Uint8Array[] = []
   /**
-   * Caches the encoded events of the current revision. On an idle store, the revision never changes
-   * and each new watcher loads its own event objects, so a regular Map would grow without bound.
+   * A cache of encoded events, cleared when the revision changes. It is a WeakMap to avoid a leak
+   * on an idle store, where the cache is never cleared but new watchers keep adding events to it.
    */
   #encoded = new WeakMap<WatchEvent, Uint8Array>()
-  /** Cache of encoded chunks, weakly keyed by their first event. */
+  /** A cache of encoded event chunks. Each chunk is looked up by its first event. */
   readonly #parts = new WeakMap<WatchEvent, EncodedPart>()
 
   constructor(context: ServiceContext) {
@@ -40,7 +42,7 @@ export class WatchMessages {
     return responses.encode({ watch_id: fromBigInt(id) })
   }
 
-  /** A response without events, with the revision in its header. */
+  /** Encodes a response that has no events, such as a progress notification. */
   response(revision: number, response: Omit<Init<wire.WatchResponse>, 'header'>): Uint8Array {
     return responses.encode({ header: this.#context.header(revision), ...response })
   }
@@ -109,7 +111,7 @@ export class WatchMessages {
       : events.map((event) => this.#encodedEvent(event))
   }
 
-  /** Encodes one event as a standalone response that can be concatenated. */
+  /** Encodes one event as a `WatchResponse.events` field, using the cache if possible. */
   #encodedEvent(event: WatchEvent): Uint8Array {
     const known = this.#encoded.get(event)
     if (known !== undefined) return known
@@ -124,7 +126,7 @@ interface EncodedPart {
   readonly bytes: Uint8Array
 }
 
-/** Suffix indicating that more fragments follow. */
+/** The encoded field `fragment: true`. It is appended to every fragment except the last. */
 const MORE = responses.encode({ fragment: true })
 
 const { PUT, DELETE } = wire.Event_EventType

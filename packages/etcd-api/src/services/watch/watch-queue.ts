@@ -18,7 +18,8 @@ export interface WatchQueueOptions {
   /** Encodes large messages incrementally, yielding to the event loop. */
   readonly scheduler: TaskScheduler
   /**
-   * Called when the queue is full. Only responses that cannot be delayed should be sent afterwards.
+   * Called when the queue is full. The caller should stop sending events until `resume` is called,
+   * but may still send control responses.
    */
   readonly pause: () => void
   /** Called when the queue drains to half its limit. */
@@ -33,8 +34,9 @@ export class WatchQueue {
   #isPaused = false
   #isClosed = false
   /**
-   * Set while writing messages that must be contiguous. `write` can complete synchronously, and
-   * resuming at that point would interleave another response.
+   * True while a group of messages, such as the fragments of one response, is being written.
+   * Watchers must not be resumed during this time, or their events could end up between the
+   * fragments.
    */
   #isInSequence = false
   /**
@@ -63,16 +65,20 @@ export class WatchQueue {
   }
 
   /**
-   * Sends fragments contiguously, because etcd's Go client discards buffered fragments when any
-   * other response arrives.
+   * Sends all fragments of a response with nothing in between. etcd's Go client discards the
+   * fragments received so far if any other response arrives.
    */
   sendFragments(fragments: Iterable<Encoded>, events: number): void {
     this.#inSequence(() => this.#sendEach(fragments, events))
   }
 
-  /** Encodes and sends large messages. Later sends wait for them, and the watchers are paused. */
+  /**
+   * Encodes a large response in the background and then sends it. In the meantime, watchers are
+   * paused and other responses are queued to preserve their order.
+   */
   sendLong(messages: Task<readonly Encoded[]>, events: number): void {
-    // A concurrent call would overwrite `#deferred` and lose the queued responses.
+    // Only one large response may be encoded at a time. A second call would overwrite `#deferred`
+    // and lose the queued responses.
     assert(this.#deferred === null, 'watchers are paused while a large message is encoded')
     this.#deferred = []
     this.#pause()
@@ -106,7 +112,10 @@ export class WatchQueue {
     this.#maybeResume()
   }
 
-  /** Attributes all events to the first fragment for metrics. */
+  /**
+   * Sends each fragment. The event count is passed only with the first one, so that metrics count
+   * the events once.
+   */
   #sendEach(fragments: Iterable<Encoded>, events: number): void {
     let uncounted = events
     for (const fragment of fragments) {
@@ -140,8 +149,8 @@ export class WatchQueue {
   }
 
   #maybeResume(): void {
-    // Resume only at half the limit. Otherwise, a single message could fill the queue and pause the
-    // watchers again.
+    // Wait until the queue is half empty before resuming, to avoid pausing again after every
+    // message.
     const isFull = this.#bytes > this.#options.maxBytes / 2
     if (!this.#isPaused || this.#deferred !== null || this.#isInSequence || isFull) return
     this.#isPaused = false

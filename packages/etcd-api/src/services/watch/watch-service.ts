@@ -41,9 +41,11 @@ interface Shared {
 }
 
 /**
- * Serves a watch stream. When the send queue is full, pauses both event delivery and request
- * reading until it drains to half its limit. The store retains the undelivered events. A half-close
- * does not end the stream.
+ * Serves a watch stream. The stream stays open even after the client has finished sending requests.
+ *
+ * When the send queue is full, the server stops delivering events and reading requests until the
+ * queue is half empty. No events are lost, because they are read from the store's history
+ * afterwards.
  */
 function serve(
   context: ServiceContext,

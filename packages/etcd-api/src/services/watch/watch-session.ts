@@ -1,6 +1,7 @@
 /**
- * A transport-independent watch stream. As in etcd, the create response is sent before any events,
- * and a progress response is sent after the events that it covers.
+ * The state of one watch stream, independent of the transport. As in etcd, a watch's create
+ * response is sent before its events, and a progress notification is sent after all events up to
+ * its revision.
  */
 import { fromBigInt, type Init, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import * as wire from '@coracle/etcd-protocol/wire'
@@ -33,7 +34,7 @@ export interface WatchSession extends Disposable {
   pause(): void
   /** Resumes event delivery from where it was paused. */
   resume(): void
-  /** The watchers that are behind. */
+  /** Returns the watchers that are catching up, with the number of revisions each is behind. */
   lagging(): readonly Lag[]
 }
 
@@ -43,7 +44,10 @@ interface Lag {
   readonly revisions: number
 }
 
-/** Where a session sends its responses. Messages and counts are shared by all sessions. */
+/**
+ * The objects that a session uses to send responses. `messages` and `counts` are shared by all
+ * sessions.
+ */
 export interface WatchOutput {
   readonly messages: WatchMessages
   readonly counts: Pick<EventCounts, 'previous'>
@@ -134,7 +138,7 @@ class Session implements WatchSession {
     if (!all.every(({ permission }) => permission.holds)) this.interrupt()
   }
 
-  /** Sends a response without events, with the revision in its header. */
+  /** Sends a response that has no events, such as a progress notification. */
   respond(revision: number, response: Omit<Init<wire.WatchResponse>, 'header'>): void {
     this.outlet.queue.send(this.outlet.messages.response(revision, response), 0)
   }
@@ -175,7 +179,10 @@ class Session implements WatchSession {
     return id !== 0n && this.#subscriptions.has(id) ? errors.duplicateWatchId : null
   }
 
-  /** Assigns the next free id if the requested id is 0. */
+  /**
+   * Returns the watch id that the client requested. If the client passed 0, allocates the next
+   * unused id.
+   */
   #takeId(asked: bigint): bigint {
     if (asked !== 0n) return asked
     while (this.#subscriptions.has(this.#nextId)) this.#nextId += 1n
@@ -184,8 +191,8 @@ class Session implements WatchSession {
   }
 
   /**
-   * An unknown id gets no response. As in etcd, a watcher that was canceled by a compaction keeps its id
-   * until the client cancels it.
+   * Cancels a watch. Requests with an unknown id are ignored. As in etcd, a watch that failed
+   * because of compaction stays registered until the client cancels it.
    */
   #cancel(id: bigint): void {
     const subscription = this.#subscriptions.get(id)
@@ -196,7 +203,10 @@ class Session implements WatchSession {
     this.respond(revision, { watch_id: fromBigInt(id), canceled: true })
   }
 
-  /** Sends nothing if any watcher is lagging. Clients retry the progress request. */
+  /**
+   * Responds to a progress request. If any watcher is still catching up, no response is sent and
+   * the client must retry.
+   */
   #sendProgress(): void {
     const stream = this.#stream
     const send = (bookmark: number): void => this.respond(bookmark, { watch_id: NO_ID })
@@ -236,7 +246,7 @@ class Subscription implements WatchSink {
   readonly #fragment: boolean
   readonly #prevKv: boolean
   readonly #progressNotify: boolean
-  /** No event was sent since the last progress notification. */
+  /** True if no events were sent during the current progress notification interval. */
   #isIdle = true
 
   constructor(session: Session, { id, permission, request }: AcceptedWatch) {
@@ -283,7 +293,8 @@ class Subscription implements WatchSink {
   }
 
   /**
-   * Closes the stream with a retryable error, so that the client can fail over to a healthy member.
+   * Handles a disk read error by closing the stream with a retryable status, so that the client can
+   * fail over to a healthy member.
    */
   failed(error: unknown): void {
     this.#session[Symbol.dispose]()
@@ -293,8 +304,8 @@ class Subscription implements WatchSink {
   notifyProgress(): void {
     const wasIdle = this.#isIdle
     this.#isIdle = true
-    // A lagging watcher gets no progress notification, because a client that resumed from its
-    // revision would miss events.
+    // Do not send a progress notification while the watcher is catching up. The client could resume
+    // from the reported revision and miss the undelivered events.
     const bookmark = this.watcher?.bookmark ?? null
     if (!this.#progressNotify || !wasIdle || bookmark === null) return
     this.#session.respond(bookmark, { watch_id: fromBigInt(this.#id) })
@@ -315,7 +326,10 @@ function toWatchedKey(request: wire.WatchCreateRequest): Uint8Array {
   return request.key.length === 0 ? ZERO : request.key
 }
 
-/** An empty `end` selects a single key, and a single zero byte means an unbounded range. */
+/**
+ * Whether a key range contains no keys. An empty `end` selects a single key and a zero byte means
+ * no upper bound, so those ranges are never empty.
+ */
 function isEmptyRange(key: Uint8Array, end: Uint8Array): boolean {
   if (end.length === 0 || (end.length === 1 && end[0] === 0)) return false
   for (let at = 0; at < key.length && at < end.length; at++) {
