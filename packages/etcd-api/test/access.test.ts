@@ -29,11 +29,15 @@ const forUsers = (method: string, request: object = {}): Row => [
 const forRoot = (method: string, request: object = {}): Row => [method, request, NOBODY, DENIED]
 
 /**
- * Keys for which the user `ann` has read-write, read-only, write-only and no access, respectively.
+ * The user `ann` can read and write the first key, only read the second, only write the third, and
+ * cannot access the fourth.
  */
 const [both, readable, writable, secret] = [text('k1'), text('r'), text('w'), text('z')]
 const OPEN = Uint8Array.of(0)
-/** Leases attached to one of `ann`'s keys, to a root-only key, and to no keys. */
+/**
+ * Three lease ids. The first lease holds one of `ann`'s keys, the second holds a key that only root
+ * can access, and the third has no keys.
+ */
 const [HERS, HIDDEN, BARE] = [11, 12, 13]
 /** Leases for the lock and election tests: one for the prefix `k/` and one for `z/`. */
 const [LOCKS, HIDDEN_LOCKS] = [14, 15]
@@ -70,7 +74,9 @@ function coordination(
   ]
 }
 
-/** All methods, with a request for each distinct permission check. */
+/**
+ * The test cases. Every method has at least one request for each permission check that it performs.
+ */
 const TABLE: readonly Row[] = [
   ...[range(both), range(text('k'), text('l')), range(readable)].flatMap((each) => [
     forUsers('KV/Range', each),
@@ -214,7 +220,10 @@ function schemaOf(name: string): MethodSchema {
   return found
 }
 
-/** Failed watch creations report the status name in Go's format. */
+/**
+ * Maps Go's gRPC status names to codes. A rejected watch reports its status by name in
+ * `cancel_reason`.
+ */
 const GO_NAMES: Readonly<Record<string, number>> = {
   InvalidArgument: 3,
   PermissionDenied: 7,

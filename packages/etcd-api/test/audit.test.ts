@@ -15,7 +15,10 @@ import { base64, post } from './http-client.ts'
 import { samplesAt } from './scrape.ts'
 import { webSocket } from './web-socket-client.ts'
 
-/** `take` drains the collected records in their JSON form. */
+/**
+ * Creates an audit log that collects records in memory. `take` returns the records and clears the
+ * log.
+ */
 function recorder(): AuditLog & { take(): CallRecord[] } {
   const records: CallRecord[] = []
   return {

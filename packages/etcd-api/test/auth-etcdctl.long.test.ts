@@ -33,7 +33,7 @@ function etcdctlTests(): void {
   describe('etcdctl', () => {
     test('adds users and roles, and enables authentication', async () => {
       expect(await etcdctl('user', 'add', 'root:pw')).toBe('User root created\n')
-      // As with etcd, the command creates the missing root user and role.
+      // As with etcd, `auth enable` creates the root role if it is missing.
       expect(await etcdctl('auth', 'enable')).toBe('Authentication Enabled\n')
       await expect(etcdctl('get', 'k')).rejects.toThrow('etcdserver: user name is empty')
       await expect(etcdctl('--user=root:wrong', 'get', 'k')).rejects.toThrow(

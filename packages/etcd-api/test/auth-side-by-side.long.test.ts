@@ -4,7 +4,10 @@ import { FAST, type Outcome, refusalIn } from './guarded.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 
-/** A user and a request. Every user except `nobody` sends their most recent token. */
+/**
+ * A request and the user who sends it. `nobody` is anonymous, and other users send their latest
+ * token.
+ */
 type Step = readonly [who: string, method: string, request?: object]
 
 const OPEN = Uint8Array.of(0)
@@ -24,8 +27,9 @@ const login = (name: string, password: string = name): Step => [
 ]
 
 /**
- * Covers only behaviour shared by etcd 3.4 and current releases. Excludes RoleGet for root, and the
- * permissions for compaction, hashing, status and listing leases.
+ * The test scenarios. They cover only behaviour that has not changed since etcd 3.4. This excludes
+ * RoleGet for the root role, and the permissions required for compaction, hashing, status and
+ * listing leases.
  */
 const STORY: Readonly<Record<string, readonly Step[]>> = {
   'before authentication is enabled': [
@@ -183,7 +187,10 @@ class Side {
     this.#client = client
   }
 
-  /** Omits values that vary between clusters and logins. */
+  /**
+   * Sends a request and returns its response or error. Cluster ids and tokens are removed, so that
+   * responses can be compared.
+   */
   async take([who, method, request = {}]: Step): Promise<Outcome | object> {
     const token = method === 'Auth/Authenticate' ? undefined : this.#tokens.get(who)
     const metadata = token === undefined ? {} : { token }

@@ -113,7 +113,7 @@ describe('Authenticate', () => {
     const changed = { type: 'user-change-password', user: 'ann', passwordHash: 'x' } as const
     const propose = node.propose.bind(node)
     let isFirst = true
-    // The password changes between its check and the request for a token.
+    // Change the password after it has been verified, but before the token is issued.
     node.propose = async (command) => {
       if (isFirst) {
         isFirst = false
@@ -278,7 +278,7 @@ describe('authorization', () => {
     await node.holding(1)
     node.release()
     expect(await waiting).toEqual(DENIED)
-    // Without a leader, there is no read barrier.
+    // Without a leader, the member cannot catch up, so it denies the request immediately.
     await manage('KV/Put', { key })
     node.changeStatus({ leader: null })
     expect(await outcomeOf(server.client.call('Maintenance/Status'))).toEqual(NOBODY)

@@ -25,7 +25,7 @@ async function fill(): Promise<void> {
     await client.put(key).value(value)
 }
 
-/** Collects the events of a watcher and resolves when there are `count` of them. */
+/** Records a watcher's events. The returned function waits until `count` events have arrived. */
 function changesOf(watcher: Watcher): (count: number) => Promise<string[]> {
   const seen: string[] = []
   let wake = (): void => {}

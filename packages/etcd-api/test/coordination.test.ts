@@ -1,4 +1,4 @@
-/** v3lockpb and v3electionpb: the order of owners, waiting, and cancellation. */
+/** Tests ordering, waiting and cancellation in the lock and election services. */
 import { until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClientUnaryCall } from '@grpc/grpc-js'

@@ -18,7 +18,7 @@ export function inMemory(bytes: Uint8Array): EtcdDatabaseFile {
 
 type Command = Parameters<typeof encodeCommand>[0]
 
-/** Usable as a standalone command or a transaction operation. */
+/** Builds a put, for use as a command or inside a transaction. */
 export function put(key: string, value: string, lease = 0n): Extract<Command, { type: 'put' }> {
   const request = { key: text(key), value: text(value), lease }
   return { type: 'put', request } as const

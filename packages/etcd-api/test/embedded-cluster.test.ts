@@ -1,4 +1,4 @@
-/** Tests the test controls of embedded servers and clusters. */
+/** Tests `reset`, `advanceTime` and the other test helpers of embedded servers and clusters. */
 import { Code, etcdClient } from '@coracle/etcd-client'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import {

@@ -23,21 +23,21 @@ export interface FakeCluster extends AsyncDisposable {
   readonly mostInFlight: number
   readonly now: number
   member(id: string): FakeMember
-  /** Makes this member the leader of a new term; null for no leader. */
+  /** Elects a member as leader in a new term. Pass null to leave the cluster without a leader. */
   elect(id: string | null): void
   /** Advances the time and runs all timers that are due. */
   pass(ms: number): Promise<void>
   /** Simulates a process pause of `ms` milliseconds, during which no timers fire. */
   freeze(ms: number): Promise<void>
   /**
-   * Advances the clock without firing timers. Overdue timers fire the next time that the clock
-   * advances.
+   * Advances the clock without firing timers. Overdue timers fire on the next call to `pass` or
+   * `freeze`.
    */
   jump(ms: number): void
   /** Blocks proposals until `release` is called. */
   hold(): void
   release(): Promise<void>
-  /** All proposals fail with this error; null resets it. */
+  /** Makes all proposals fail with this error. Pass null to let them succeed again. */
   failWith(error: Error | null): void
   /** Restarts the member from another member's snapshot. */
   restart(id: string, from: string): Promise<void>
@@ -48,7 +48,7 @@ export interface FakeMember {
   /** Calls a method of the lease service. */
   lease(method: string, request: object): Promise<Record<string, unknown>>
   renew(id: number): Promise<number>
-  /** Makes read barriers fail or wait. */
+  /** A hook that runs on every linearizable read, so that a test can delay or fail the read. */
   onRead: (() => Promise<void>) | null
   /** Whether this member is unaware of the latest leader change. */
   isStale: boolean
@@ -131,7 +131,8 @@ class Cluster implements FakeCluster {
   }
 
   /**
-   * Blocked proposals are dropped on a leader change, and then retried unless they were cancelled.
+   * Applies a command on all members. If the leader changes while the proposal is blocked, it is
+   * applied only if the caller has not cancelled it.
    */
   async propose(data: Uint8Array, isWanted?: () => boolean): Promise<KvResult[]> {
     const { term } = this

@@ -1,6 +1,6 @@
 /**
- * A RaftNode without Raft: proposals go directly to the state machine, and the test can hold or fail
- * them.
+ * A fake RaftNode that applies proposals directly to the state machine. Tests can delay proposals
+ * or make them fail.
  */
 import type {
   Applied,
@@ -27,9 +27,9 @@ export interface FakeNode extends EtcdNode {
   /** Resolves when `count` proposals and reads are blocked. */
   holding(count: number): Promise<void>
   changeStatus(change: Partial<NodeStatus>): void
-  /** Ends every watch with this error. */
+  /** Makes every `watch()` iterator throw this error. */
   failWatches(error: Error): void
-  /** The result of a leadership transfer. */
+  /** The implementation of `transferLeadership`, which tests can replace. */
   onTransfer: (to: NodeId | undefined) => Promise<void>
 }
 

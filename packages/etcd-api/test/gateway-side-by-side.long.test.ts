@@ -8,7 +8,7 @@ import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 const key = (name: string): { key: string } => ({ key: base64(name) })
 const prefix = { key: base64('k'), range_end: base64('l') }
 
-/** In order: each request depends on the previous ones. */
+/** The requests to send. Their order matters, because later ones depend on earlier writes. */
 const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
   ['/kv/put', { ...key('k1'), value: base64('one') }],
   ['/kv/put', { ...key('k2'), value: base64('two') }],
@@ -104,7 +104,10 @@ const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
   ['/election/leader', { name: base64('e') }],
 ]
 
-/** Malformed requests. etcd's error messages for these are parser-specific. */
+/**
+ * Malformed request bodies. Only status codes are compared for these, because the error messages
+ * depend on the JSON parser.
+ */
 const NONSENSE: readonly string[] = [
   '{"key":',
   '[]',
@@ -198,7 +201,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   })
 })
 
-/** Masks cluster-specific values while keeping their fields. */
+/** Parses a response and replaces cluster-specific values, such as ids, with placeholders. */
 function comparable(body: string | undefined): unknown {
   const lines = (body ?? '').trimEnd().split('\n')
   return lines.map(

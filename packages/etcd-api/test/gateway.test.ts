@@ -1,4 +1,4 @@
-/** etcd's JSON gateway, with requests as curl sends them. */
+/** Tests the JSON gateway with plain HTTP requests. */
 import { EventEmitter } from 'node:events'
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
@@ -292,7 +292,7 @@ describe('no client can crash the server', () => {
     const socket = connect(Number(port), host)
     socket.on('error', () => {}).resume()
     socket.write(bytes, 'latin1')
-    // Not awaited: other requests must succeed regardless of its result.
+    // Do not wait for a response to the malformed request. Other clients must be served either way.
     expect((await ask('/v3/kv/range', { key: FOO })).status).toBe(200)
     socket.destroy()
     expect((await ask('/v3/kv/range', { key: FOO })).status).toBe(200)

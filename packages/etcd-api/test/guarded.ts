@@ -8,7 +8,10 @@ export const FAST = { bcryptCost: 4 } as const
 export type Outcome = 'answered' | { readonly code: number; readonly details: string }
 
 export interface Guarded extends Harness {
-  /** The tokens of `root` and of `ann`, who may read and write `k` to `l`, read `r` and write `w`. */
+  /**
+   * Tokens for `root` and `ann`. Ann has read-write access to the prefix `k`, read access to the
+   * key `r` and write access to the key `w`.
+   */
   readonly tokens: { readonly root: string; readonly ann: string }
   /** Calls a method as root. */
   manage(method: string, request?: object): Promise<Record<string, unknown>>
@@ -29,7 +32,10 @@ export async function startGuarded(options: Partial<EtcdServerOptions> = {}): Pr
   }
 }
 
-/** Each user's password equals their user name. */
+/**
+ * Creates the users `root` and `ann`, and enables authentication. Each user's password is the same
+ * as the user name.
+ */
 export async function enable(client: RawClient): Promise<void> {
   for (const name of ['root', 'ann']) {
     await client.call('Auth/UserAdd', { name, password: name })

@@ -80,7 +80,7 @@ export interface RawClient extends Disposable {
   bytes(path: string, request: Uint8Array, options?: RawOptions): Promise<Uint8Array>
   /** All messages of a server stream, still encoded. */
   rawStream(method: string): Promise<Uint8Array[]>
-  /** Calls `message` for each message of a server stream until it is canceled. */
+  /** Calls `onMessage` for each message of a server stream, until the stream is cancelled. */
   follow(
     method: string,
     request: object,
@@ -96,7 +96,7 @@ export interface RawClient extends Disposable {
   stream(method: string, request?: object): Promise<Record<string, unknown>[]>
   /** Opens a duplex stream. */
   duplex(method: string, metadata?: Record<string, string>): RawDuplex
-  /** The first message of a server stream, which is then canceled. */
+  /** Returns the first message of a server stream, and cancels the stream. */
   firstOf(
     method: string,
     request?: object,
@@ -110,7 +110,7 @@ export interface RawDuplex extends Disposable {
   sendBytes(bytes: Uint8Array): void
   /** The next message. Rejects with the status if the stream has ended. */
   next(): Promise<Record<string, unknown>>
-  /** Received messages that were not read yet. */
+  /** The number of received messages that have not been read yet. */
   readonly arrived: number
   /** Half-closes the stream. */
   halfClose(): void
@@ -149,7 +149,8 @@ function isEmptyList(value: unknown): boolean {
 
 export function rawClient(address: string): RawClient {
   const client = new Client(address, credentials.createInsecure(), {
-    // A shared connection may still be in backoff from an earlier server on the same port.
+    // Use a dedicated connection. A shared one might still be in reconnect backoff because an
+    // earlier test server used the same port.
     'grpc.use_local_subchannel_pool': 1,
     'grpc.max_send_message_length': -1,
     'grpc.max_receive_message_length': -1,

@@ -10,12 +10,12 @@ import { gatewayPaths } from '../src/server/gateway/paths.ts'
 import { rawClient, type RawClient, wireId } from './harness.ts'
 import { randomRequests } from './random-requests.ts'
 
-/** `.ci/nightly` uses a higher count. */
+/** The number of fuzzed requests. The nightly CI run overrides it with a higher value. */
 const INPUTS = Number(process.env['CORACLE_HOSTILE_INPUTS'] ?? 4_000)
 const AT_ONCE = 32
 /**
- * Also used as the auto-compaction retention, so that a growing history is not mistaken for a
- * memory leak.
+ * The number of requests between memory measurements. History is compacted after each batch, so
+ * that it is not mistaken for a memory leak.
  */
 const BATCH = 1_000
 const MEBIBYTE = 2 ** 20
@@ -62,7 +62,7 @@ test(
     // The inputs must include both valid and malformed requests.
     expect(answers.taken).toBeGreaterThan(INPUTS / 20)
     expect(answers.refused).toBeGreaterThan(INPUTS / 20)
-    // The first batch is the warm-up.
+    // Use the first measurement as the baseline, because it includes warm-up allocations.
     expect(Math.max(...sizes)).toBeLessThan((sizes[0] ?? 0) + 64 * MEBIBYTE)
   },
 )
@@ -107,7 +107,8 @@ async function stream(dice: Random, bytes: Uint8Array): Promise<boolean> {
   using call = client.duplex(`${service}/${method}`)
   call.sendBytes(bytes)
   call.halfClose()
-  // grpc-js never releases a call that is canceled before the first response.
+  // Wait briefly for a response, because grpc-js leaks calls that are cancelled before their first
+  // response.
   await Promise.race([call.next().catch(() => null), setTimeout(20)])
   return true
 }
@@ -132,7 +133,7 @@ function post(path: string, body: string): Promise<boolean> {
   })
 }
 
-/** The memory in use while the server is idle, without history and leases. */
+/** Compacts the history, revokes all leases, and returns the memory still in use. */
 async function sizeAfterwards(): Promise<number> {
   expect(await client.call('Health/Check')).toEqual({ status: 1 })
   const { header } = await client.call('KV/Range', { key: Uint8Array.of(1) })

@@ -60,7 +60,10 @@ export interface HttpStream extends Disposable {
   endBody(): void
 }
 
-/** A request whose response is read line by line. The body stays open until it is ended. */
+/**
+ * Starts a streaming request whose response is read line by line. The request body stays open until
+ * `endBody` is called.
+ */
 export function stream(
   address: string,
   path: string,

@@ -1,4 +1,4 @@
-/** The HTTP endpoints of etcd over HTTP/2, as curl and Prometheus use them. */
+/** Tests the HTTP endpoints over HTTP/2, which clients such as curl and Prometheus may use. */
 import { once } from 'node:events'
 import { type IncomingMessage, request as http1 } from 'node:http'
 import {

@@ -1,4 +1,7 @@
-/** Intentional differences from etcd 3.4 and 3.7, where this server follows etcd 3.6. */
+/**
+ * Known differences between this server and etcd 3.4 or 3.7. In each case, this server behaves like
+ * etcd 3.6.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { Step } from './random-requests.ts'
 
@@ -51,10 +54,14 @@ export const INTENDED: readonly Difference[] = [
 ]
 
 /**
- * Excluded requests, because etcd 3.4 behaves differently: unknown sort orders and targets (rejected
- * since 3.6; unsorted before), watches from a negative revision (rejected since 3.4.34; created and
- * canceled before), deletions at the compacted revision (sent since 3.4.36), and progress, which etcd
- * 3.4 sent without checking. Each has its own test elsewhere.
+ * Returns the known difference that explains a mismatch, if any.
+ *
+ * The following cases differ in etcd 3.4, so they are tested separately instead:
+ * - Unknown sort options, which are rejected since 3.6 and were ignored before.
+ * - Watches from a negative revision, which are rejected since 3.4.34. Before, they were created
+ *   and then cancelled.
+ * - Delete events at the compacted revision, which are sent since 3.4.36.
+ * - Progress notifications, which 3.4 sent unconditionally.
  */
 export function intended(step: Step, theirs: unknown, ours: unknown): Difference | undefined {
   return INTENDED.find(({ covers }) => covers(step, theirs, ours))

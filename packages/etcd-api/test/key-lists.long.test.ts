@@ -1,6 +1,6 @@
 /**
- * Keys-only results come from the index and must match full results, which come from stored
- * records.
+ * Checks that keys-only reads return the same metadata as full reads. Keys-only reads use the
+ * index, whereas full reads use the stored records.
  */
 import { codecsOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'

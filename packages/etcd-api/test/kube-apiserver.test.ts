@@ -1,4 +1,4 @@
-/** The requests that kube-apiserver sends to etcd, in the same form. */
+/** Tests the request patterns that kube-apiserver uses. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 

@@ -7,8 +7,8 @@ import { type RealMember, startRealCluster } from './real-cluster.ts'
 import { stagedTime } from './staged-time.ts'
 
 /**
- * The gRPC status codes on which etcd's client retries any call, as long as its deadline has not
- * passed.
+ * CANCELLED and DEADLINE_EXCEEDED. If the server returns these codes before the client's own
+ * deadline, etcd's client retries the call, even if it is a write.
  */
 const REPEATED = ['1', '4']
 
@@ -43,7 +43,10 @@ const WRITES: Record<string, object> = {
   'Election/Resign': { leader },
 }
 
-/** A client that does not enforce the deadline itself, so that it gets the server's status. */
+/**
+ * Sends a gRPC request over raw HTTP/2. Unlike a real client, it does not enforce the deadline
+ * locally, so the test sees the status that the server returns.
+ */
 function ask(
   session: ClientHttp2Session,
   { service, method, requestType }: MethodSchema,

@@ -20,7 +20,7 @@ async function led(ids: readonly string[] = ['a', 'b', 'c']): Promise<FakeCluste
   return cluster
 }
 
-/** Grants a lease and attaches a key that is named after the lease id. */
+/** Grants a lease through the given member. */
 async function grant(cluster: FakeCluster, id: number, ttl: number, by = 'a'): Promise<void> {
   await cluster.member(by).lease('LeaseGrant', { ID: id, TTL: ttl })
 }

@@ -1,4 +1,7 @@
-/** Watch termination: clients resume after a transient error, but not after losing permission. */
+/**
+ * Tests how watch streams end. Clients should resume a watch after a transient error, but not after
+ * losing permission.
+ */
 import { RaftError } from '@coracle/raft-core'
 import { afterEach, describe, expect, test } from 'vitest'
 import { enable, type Guarded, outcomeOf, startGuarded, tokenOf } from './guarded.ts'
@@ -7,7 +10,7 @@ import { type StagedTime, stagedTime } from './staged-time.ts'
 
 const key = text('k')
 const create = { create_request: { key } }
-/** etcd's clients resume after Unavailable, except for "no leader". */
+/** etcd clients resume a watch after any UNAVAILABLE error other than "no leader". */
 const CHANGED = { code: 14, details: 'etcdserver: users or roles changed, watch again' }
 const TIMED_OUT = { code: 14, details: 'etcdserver: request timed out' }
 

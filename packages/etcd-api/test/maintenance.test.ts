@@ -95,7 +95,8 @@ describe('defragmentation', () => {
     let asked = 0
     const defragment = async (): Promise<void> => {
       asked += 1
-      // A connection keeps the order of calls, so the second request has arrived before this one.
+      // Wait until the second Defragment request has arrived. Calls on one connection arrive in
+      // order, so a Status round trip is enough.
       await both.client.call('Maintenance/Status')
     }
     await using both = await startHarness({ defragment })
@@ -200,7 +201,7 @@ describe('alarms', () => {
       ],
     })
     expect(await alarm({ alarm: 2 })).toMatchObject({ alarms: [{ memberID: b, alarm: 2 }] })
-    // There is no wildcard type.
+    // A request without a type does not clear any alarms.
     expect(await alarm({ action: 2 })).not.toHaveProperty('alarms')
     expect(await alarm({ action: 2, memberID: wireId(b), alarm: 1 })).not.toHaveProperty('alarms')
     const corrupt = { code: 15, details: 'etcdserver: corrupt cluster' }

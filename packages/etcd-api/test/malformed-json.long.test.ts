@@ -12,8 +12,9 @@ const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 3)
 const LENGTH = 1_500_000
 /**
- * Receiving a body allocates up to 10 times its size. Parsing a body with many values would add
- * another 20 times.
+ * The allocation limit for a rejected request. Just receiving a body allocates up to 10 times its
+ * size, and parsing it would allocate about 20 times more. Staying under this limit shows that the
+ * body was not parsed.
  */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 const INVALID_ARGUMENT = 3
@@ -40,8 +41,8 @@ function isOfKind(kind: string, value: unknown): boolean {
 }
 
 /**
- * Generates requests with a mistyped or expensive value in a field or at the top level. Expensive
- * values are referenced by name.
+ * Generates invalid requests. Either one field or the whole body has the wrong type or is expensive
+ * to parse. Expensive values are represented by their key in `COSTLY`.
  */
 function malformed(requestType: string) {
   const places = [

@@ -22,7 +22,7 @@ async function started(size: number, strictReconfigCheck = true): Promise<RealCl
   return cluster
 }
 
-/** Stops the given number of followers. Returns before an election timeout has passed. */
+/** Stops the given number of followers, and returns immediately, before the leader can notice. */
 async function without(cluster: RealCluster, gone: number): Promise<RealMember> {
   for (const { id } of cluster.followers.slice(0, gone)) await cluster.stop(id)
   return cluster.leader

@@ -6,7 +6,7 @@ import { post } from './http-client.ts'
 import { startRealEtcd } from './real-etcd.ts'
 import { type Samples, samplesAt } from './scrape.ts'
 
-/** The metrics that count requests, without durations and sizes. */
+/** Matches the counters that should be identical on both servers. */
 const COUNTED = new RegExp(
   [
     '^etcd_(?:debugging_)?mvcc_(?:put|delete|range|txn)_total$',
@@ -98,7 +98,7 @@ test.runIf(isInstalled('etcd'))('request counters match etcd', async () => {
     )
     return Object.fromEntries(grown.filter(([name, by]) => by !== 0 && !isDropped(name)))
   }
-  // etcd completes some work after the response.
+  // Poll, because etcd updates some counters after it has responded.
   const agree = (what: string): Promise<void> =>
     eventually(async () => expect(await growth(0), what).toEqual(await growth(1)))
   for (const [what, path, body] of REQUESTS) {

@@ -33,7 +33,7 @@ afterEach(async () => {
   await harness[Symbol.asyncDispose]()
 })
 
-/** A client with a confirmed watch of a key. */
+/** Starts a watch on a key, and consumes the create response. */
 function watching(key: string, options: object = {}): FakeCall<object, object> {
   const watch = services.rpcs.get('/etcdserverpb.Watch/Watch')
   if (watch?.kind !== 'duplex') throw new Error('there is no Watch')
