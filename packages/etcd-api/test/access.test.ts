@@ -260,12 +260,12 @@ function expectOutcome(outcome: Outcome, wanted: Outcome): void {
 describe('every etcd method', () => {
   const names = METHODS.map(({ service, method }) => `${service}/${method}`)
 
-  test('has a permission rule', () => {
+  test('every method has a permission rule', () => {
     for (const schema of METHODS) expect(findRule(schema)).toHaveProperty('when')
     expect(() => findRule({ ...schemaOf('KV/Put'), method: 'New' })).toThrow(TypeError)
   })
 
-  test('is covered by the permission test cases', () => {
+  test('every method has a permission test case', () => {
     const covered = new Set(TABLE.map(([name]) => names.indexOf(fullName(name))))
     expect(names.filter((_, at) => !covered.has(at))).toEqual([])
   })
@@ -303,7 +303,7 @@ describe('with an invalid token', () => {
   const once = [...new Map(TABLE.map((row) => [row[0], row])).values()]
 
   test.each(once.map((row) => [...row]))(
-    'rejects method %s with request %j unless the method is public',
+    'an invalid token is rejected unless the method is public (method: %s, request: %j)',
     async (name, request, nobody) => {
       const outcome = await ask(name, request, 'abcdefghijklmnop.1')
       expectOutcome(outcome, nobody === 'answered' ? 'answered' : BAD_TOKEN)
@@ -313,7 +313,7 @@ describe('with an invalid token', () => {
 
 describe('as root', () => {
   test.each(TABLE.map((row) => [...row]))(
-    'allows method %s with request %j',
+    'root can call %s with request %j',
     async (name, request) => {
       expectOutcome(await ask(name, request, guarded.tokens.root), 'answered')
     },

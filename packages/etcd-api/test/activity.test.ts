@@ -41,7 +41,7 @@ test('reports counts, failures, percentiles and the slowest request per interval
   })
 })
 
-test('records in-process calls but excludes the local console', async () => {
+test('statistics include in-process clients, but not the web console', async () => {
   const activity = new Activity({ ...stagedTime(), random: () => 0 }, ({ peer }) => peer ?? 'own')
   const schema = METHODS.find(({ method }) => method === 'Txn')!
   const rpc = activity.record({ kind: 'unary', schema, call: () => ({}) })
@@ -58,7 +58,7 @@ test('records in-process calls but excludes the local console', async () => {
   ])
 })
 
-test('keeps sampled load statistics for minutes and throughput statistics for an hour', async () => {
+test('statistics are discarded after their retention period', async () => {
   const { time, activity, put } = recording()
   for (let i = 0; i < 40_000; i++) await put(i % 4 === 0 ? `/a/${i}` : `/b/${i}`)
   expect(activity.report().loads.map(({ writes }) => Math.round(Number(writes) / 5_000))).toEqual([
@@ -81,20 +81,16 @@ test.each([
     { client: 'c', prefix: '/users/' },
   ],
   ['clients', (i: number) => ({ client: `c${i}`, prefix: '/a/' }), { client: '' }],
-])(
-  'aggregates statistics for many distinct %s without evicting the busiest entry',
-  (_, nameOf, sum) => {
-    const table = new LoadTable()
-    const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
-    table.add(busy)
-    for (let i = 0; i < 10_000; i++)
-      table.add({ ...nameOf(i), reads: 1, writes: 0, writtenBytes: 0 })
-    expect(table.rows.length).toBeLessThanOrEqual(512)
-    expect(table.rows.reduce((all, { reads }) => all + reads, 0)).toBe(10_000)
-    expect(table.rows.find(({ reads }) => reads > 9_000)).toMatchObject(sum)
-    expect(table.rows).toContainEqual(busy)
-  },
-)
+])('the load table stays bounded with many distinct %s', (_, nameOf, sum) => {
+  const table = new LoadTable()
+  const busy = { client: 'busy', prefix: '/x/y/', reads: 0, writes: 100, writtenBytes: 0 }
+  table.add(busy)
+  for (let i = 0; i < 10_000; i++) table.add({ ...nameOf(i), reads: 1, writes: 0, writtenBytes: 0 })
+  expect(table.rows.length).toBeLessThanOrEqual(512)
+  expect(table.rows.reduce((all, { reads }) => all + reads, 0)).toBe(10_000)
+  expect(table.rows.find(({ reads }) => reads > 9_000)).toMatchObject(sum)
+  expect(table.rows).toContainEqual(busy)
+})
 
 test('groups keys by their first three path segments', () => {
   expect(['/a/b/c/d/e', 'a/b', '/a', 'a'].map(toCountedPrefix)).toEqual([

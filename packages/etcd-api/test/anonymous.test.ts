@@ -23,16 +23,13 @@ test.each([
   ['KV/Compact', { revision: 1 }],
   ['Lease/LeaseGrant', { TTL: 5 }],
   ['Lease/LeaseRevoke', { ID: 5 }],
-])(
-  'rejects an unauthenticated %s before the quota check and the proposal',
-  async (method, request) => {
-    using propose = vi.spyOn(server.node, 'propose')
-    expect(await outcomeOf(server.client.call(method, request))).toMatchObject({ details: NO_USER })
-    expect(propose).not.toHaveBeenCalled()
-  },
-)
+])('an unauthenticated %s request is never proposed to Raft', async (method, request) => {
+  using propose = vi.spyOn(server.node, 'propose')
+  expect(await outcomeOf(server.client.call(method, request))).toMatchObject({ details: NO_USER })
+  expect(propose).not.toHaveBeenCalled()
+})
 
-test('returns the validation error for a small invalid request, as etcd does', async () => {
+test('a small request is validated before it is authenticated, as in etcd', async () => {
   const { json } = await post(server.address, '/v3/kv/put', {})
   expect(json['message']).toBe('etcdserver: key is not provided')
 })
@@ -57,10 +54,13 @@ describe('the gateway requires authentication before decoding a large request', 
   }
   const key = base64('k')
 
-  test.for(Object.entries(CARRIERS))('%s', async ([, ask]) => {
-    const malformed = `{${PADDING}"key":1,"create_request":1}`
-    const valid = `{${PADDING}${JSON.stringify({ key, create_request: { key } }).slice(1)}`
-    expect(await ask(malformed)).toMatchObject({ message: NO_USER })
-    expect(JSON.stringify(await ask(valid, server.tokens.ann))).toContain('"revision"')
-  })
+  test.for(Object.entries(CARRIERS))(
+    'checks authentication before parsing JSON that is sent %s',
+    async ([, ask]) => {
+      const malformed = `{${PADDING}"key":1,"create_request":1}`
+      const valid = `{${PADDING}${JSON.stringify({ key, create_request: { key } }).slice(1)}`
+      expect(await ask(malformed)).toMatchObject({ message: NO_USER })
+      expect(JSON.stringify(await ask(valid, server.tokens.ann))).toContain('"revision"')
+    },
+  )
 })

@@ -103,7 +103,7 @@ test('audits a Lock call once, excluding its internal calls', async () => {
   ])
 })
 
-test('audits denied reads, streams and undecoded requests', async () => {
+test('audits every request that is denied', async () => {
   const audit = recorder()
   await using harness = await startGuarded({ audit })
   const { client, address, tokens } = harness
@@ -164,7 +164,7 @@ test('audits logins and user changes without passwords or tokens', async () => {
     expect(JSON.stringify(records)).not.toContain(hidden)
 })
 
-test("logs a transaction's executed writes, or both branches if the outcome is unknown", async () => {
+test('the audit record of a transaction lists the writes that may have been executed', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
   const txn = {
@@ -211,7 +211,7 @@ test('records an unknown outcome if the client disconnects or the server stops',
   await Promise.all(asked)
 })
 
-test('escapes keys losslessly and limits the record size', async () => {
+test('audit records escape binary keys and truncate large requests', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit, limits: { maxTxnOps: 1_000 } })
   const keys = [
@@ -258,7 +258,7 @@ const throwFull = (): never => {
 test.for<[string, () => unknown]>([
   ['throws', throwFull],
   ['rejects', () => Promise.reject(new Error('full'))],
-])('counts lost records without failing calls when the logger %s', async ([, write]) => {
+])('requests still succeed when the audit logger %s', async ([, write]) => {
   await using harness = await startHarness({ audit: { write, pendingBytes: 7 } })
   await harness.client.call('KV/Put', { key: text('a') })
   const samples = await samplesAt(harness.address)
@@ -266,7 +266,7 @@ test.for<[string, () => unknown]>([
   expect(names.map((name) => samples.get(`coracle_audit_${name}`))).toEqual([1, 1, 7])
 })
 
-test('defines log fields for every method except an allowlist of read-only methods', () => {
+test('every method that can modify data has audit log fields', () => {
   const names = METHODS.map(({ method }) => method).filter((name) => findTopic(name) === NO_TOPIC)
   expect([...new Set(names)].sort().join(' ')).toBe(
     'Activity AuthStatus Check Hash HashKV LeaseLeases Limits MemberList Report RoleList ServerReflectionInfo State Status UserList',

@@ -107,7 +107,7 @@ describe('authentication in a cluster', () => {
     expect(await outcomeOf(put(client, token))).toBe('answered')
   })
 
-  test('a restarted member rejects an expired token', async () => {
+  test('a restarted member rejects a revoked token', async () => {
     await start()
     const { client } = cluster.leader
     const ended = await tokenOf(client, 'ann')
@@ -127,7 +127,7 @@ describe('authentication in a cluster', () => {
     expect(await outcomeOf(put(restarted.client, token))).toBe('answered')
   })
 
-  test('lease expiry and auto-compaction need no authentication', async () => {
+  test('leases expire and history is compacted while authentication is enabled', async () => {
     await start({ autoCompaction: { mode: 'periodic', retentionMs: 200 }, electionTimeoutMs: 600 })
     const { client, stateMachine } = cluster.followers[0]!
     const token = await tokenOf(client, 'ann')
@@ -174,7 +174,7 @@ describe('the npm client etcd3', () => {
     expect(await eve.get('docs/2')).toBeNull()
   })
 
-  test('authenticates again after token expiry', async () => {
+  test('the client logs in again when its token is revoked', async () => {
     await start()
     const ann = as('ann')
     await ann.put('k1').value('before')

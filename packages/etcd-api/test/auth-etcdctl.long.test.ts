@@ -69,7 +69,7 @@ function etcdctlTests(): void {
       await expect(asAnn('put', 'zzz', 'x')).rejects.toThrow('etcdserver: permission denied')
     })
 
-    test('lists and shows users and roles, changes passwords and revokes everything', async () => {
+    test('etcdctl can list, update and delete users and roles', async () => {
       expect(await asRoot('user', 'list')).toBe('ann\nroot\n')
       expect(await asRoot('role', 'list')).toBe('editor\nroot\n')
       expect(await asAnn('user', 'get', 'ann')).toBe('User: ann\nRoles: editor\n')
@@ -89,7 +89,7 @@ function etcdctlTests(): void {
       expect(await etcdctl('get', 'docs/1')).toBe('docs/1\nx\n')
     })
 
-    test('reports members as healthy with and without read permission', async () => {
+    test('etcdctl endpoint health succeeds for a user without read permission', async () => {
       await etcdctl('auth', 'enable')
       await asRoot('user', 'add', 'weak:pw')
       const health = await etcdctl('--user=weak:pw', 'endpoint', 'health', '-w', 'json')

@@ -225,7 +225,7 @@ function sideBySide(): void {
       await etcd[Symbol.asyncDispose]()
     })
 
-    test.each(Object.entries(STORY))('%s', async (_, steps) => {
+    test.each(Object.entries(STORY))("responses match etcd's (scenario: %s)", async (_, steps) => {
       for (const step of steps) {
         const [theirs, own] = await Promise.all(sides.map((side) => side.take(step)))
         expect({ step, answer: own }).toEqual({ step, answer: theirs })

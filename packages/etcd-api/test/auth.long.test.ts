@@ -49,7 +49,7 @@ function change(stateMachine: Harness['stateMachine'], request: AuthRequest): vo
 }
 
 describe('Authenticate', () => {
-  test('fails if authentication is disabled', async () => {
+  test('login fails if authentication is disabled', async () => {
     server = await startHarness({ auth: FAST })
     expect(await outcomeOf(tokenOf(server.client, 'root'))).toEqual({
       code: 9,
@@ -67,7 +67,7 @@ describe('Authenticate', () => {
     expect(await outcomeOf(tokenOf(server.client, '', ''))).toEqual(FAILED)
   })
 
-  test('accepts an empty password if the user has one', async () => {
+  test('a user with an empty password can log in', async () => {
     const { manage } = await start()
     await manage('Auth/UserAdd', { name: 'empty' })
     expect(await tokenOf(server.client, 'empty', '')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
@@ -75,7 +75,7 @@ describe('Authenticate', () => {
     expect(await tokenOf(server.client, 'ann', '')).toMatch(/^[a-zA-Z]{16}\.\d+$/)
   })
 
-  test('fails for a user without a password, even after a password change', async () => {
+  test('a user created with no_password can never log in with a password', async () => {
     const { manage } = await start()
     const options = { no_password: true }
     await manage('Auth/UserAdd', { name: 'cn', password: 'ignored', options })
@@ -108,7 +108,7 @@ describe('Authenticate', () => {
     expect(stateMachine.auth.user('new')?.passwordHash).toMatch(/^\$2[aby]\$04\$.{53}$/)
   })
 
-  test('checks the password again if it changes during the check', async () => {
+  test('login fails if the password changes before the token is issued', async () => {
     const { node, stateMachine } = await start()
     const changed = { type: 'user-change-password', user: 'ann', passwordHash: 'x' } as const
     const propose = node.propose.bind(node)
@@ -126,7 +126,7 @@ describe('Authenticate', () => {
 })
 
 describe('a simple token', () => {
-  test('is accepted in the authorization header, with and without Bearer', async () => {
+  test('a token is accepted with or without the Bearer prefix', async () => {
     const { tokens } = await start()
     for (const value of [tokens.ann, `Bearer ${tokens.ann}`, `bearer ${tokens.ann}`])
       expect(await outcomeOf(put(value, 'authorization'))).toBe('answered')
@@ -134,7 +134,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put('', 'token'))).toEqual(BAD_TOKEN)
   })
 
-  test('expires only after being idle for its TTL', async () => {
+  test('a token expires only if it is not used for its TTL', async () => {
     const time = stagedTime()
     const { tokens } = await start({
       environment: time,
@@ -153,7 +153,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
   })
 
-  test('is revoked by a password change or user deletion, but not by changes to other users', async () => {
+  test('a token is revoked when its user is deleted or changes password', async () => {
     const { tokens, manage } = await start()
     await manage('Auth/UserAdd', { name: 'other' })
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
@@ -165,7 +165,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(again))).toEqual(BAD_TOKEN)
   })
 
-  test('is permanently revoked when authentication is disabled', async () => {
+  test('old tokens stay invalid after authentication is disabled and enabled again', async () => {
     const { tokens, manage } = await start()
     await manage('Auth/AuthDisable')
     await put(tokens.ann)
@@ -173,7 +173,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toEqual(BAD_TOKEN)
   })
 
-  test('is rejected immediately if unknown, unless this member has not yet applied the entry that issued it', async () => {
+  test('a member catches up before rejecting a token that is newer than its log', async () => {
     const { node, tokens } = await start()
     const index = node.status().appliedIndex
     node.hold()
@@ -186,7 +186,7 @@ describe('a simple token', () => {
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
   })
 
-  test('is not restored by log replay, because it may have expired', async () => {
+  test('replaying the log at startup does not revive old tokens', async () => {
     server = await startHarness({ auth: FAST })
     const { stateMachine, node } = server
     const hadBeen = node.status().lastIndex
@@ -209,7 +209,7 @@ describe('a simple token', () => {
 })
 
 describe('authorization', () => {
-  test('checks write permissions at apply time', async () => {
+  test('a pending write is denied if its permission is revoked before it is applied', async () => {
     const { tokens, node, stateMachine } = await start()
     node.hold()
     const waiting = outcomeOf(put(tokens.ann))
@@ -235,22 +235,25 @@ describe('authorization', () => {
     ['an unrelated change before it', { type: 'role-add', role: 'new' }, false],
     ['an unrelated change right after it', { type: 'role-add', role: 'new' }, true],
     ['the deletion of its user right after it', { type: 'user-delete', user: 'ann' }, true],
-  ])('applies a transaction exactly once despite %s', async (_, request, isAfter) => {
-    const { tokens, node, stateMachine } = await start()
-    const { revision } = stateMachine
-    const propose = node.propose.bind(node)
-    vi.spyOn(node, 'propose').mockImplementationOnce(async (data) => {
-      if (!isAfter) change(stateMachine, request)
-      const applied = await propose(data)
-      if (isAfter) change(stateMachine, request)
-      return applied
-    })
-    const txn = { success: [{ request_put: { key } }] }
-    const answer = server.client.call('KV/Txn', txn, { metadata: { token: tokens.ann } })
-    expect([await outcomeOf(answer), stateMachine.revision]).toEqual(['answered', revision + 1])
-  })
+  ])(
+    'a transaction is applied exactly once during an auth change (case: %s)',
+    async (_, request, isAfter) => {
+      const { tokens, node, stateMachine } = await start()
+      const { revision } = stateMachine
+      const propose = node.propose.bind(node)
+      vi.spyOn(node, 'propose').mockImplementationOnce(async (data) => {
+        if (!isAfter) change(stateMachine, request)
+        const applied = await propose(data)
+        if (isAfter) change(stateMachine, request)
+        return applied
+      })
+      const txn = { success: [{ request_put: { key } }] }
+      const answer = server.client.call('KV/Txn', txn, { metadata: { token: tokens.ann } })
+      expect([await outcomeOf(answer), stateMachine.revision]).toEqual(['answered', revision + 1])
+    },
+  )
 
-  test('checks read permissions at response time', async () => {
+  test('a pending read is denied if its permission is revoked before it completes', async () => {
     const { tokens, node, stateMachine } = await start()
     await server.client.call('KV/Put', { key, value: key }, { metadata: { token: tokens.ann } })
     node.hold()
@@ -284,7 +287,7 @@ describe('authorization', () => {
     expect(await outcomeOf(server.client.call('Maintenance/Status'))).toEqual(NOBODY)
   })
 
-  test('waits for a pending permission grant during failover', async () => {
+  test('during an election, a member waits for new permissions instead of denying a request', async () => {
     const time = stagedTime()
     const { tokens, node, stateMachine } = await start({ environment: time })
     node.changeStatus({ leader: null, isLeaderDown: true })
@@ -298,7 +301,7 @@ describe('authorization', () => {
     expect(await waiting).toBe('answered')
   })
 
-  test('checks each request of a stream, in order', async () => {
+  test('each request on a stream is authorized separately', async () => {
     const { tokens } = await start()
     using watch = server.client.duplex('Watch/Watch', { token: tokens.ann })
     for (const name of ['k1', 'z', 'k2', 'w', 'r'])
@@ -313,7 +316,7 @@ describe('authorization', () => {
     expect(await watch.next()).toHaveProperty('events')
   })
 
-  test('also checks streams that were opened before authentication was enabled', async () => {
+  test('enabling authentication also affects streams that are already open', async () => {
     server = await startHarness({ auth: FAST })
     using watch = server.client.duplex('Watch/Watch')
     using leases = server.client.duplex('Lease/LeaseKeepAlive')
@@ -334,7 +337,7 @@ describe('users and roles', () => {
     await start()
   })
 
-  test('lists are sorted, and the root role has all permissions', async () => {
+  test('users, roles and their permissions can be listed', async () => {
     const { manage } = server as Guarded
     expect(await manage('Auth/UserList')).toMatchObject({ users: ['ann', 'root'] })
     expect(await manage('Auth/RoleList')).toMatchObject({ roles: ['ann', 'root'] })
@@ -401,7 +404,7 @@ describe('a certificate', () => {
     await start()
   })
 
-  test('authenticates the user with its common name', async () => {
+  test('a certificate authenticates the user named in its common name', async () => {
     expect(await putAs(call('ann'))).toBe('answered')
     expect(await putAs(call('root'))).toBe('answered')
     expect(await putAs(call('stranger'))).toEqual(DENIED)
@@ -409,19 +412,19 @@ describe('a certificate', () => {
     expect(await putAs(call(''))).toEqual(NOBODY)
   })
 
-  test('authenticates users without a password', async () => {
+  test('a certificate can authenticate a user who has no password', async () => {
     const { manage } = server as Guarded
     await manage('Auth/UserAdd', { name: 'cn', options: { no_password: true } })
     await manage('Auth/UserGrantRole', { user: 'cn', role: 'ann' })
     expect(await putAs(call('cn'))).toBe('answered')
   })
 
-  test('is ignored if there is a token, even an invalid one', async () => {
+  test('a token takes precedence over a certificate, even if the token is invalid', async () => {
     expect(await putAs(call('root', { token: 'abcdefghijklmnop.1' }))).toEqual(BAD_TOKEN)
     expect(await putAs(call('root', { authorization: 'none' }))).toEqual(BAD_TOKEN)
   })
 
-  test('is ignored when certificate authentication is off or the call comes from the gateway', async () => {
+  test('a certificate is ignored for gateway calls and when certificate authentication is disabled', async () => {
     expect(await putAs(call('root'), false)).toEqual(NOBODY)
     const gateway = { 'grpcgateway-accept': 'application/json' }
     expect(await putAs(call('root', gateway))).toEqual(NOBODY)
@@ -455,7 +458,7 @@ describe('a JWT', () => {
     return new SignJWT(claims).setProtectedHeader({ alg }).sign(signing)
   }
 
-  test('contains the user, the auth revision and the expiry', async () => {
+  test('a JWT contains the user name, auth revision and expiry time', async () => {
     await start(jwt({ ttlMs: 60_000 }))
     const token = await tokenOf(server.client, 'ann')
     const exp = now / 1_000 + 60
@@ -468,7 +471,7 @@ describe('a JWT', () => {
     expect(await outcomeOf(put(token))).toEqual(BAD_TOKEN)
   })
 
-  test('is rejected for writes, reads and watches after a user or role change', async () => {
+  test('a JWT is rejected after users or roles change', async () => {
     const { tokens, manage } = await start(jwt())
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
     await manage('Auth/RoleAdd', { name: 'new' })
@@ -484,7 +487,7 @@ describe('a JWT', () => {
     expect(await outcomeOf(put(await tokenOf(server.client, 'ann')))).toBe('answered')
   })
 
-  test('is accepted by other members, including verify-only members', async () => {
+  test('a member with only the public key can verify JWTs but not issue them', async () => {
     const { tokens, stateMachine } = await start(jwt())
     await using other = await startHarness(jwt({ privateKey: undefined }))
     await other.stateMachine.restore(stateMachine.snapshot())
@@ -496,7 +499,7 @@ describe('a JWT', () => {
     })
   })
 
-  test('is rejected if any part is wrong', async () => {
+  test('a JWT with invalid claims or an invalid signature is rejected', async () => {
     const { stateMachine } = await start(jwt())
     const { revision } = stateMachine.auth
     const good = { username: 'ann', revision }
@@ -533,14 +536,14 @@ describe('a JWT', () => {
     return { privateKey: bytes(made.privateKey.export({ type: 'pkcs8', format: 'pem' })) }
   }
 
-  test.each(keys)('can be signed with %s', async (method, made) => {
+  test.each(keys)('a JWT can be signed with %s', async (method, made) => {
     const { tokens } = await start({
       auth: { ...FAST, environment, tokens: { method, ...made() } },
     })
     expect(await outcomeOf(put(tokens.ann))).toBe('answered')
   })
 
-  test('fails at startup if the key is missing or has the wrong type', async () => {
+  test('the server fails to start if the JWT key is missing or has the wrong type', async () => {
     server = await startHarness()
     const wrong = [
       { method: 'ES256', ...pem },

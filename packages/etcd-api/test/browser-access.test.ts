@@ -65,9 +65,12 @@ describe('an embedded listener with default options', () => {
     ['open', 'the same origin', { ...CHROMIUM, ...sameOrigin('localhost:1') }],
     ['open', 'a library behind a proxy that rewrites Host', FOREIGN],
     ['open', 'a library behind a proxy that preserves Host', REBOUND],
-  ])('returns %s for a WebSocket from %s', async (result, _, headers) => {
-    expect(await handshake(address, headers)).toContain(result)
-  })
+  ])(
+    'WebSocket handshakes are checked for origin and host (result: %s, client: %s)',
+    async (result, _, headers) => {
+      expect(await handshake(address, headers)).toContain(result)
+    },
+  )
 
   test.each<[number, string, Headers]>([
     [403, 'a script element', { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'script' }],
@@ -92,7 +95,7 @@ test.each([
   [{ hostWhitelist: ['127.0.0.1', 'page.example'] }, 403, 200],
   [{ hostWhitelist: ['*'] }, 403, 200],
 ])(
-  'with options %j, returns status %i for a cross-origin request and status %i for a custom host name',
+  'access options control which browser requests are allowed (options: %j, cross-origin status: %i, custom host status: %i)',
   async (options, foreign, named) => {
     await using server = await startServer({ listen, ...options })
     expect(await put(server.addresses[0]!, FOREIGN)).toBe(foreign)
@@ -124,7 +127,7 @@ describe('etcdServer', () => {
     expect(metrics.status).toBe(403)
   })
 
-  test('checks the Host header but not the Origin header before calling onHttp', async () => {
+  test('requests to onHttp are subject to the Host check but not the Origin check', async () => {
     await using harness = await startHarness({
       corsOrigins: ['self'],
       browserHosts: [],

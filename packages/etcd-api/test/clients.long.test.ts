@@ -88,7 +88,7 @@ describe('the npm client etcd3', () => {
     expect(await client.getAll().keys()).toEqual(['foo1', 'foo2', 'foo3', 'other'])
   })
 
-  test('reads old revisions, and previous values of puts', async () => {
+  test('reads historical revisions and previous values', async () => {
     const { header } = await client.put('foo').value('1')
     expect(await client.put('foo').value('2').getPrevious()).toMatchObject({
       value: Buffer.from('1'),
@@ -169,7 +169,7 @@ describe('the npm client etcd3', () => {
     await watcher.cancel()
   })
 
-  test('watches from a revision, a single key, and with filters', async () => {
+  test('watches a key from a past revision, with event filters', async () => {
     for (const value of ['1', '2', '3']) await client.put('foo').value(value)
     await client.delete().key('foo')
     const from3 = changesOf(client.watch().key('foo').startRevision('3').watcher())
@@ -178,7 +178,7 @@ describe('the npm client etcd3', () => {
     expect(await from3(3)).toEqual(['3 foo=2', '4 foo=3', '5 -foo'])
   })
 
-  test('gets an error for a watch of compacted revisions', async () => {
+  test('a watch that starts at a compacted revision fails', async () => {
     await client.put('foo').value('1')
     await client.put('foo').value('2')
     await client.kv.compact({ revision: '3' })

@@ -6,7 +6,7 @@ import { startHarness } from './harness.ts'
 
 const PATH = 'coracle.Inspection/Limits'
 
-test("caches a slow member's limits for the next request", async () => {
+test('a late Limits response from another member is cached for the next request', async () => {
   const pending: ((answer: ForwardedAnswer) => void)[] = []
   await using harness = await startHarness({
     forward: () => new Promise((resolve) => pending.push(resolve)),

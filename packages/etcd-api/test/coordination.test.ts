@@ -47,21 +47,21 @@ async function expectWaiting(call: Promise<unknown>, waiters: number): Promise<v
 }
 
 describe('a lock', () => {
-  test('uses the key name/<hex lease id> and is reentrant for the same lease', async () => {
+  test('locking twice with the same lease returns the same key', async () => {
     const lease = await grant(0xabc)
     expect(await lock(lease)).toMatchObject({ key: 'l/abc', header: { revision: 2 } })
     expect(await lock(lease)).toMatchObject({ key: 'l/abc' })
     expect(await keys(1)).toEqual(['l/abc'])
   })
 
-  test('defaults to a 60-second lease', async () => {
+  test('a Lock request without a lease gets a 60-second lease', async () => {
     const { key } = await lock(0)
     const [, id] = String(key).split('/')
     const lease = harness.stateMachine.lease(BigInt(`0x${id}`))
     expect(lease).toMatchObject({ ttl: 60 })
   })
 
-  test('is granted to waiters in FIFO order', async () => {
+  test('waiting clients acquire the lock in FIFO order', async () => {
     const [a, b, c] = [await grant(1), await grant(2), await grant(3)]
     await lock(a)
     const second = lock(b)
@@ -77,7 +77,7 @@ describe('a lock', () => {
     expect(await third).toMatchObject({ key: 'l/3' })
   })
 
-  test('is not blocked by a canceled request in the queue', async () => {
+  test('a cancelled Lock request does not block later requests', async () => {
     const [a, b, c] = [await grant(1), await grant(2), await grant(3)]
     await lock(a)
     const calls: ClientUnaryCall[] = []
@@ -94,7 +94,7 @@ describe('a lock', () => {
     expect(await third).toMatchObject({ key: 'l/3' })
   })
 
-  test('is not granted to a lease that expired while it waited', async () => {
+  test('a client does not acquire the lock if its lease expires while it waits', async () => {
     const [a, b] = [await grant(1), await grant(2)]
     await lock(a)
     const expired = { code: 2, details: 'mutex: session is expired' }
@@ -106,7 +106,7 @@ describe('a lock', () => {
     expect(await keys(0)).toEqual([])
   })
 
-  test('is not granted to a waiter whose key was deleted and recreated', async () => {
+  test('a waiting Lock request fails if its key is deleted and recreated', async () => {
     const [a, b, c] = [await grant(1), await grant(2), await grant(3)]
     await lock(a)
     const lost = expect(lock(b)).rejects.toMatchObject({ details: 'mutex: session is expired' })
@@ -125,7 +125,7 @@ describe('a lock', () => {
     expect(await again).toMatchObject({ key: 'l/2' })
   })
 
-  test('remains held when another call with the same lease is cancelled', async () => {
+  test('cancelling a second Lock request with the same lease does not release the lock', async () => {
     const lease = await grant(1)
     await lock(lease)
     harness.node.hold()
@@ -142,14 +142,14 @@ describe('a lock', () => {
     expect(await keys(1)).toEqual(['l/1'])
   })
 
-  test('fails with etcd’s error for an unknown lease', async () => {
+  test('Lock fails if the lease does not exist', async () => {
     await expect(lock(99)).rejects.toMatchObject({
       code: 5,
       details: 'etcdserver: requested lease not found',
     })
   })
 
-  test('fails pending calls on shutdown', async () => {
+  test('waiting Lock requests fail when the server shuts down', async () => {
     await lock(await grant(1))
     const stopped = { code: 14, details: 'etcdserver: server stopped' }
     const refused = expect(lock(await grant(2))).rejects.toMatchObject(stopped)
@@ -160,7 +160,7 @@ describe('a lock', () => {
 })
 
 describe('an election', () => {
-  test('is won by the first candidate, then by the next', async () => {
+  test('the next candidate becomes leader when the current leader resigns', async () => {
     const first = await campaign(await grant(1), 'one')
     expect(first).toMatchObject({ leader: { name: 'e', key: 'e/1', rev: 2, lease: 1 } })
     const second = campaign(await grant(2), 'two')
@@ -175,7 +175,7 @@ describe('an election', () => {
     expect(await leader()).toMatchObject({ kv: { value: 'two' } })
   })
 
-  test('is not won by a candidate whose lease expired while it waited', async () => {
+  test('a candidate is not elected if its lease expires while it waits', async () => {
     const first = await campaign(await grant(1), 'one')
     const dead = expect(campaign(await grant(2), 'two')).rejects.toMatchObject({
       code: 2,
@@ -199,7 +199,7 @@ describe('an election', () => {
     expect(kv).toMatchObject({ value: 'uno', create_revision: 2 })
   })
 
-  test('attaches a 60-second lease when Proclaim has no lease', async () => {
+  test('a Proclaim request without a lease gets a 60-second lease', async () => {
     const first = await campaign(await grant(1), 'one')
     const leader = { ...leaderOf(first), lease: 0 }
     await harness.client.call('Election/Proclaim', { leader, value: text('uno') })
@@ -209,7 +209,7 @@ describe('an election', () => {
     expect(harness.stateMachine.lease(BigInt(lease))).toMatchObject({ ttl: 60 })
   })
 
-  test('a former leader can neither proclaim nor resign', async () => {
+  test('Proclaim and Resign have no effect when called by a former leader', async () => {
     const first = await campaign(await grant(1), 'one')
     await harness.client.call('Lease/LeaseRevoke', { ID: 1 })
     const again = await campaign(await grant(1), 'again')
@@ -222,7 +222,7 @@ describe('an election', () => {
     expect(leaderOf(again)).toMatchObject({ lease: 1 })
   })
 
-  test('reports no leader when there are no candidates, and rejects Resign without a leader key', async () => {
+  test('election requests return errors when there is no leader or leader key', async () => {
     await expect(harness.client.call('Election/Leader', { name: text('e') })).rejects.toMatchObject(
       { code: 2, details: 'election: no leader' },
     )
@@ -231,7 +231,7 @@ describe('an election', () => {
     await expect(harness.client.call('Election/Proclaim', {})).rejects.toMatchObject(missing)
   })
 
-  test('notifies observers of every leader and proclaimed value', async () => {
+  test('Observe reports every change of leader or value', async () => {
     const seen: string[] = []
     const observed = harness.client.follow('Election/Observe', { name: text('e') }, (message) => {
       seen.push((message['kv'] as { value: string }).value)

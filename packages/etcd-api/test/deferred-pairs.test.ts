@@ -2,7 +2,7 @@ import type { OperationResult } from '@coracle/kv-state-machine'
 import { expect, test, vi } from 'vitest'
 import { withPairs } from '../src/services/kv/deferred-pairs.ts'
 
-test('retains the data of a small result until it is loaded, and of a large result until the call ends', async () => {
+test('only large results keep their files pinned until the call ends', async () => {
   const pinned = new Set<string>()
   const results = ['short', 'long', 'longer'].map((name) => ({
     type: 'range',

@@ -52,7 +52,7 @@ describe.each([
     expect(await client.get('session')).toBeNull()
   })
 
-  test('a kept-alive lease survives small clock jumps but expires after a large jump', async () => {
+  test('a lease with keep-alive expires only if the clock jumps by its full TTL', async () => {
     await using lease = await etcd.client.lease(600)
     await etcd.client.put('holder', '', { lease })
     for (let step = 0; step < 10; step++) await etcd.advanceTime(300_000)
@@ -79,7 +79,7 @@ test.each([[{ storage: './data' }], [{ dataDir: './data' }]])(
   },
 )
 
-test('a member can serve its first request without a quorum', async () => {
+test('a newly started member serves serializable reads while partitioned', async () => {
   await using cluster = await startCluster()
   const { client } = cluster.members[2]!
   await cluster.partition([cluster.members[2]!])
@@ -97,7 +97,7 @@ describe('an embedded cluster', () => {
   beforeEach(() => cluster.reset())
   afterAll(() => cluster.close())
 
-  test('replaces a stopped leader, which restarts with the same data and port', async () => {
+  test('a stopped leader can rejoin with its data and port after a new leader is elected', async () => {
     const leader = await cluster.leader()
     await cluster.client.put('before', '1')
     await Promise.all([leader.stop(), leader.stop()])
@@ -127,7 +127,7 @@ describe('an embedded cluster', () => {
     expect((await leader.client.get('k'))?.text).toBe('new')
   })
 
-  test('has no leader after quorum loss until it is reset', async () => {
+  test('reset() restores a cluster that has lost its quorum', async () => {
     for (const member of cluster.members.slice(1)) await member.stop()
     await expect(cluster.leader()).rejects.toThrow('without a majority')
     await cluster.reset()

@@ -73,7 +73,7 @@ describe('the in-process client', () => {
     expect(await client.get('lock')).toBeNull()
   })
 
-  test('watches from now or from a revision until the loop exits', async () => {
+  test('a watch can start at the current revision or at a past revision', async () => {
     const { client } = server
     const { revision } = await client.put('w/0', 'zero')
     const events = client.watch({ prefix: 'w/' }, { previous: true })[Symbol.asyncIterator]()
@@ -113,7 +113,7 @@ describe('the in-process client', () => {
     await events.return?.()
   })
 
-  test('a lease and its keys last until disposal', async () => {
+  test('disposing a lease deletes its keys', async () => {
     const { client } = server
     const lease = await client.lease(60)
     await client.put('leased', 'x', { lease: lease.id })
@@ -123,7 +123,7 @@ describe('the in-process client', () => {
     expect(lease.ended.aborted).toBe(true)
   })
 
-  test('aborts the lease signal when another client revokes the lease', async () => {
+  test('lease.ended is aborted when another client revokes the lease', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     try {
       const lease = await server.client.lease(6)
@@ -158,7 +158,7 @@ describe('the in-process client', () => {
 })
 
 describe('the server', () => {
-  test('keeps its data in the given storage', async () => {
+  test('data survives a restart when a storage is provided', async () => {
     const disk = memoryDisk()
     for (const expected of [undefined, 'hello']) {
       await using storage = disk.open()
@@ -176,7 +176,7 @@ describe('the server', () => {
     etcd3.close()
   })
 
-  test('can be disposed twice, and then rejects calls', async () => {
+  test('a closed server rejects calls, and closing it again is a no-op', async () => {
     const gone = await startServer()
     const { client } = gone
     const watch = client.watch('x')[Symbol.asyncIterator]().next()

@@ -30,14 +30,14 @@ async function withoutLeader(body: () => Promise<void>): Promise<void> {
 }
 
 describe('/version', () => {
-  test('is numeric, because Patroni parses it', async () => {
+  test('/version returns plain numeric versions that Patroni can parse', async () => {
     const answer = await get('/version')
     expect(answer.headers['content-type']).toBe('application/json')
     const versions = JSON.parse(answer.body) as Record<string, string>
     expect(versions).toEqual({ etcdserver: '3.6.14', etcdcluster: '3.6.0', storage: '3.6.0' })
   })
 
-  test('accepts only GET', async () => {
+  test('/version accepts only GET requests', async () => {
     const answer = await http(harness.address, '/version', { method: 'POST' })
     expect(answer).toMatchObject({ status: 405, body: 'Method Not Allowed\n' })
     expect(answer.headers.allow).toBe('GET')
@@ -45,12 +45,12 @@ describe('/version', () => {
 })
 
 describe('/health', () => {
-  test('is healthy with a quorum', async () => {
+  test('/health succeeds when the cluster has a quorum', async () => {
     const answer = await get('/health')
     expect(answer).toMatchObject({ status: 200, body: '{"health":"true","reason":""}' })
   })
 
-  test('is unhealthy without a leader, unless the check is serializable', async () => {
+  test('/health fails without a leader, unless serializable=true is set', async () => {
     await withoutLeader(async () => {
       const answer = await get('/health')
       expect(answer.body).toBe('{"health":"false","reason":"RAFT NO LEADER"}')
@@ -59,7 +59,7 @@ describe('/health', () => {
     await expect.poll(async () => (await get('/health')).status).toBe(200)
   })
 
-  test('is unhealthy after quorum loss', async () => {
+  test('/health fails after quorum loss', async () => {
     harness.node.failWith(new RaftError('UNAVAILABLE', 'no majority'))
     const answer = await get('/health')
     harness.node.release()
@@ -74,7 +74,7 @@ describe('alarms', () => {
   const alarm = (action: string, type: string) =>
     post(harness.address, '/v3/maintenance/alarm', { action, memberID: '7', alarm: type })
 
-  test('are reported by /health unless excluded', async () => {
+  test('/health fails while an alarm is active, unless the alarm is excluded', async () => {
     await alarm('ACTIVATE', 'NOSPACE')
     expect(await get('/health')).toMatchObject({
       status: 503,
@@ -98,7 +98,7 @@ describe('alarms', () => {
 })
 
 describe('/livez and /readyz', () => {
-  test('respond with ok, and with details if verbose', async () => {
+  test('/livez and /readyz return ok, and list their checks in verbose mode', async () => {
     expect(await get('/livez')).toMatchObject({ status: 200, body: 'ok\n' })
     expect(await get('/readyz')).toMatchObject({ status: 200, body: 'ok\n' })
     expect((await get('/readyz?verbose')).body).toBe(
@@ -107,7 +107,7 @@ describe('/livez and /readyz', () => {
     )
   })
 
-  test('each check has a path, and can be excluded', async () => {
+  test('a readiness check can be run on its own or excluded', async () => {
     await withoutLeader(async () => {
       expect((await get('/livez')).status).toBe(200)
       const ready = await get('/readyz')
@@ -121,7 +121,7 @@ describe('/livez and /readyz', () => {
     expect((await get('/livez/linearizable_read')).status).toBe(404)
   })
 
-  test('a learner is alive, but not ready', async () => {
+  test('a learner passes /livez but fails /readyz', async () => {
     const { membership, id } = harness.node.status()
     harness.node.changeStatus({
       term: 3,
@@ -134,7 +134,7 @@ describe('/livez and /readyz', () => {
 })
 
 describe('HTTP endpoints', () => {
-  test('accept HEAD for metrics but not for health checks, as in etcd', async () => {
+  test('only /metrics accepts HEAD requests, as in etcd', async () => {
     const head = (path: string) => http(harness.address, path, { method: 'HEAD' })
     const metrics = await head('/metrics')
     expect(metrics).toMatchObject({ status: 200, body: '' })
@@ -143,13 +143,13 @@ describe('HTTP endpoints', () => {
       expect((await head(path)).status).toBe(405)
   })
 
-  test('return a plain-text 404 for unknown paths', async () => {
+  test('unknown paths return a plain-text 404', async () => {
     expect(await get('/')).toMatchObject({ status: 404, body: '404 page not found\n' })
     expect(await get('/v3')).toMatchObject({ status: 404, body: '404 page not found\n' })
     expect((await get('//')).status).toBe(404)
   })
 
-  test('allow any origin and handle preflight requests', async () => {
+  test('CORS preflight requests allow any origin by default', async () => {
     const answer = await http(harness.address, '/v3/kv/range', { method: 'OPTIONS' })
     expect(answer).toMatchObject({ status: 200, body: '' })
     expect(answer.headers).toMatchObject({
@@ -159,7 +159,7 @@ describe('HTTP endpoints', () => {
     })
   })
 
-  test('can be restricted to origins and hosts', async () => {
+  test('corsOrigins and hostWhitelist restrict HTTP access', async () => {
     await using strict = await startHarness({
       corsOrigins: ['https://a.example'],
       hostWhitelist: ['127.0.0.1'],

@@ -250,8 +250,10 @@ class Member implements FakeMember, AsyncDisposable {
         return 1
       },
       status,
-      changeMembership: () => Promise.reject(new Error('the members stay')),
-      transferLeadership: () => Promise.reject(new Error('the test says who leads')),
+      changeMembership: () =>
+        Promise.reject(new Error('the fake does not support membership changes')),
+      transferLeadership: () =>
+        Promise.reject(new Error('the fake does not support leadership transfer')),
       async *watch({ signal } = {}) {
         for (;;) {
           yield status()

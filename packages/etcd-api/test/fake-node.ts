@@ -163,11 +163,11 @@ class Fake implements FakeNode {
   }
 
   changeMembership(): Promise<Membership> {
-    return Promise.reject(new Error('the fake has no members to change'))
+    return Promise.reject(new Error('the fake does not support membership changes'))
   }
 
   onTransfer: (to: NodeId | undefined) => Promise<void> = () =>
-    Promise.reject(new Error('the fake has nobody to hand over to'))
+    Promise.reject(new Error('the fake does not support leadership transfer'))
 
   transferLeadership(to?: NodeId): Promise<void> {
     return this.onTransfer(to)

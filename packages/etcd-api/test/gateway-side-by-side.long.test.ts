@@ -156,7 +156,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
       },
     )
 
-    test.each(NONSENSE)('%s is a bad request', async (body) => {
+    test.each(NONSENSE)('both servers reject the malformed body %s', async (body) => {
       const [theirs, own] = await Promise.all(
         [etcd.address, address].map((to) => http(to, '/v3/kv/range', { body })),
       )

@@ -82,7 +82,7 @@ describe('unary JSON requests', () => {
     })
   })
 
-  test('an empty body is an empty message, and text after the first value is ignored', async () => {
+  test('the gateway tolerates an empty body, trailing text and unknown fields', async () => {
     expect((await ask('/v3/cluster/member/list', '')).status).toBe(200)
     expect((await ask('/v3/kv/range', `{"key":"${FOO}"} and so on {`)).status).toBe(200)
     expect((await ask('/v3/kv/range', `{"key":"${FOO}","no such field":[{}]}`)).status).toBe(200)
@@ -124,7 +124,7 @@ describe('error responses', () => {
     ['/v3/kv/range', { sort_order: 'X' }, 400, 3, 'sort_order: unknown value of SortOrder'],
     ['/v3/nowhere', {}, 404, 5, 'Not Found'],
   ])(
-    'rejects a request to %s with body %j with status %d',
+    'returns an error for an invalid request (path: %s, body: %j, status: %d)',
     async (path, body, status, code, message) => {
       expect(await ask(path, body)).toEqual({ status, json: { error: message, code, message } })
     },
@@ -181,7 +181,7 @@ describe('error responses', () => {
     })
   })
 
-  test('fails require-leader requests immediately when there is no leader', async () => {
+  test('a request with hasleader metadata fails immediately when there is no leader', async () => {
     const leader = harness.node.status().leader
     harness.node.changeStatus({ leader: null })
     await expect
@@ -191,7 +191,7 @@ describe('error responses', () => {
   })
 })
 
-describe('streams have one message per line', () => {
+describe('streaming responses', () => {
   test('keeps streaming watch events after the request body ends', async () => {
     const key = base64('w')
     await ask('/v3/kv/put', { key, value: BAR })
@@ -211,7 +211,7 @@ describe('streams have one message per line', () => {
     })
   })
 
-  test('one body may hold several requests', async () => {
+  test('a streaming request body can contain several JSON requests', async () => {
     const create = (key: string): string => JSON.stringify({ create_request: { key: base64(key) } })
     using watch = await stream(harness.address, '/v3/watch', create('w1'))
     expect(await watch.next()).toMatchObject({ result: { created: true } })
@@ -222,7 +222,7 @@ describe('streams have one message per line', () => {
     expect(await watch.next()).toMatchObject({ result: { canceled: true, watch_id: '1' } })
   })
 
-  test('a keep-alive responds to each request and ends', async () => {
+  test('a keep-alive stream closes after responding to all requests', async () => {
     const { json } = await ask('/v3/lease/grant', { TTL: 30 })
     const ID = json['ID'] as string
     const body = `{"ID":"${ID}"}{"ID":99}`
@@ -287,16 +287,19 @@ describe('no client can crash the server', () => {
     'POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nGrpc-Timeout: 99999999H\r\nContent-Length: 2\r\n\r\n{}',
   ]
 
-  test.each(hostile.map((bytes) => [bytes.slice(0, 60), bytes]))('%s', async (_, bytes) => {
-    const [host = '', port = ''] = harness.address.split(':')
-    const socket = connect(Number(port), host)
-    socket.on('error', () => {}).resume()
-    socket.write(bytes, 'latin1')
-    // Do not wait for a response to the malformed request. Other clients must be served either way.
-    expect((await ask('/v3/kv/range', { key: FOO })).status).toBe(200)
-    socket.destroy()
-    expect((await ask('/v3/kv/range', { key: FOO })).status).toBe(200)
-  })
+  test.each(hostile.map((bytes) => [bytes.slice(0, 60), bytes]))(
+    'the server keeps serving after the malformed request %s',
+    async (_, bytes) => {
+      const [host = '', port = ''] = harness.address.split(':')
+      const socket = connect(Number(port), host)
+      socket.on('error', () => {}).resume()
+      socket.write(bytes, 'latin1')
+      // Do not wait for a response to the malformed request. Other clients must be served either way.
+      expect((await ask('/v3/kv/range', { key: FOO })).status).toBe(200)
+      socket.destroy()
+      expect((await ask('/v3/kv/range', { key: FOO })).status).toBe(200)
+    },
+  )
 
   test('releases resources when clients disconnect mid-request', async () => {
     for (let i = 0; i < 20; i++) {
@@ -357,7 +360,7 @@ describe('gateway routes', () => {
   const etcd = METHODS.filter(({ service }) => !/^grpc\.|\.Inspection$/.test(service))
   const paths = gatewayPaths()
 
-  test('cover exactly the exposed methods', () => {
+  test('every public method has a gateway route', () => {
     const methods = etcd.map(({ service, method }) => `/${service}/${method}`)
     expect([...new Set(paths.values())].sort()).toEqual(methods.sort())
   })

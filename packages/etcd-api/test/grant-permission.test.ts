@@ -48,7 +48,7 @@ test('does not revoke the old permission when the new one only adds access', asy
   })
 })
 
-test('keeps the grant command compatible with older releases', async () => {
+test('the state machine applies a permission grant in the same way as older releases', async () => {
   await using harness = await withRole('readwrite')
   await grantPrefix(harness, 'read')
   const replayed = kvStateMachine()
@@ -57,7 +57,7 @@ test('keeps the grant command compatible with older releases', async () => {
   expect(typesOf(replayed)).toEqual(['read', 'readwrite', 'read'])
 })
 
-test('keeps exactly one of two concurrent grants', async () => {
+test('two concurrent grants for the same range leave only one permission', async () => {
   await using harness = await withRole('readwrite')
   await Promise.all([grantPrefix(harness, 'read'), grantPrefix(harness, 'write')])
   expect(typesOf(harness.stateMachine)).toHaveLength(2)

@@ -185,7 +185,7 @@ test('the metrics port serves HTTP/2, without the gateway', async () => {
   expect((await ask(client, '/v3/kv/range', {})).headers[':status']).toBe(404)
 })
 
-test('the host whitelist uses :authority', async () => {
+test('the host whitelist checks the :authority header in HTTP/2', async () => {
   await using guarded = await startHarness({ hostWhitelist: ['etcd.example'] })
   const client = session(`http://${guarded.address}`)
   const statusFor = async (authority: string): Promise<unknown> => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { clusterId, memberId, memberIdOf, nodeIdOf } from '../src/index.ts'
 
 describe('ids are computed as in etcd', () => {
-  test('a default member has the id 8e9e05c52164694d in cluster cdf818194e3a8c32', () => {
+  test("the default configuration produces etcd's well-known member and cluster ids", () => {
     const member = memberId(['http://localhost:2380'], 'etcd-cluster')
     expect(member.toString(16)).toBe('8e9e05c52164694d')
     expect(clusterId([member]).toString(16)).toBe('cdf818194e3a8c32')
@@ -22,13 +22,13 @@ describe('ids are computed as in etcd', () => {
   })
 
   test.each(['', '0', 'ABC', '0abc', 'n1', '10000000000000000'])(
-    'the node id %j is not a member id',
+    'memberIdOf rejects the invalid node id %j',
     (node) => {
       expect(() => memberIdOf(node)).toThrow(RangeError)
     },
   )
 
-  test.each([0n, -1n, 2n ** 64n])('%d is not a member id', (id) => {
+  test.each([0n, -1n, 2n ** 64n])('nodeIdOf rejects the out-of-range member id %d', (id) => {
     expect(() => nodeIdOf(id)).toThrow(RangeError)
   })
 })

@@ -25,29 +25,29 @@ const RANGE_REFUSALS = [
 
 export const INTENDED: readonly Difference[] = [
   {
-    why: 'HashKV says since 3.6 at which revision it hashed',
+    why: 'HashKV returns hash_revision since etcd 3.6',
     covers: ({ method }, theirs, ours) =>
       method === HASH && isDeepStrictEqual(without(ours, 'hash_revision'), theirs),
   },
   {
-    why: 'HashKV takes the compacted revision itself since 3.5, as reads do, and knows the last ten since 3.6',
+    why: 'HashKV accepts the compacted revision since etcd 3.5, and the last ten compacted revisions since 3.6',
     covers: ({ method, request }, theirs, ours) =>
       method === HASH && isDeepStrictEqual(theirs, COMPACTED) && isOfRevision(ours, request),
   },
   {
-    why: 'after a compaction at revision 0, etcd 3.7 takes its stored hash for that of the newest revision',
+    why: "after a compaction at revision 0, etcd 3.7 returns that compaction's hash instead of the latest hash",
     covers: ({ method }, theirs, ours) =>
       method === HASH &&
       isDeepStrictEqual(without(theirs, 'header'), { compact_revision: '-1', hash: EMPTY_HASH }) &&
       (ours as { compact_revision?: string }).compact_revision !== '-1',
   },
   {
-    why: 'a transaction is refused since 3.6 for the first of its operations that would fail; before, for puts first',
+    why: 'since etcd 3.6, a transaction returns the error of its first invalid operation; earlier versions check puts first',
     covers: ({ method }, theirs, ours) =>
       method === 'KV/Txn' && isRefusal(PUT_REFUSALS, theirs) && isRefusal(RANGE_REFUSALS, ours),
   },
   {
-    why: 'in a transaction, a put that lacks both its key and its lease is refused for the lease since 3.7',
+    why: 'since etcd 3.7, a put in a transaction reports a missing lease before a missing key',
     covers: ({ method }, theirs, ours) =>
       method === 'KV/Txn' && isRefusal([NO_LEASE], theirs) && isRefusal([NO_KEY], ours),
   },

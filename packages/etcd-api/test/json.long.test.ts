@@ -71,7 +71,7 @@ function valueOf({ type, resolvedType }: Field): fc.Arbitrary<unknown> {
 }
 
 describe('every message can be encoded as JSON and decoded', () => {
-  test.each(Object.keys(MESSAGES))('%s', (name) => {
+  test.each(Object.keys(MESSAGES))('%s round-trips through JSON', (name) => {
     const codec = codecNamed(name)
     const encode = jsonEncoder<object>(name)
     const decode = jsonDecoder<object>(name)
@@ -116,7 +116,7 @@ describe('the encoder', () => {
     )
   })
 
-  test('keeps zeros in lists, and unknown enum values as numbers', () => {
+  test('encodes default values inside lists, and encodes unknown enum values as numbers', () => {
     const encode = jsonEncoder<object>('etcdserverpb.WatchCreateRequest')
     expect(encode({ filters: [0, 1, 7] })).toBe('{"filters":["NOPUT","NODELETE",7]}')
   })
@@ -134,7 +134,7 @@ describe('the decoder', () => {
   const range = jsonDecoder<Record<string, unknown>>('etcdserverpb.RangeRequest')
   const bytes = (text: string): unknown => put({ key: text })['key']
 
-  test('accepts both alphabets of base64, with and without padding and line breaks', () => {
+  test('accepts standard and URL-safe base64, with optional padding and line breaks', () => {
     const wanted = Uint8Array.of(0xfb, 0xff, 0xfe, 0xfb)
     for (const text of ['+//++w==', '+//++w', '-__--w', '-__--w==', '+//+\n+w==\n'])
       expect(bytes(text)).toEqual(wanted)
@@ -177,7 +177,7 @@ describe('the decoder', () => {
     expect(() => decode({ version: 1, lease: 1 })).toThrow('set twice')
   })
 
-  test('ignores unknown fields, whatever their names', () => {
+  test('ignores unknown fields, including __proto__ and constructor', () => {
     const decoded = range(parse('{"__proto__":{"limit":1},"constructor":1,"toString":{},"x":[[]]}'))
     expect(codecOf('etcdserverpb.RangeRequest').encode(decoded).length).toBe(0)
     expect(({} as Record<string, unknown>)['limit']).toBeUndefined()
@@ -221,7 +221,7 @@ describe('the JSON splitter', () => {
     return chunks.flatMap((chunk) => splitter.push(chunk))
   }
 
-  test('enforces depth and value limits, ignoring string contents', () => {
+  test('enforces limits on nesting depth and number of values', () => {
     expect(push('[["[[,,,"],', '1,2]', '[1,2,3,4]')).toHaveLength(2)
     expect(() => push('[[', '[')).toThrow('nested more than 2 deep')
     expect(() => push('[1,2,', '3,4,')).toThrow('more than 4 values')

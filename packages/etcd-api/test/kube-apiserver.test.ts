@@ -25,7 +25,7 @@ function write(modRevision: number, value: string): Promise<Record<string, unkno
   })
 }
 
-test('creates, updates and deletes with optimistic concurrency, and gets the current value on a conflict', async () => {
+test('supports create, update and delete with optimistic concurrency control', async () => {
   expect(await write(0, 'v1')).toMatchObject({ succeeded: true, header: { revision: 2 } })
   const there = { response_range: { kvs: [{ value: 'v1', mod_revision: 2 }] } }
   expect(await write(0, 'again')).toMatchObject({ responses: [there], header: { revision: 2 } })
@@ -45,7 +45,7 @@ test('creates, updates and deletes with optimistic concurrency, and gets the cur
   expect(gone).not.toHaveProperty('responses.0.response_range.kvs')
 })
 
-test('lists in pages at one revision, with the remaining count', async () => {
+test('a paginated list reads every page at the same revision', async () => {
   for (let i = 0; i < 25; i++)
     await call('KV/Put', { key: text(`/registry/pods/default/${String(i).padStart(2, '0')}`) })
   const page = (key: Uint8Array, revision: number): Promise<Record<string, unknown>> =>
@@ -63,7 +63,7 @@ test('lists in pages at one revision, with the remaining count', async () => {
   expect(await call('KV/Range', { ...ALL, count_only: true })).toMatchObject({ count: 25 })
 })
 
-test('watches from the revision of the list, with previous values and progress requests', async () => {
+test('a watch can continue from the revision of a list', async () => {
   await write(0, 'v1')
   const list = await call('KV/Range', ALL)
   const { revision } = list['header'] as { revision: number }
@@ -88,7 +88,7 @@ test('watches from the revision of the list, with previous values and progress r
   expect(major * 1e6 + minor * 1e3 + patch).toBeGreaterThanOrEqual(3_005_013)
 })
 
-test('only one concurrent compactor succeeds, and the others see its revision', async () => {
+test('only one of two concurrent updates to compact_rev_key succeeds', async () => {
   for (let i = 0; i < 5; i++) await call('KV/Put', { key: POD })
   const key = text('compact_rev_key')
   const compactor = (version: number, revision: number): Promise<Record<string, unknown>> =>

@@ -52,7 +52,7 @@ describe('KV', () => {
     expect(counted).toEqual({ header: expect.anything(), count: 3 })
   })
 
-  test('ranges are sorted by every target in both directions', async () => {
+  test('range results can be sorted in ascending or descending order', async () => {
     for (const [name, value] of Object.entries({ p: '3', q: '1', r: '2' }))
       await call('KV/Put', { key: text(`sort/${name}`), value: text(value) })
     const keys = async (sort_target: number, sort_order: number): Promise<string> => {
@@ -72,7 +72,7 @@ describe('KV', () => {
     expect(answer).toEqual({ header: expect.anything() })
   })
 
-  test('a put returns the previous pair only if requested and if there was one', async () => {
+  test('a put returns the previous value if prev_kv is set and the key existed', async () => {
     const key = text('prev')
     expect(await call('KV/Put', { key, value: text('1'), prev_kv: true })).not.toHaveProperty(
       'prev_kv',
@@ -98,7 +98,7 @@ describe('KV', () => {
     })
   })
 
-  test('returns revision-only headers for operations and empty headers for nested transactions', async () => {
+  test("the response headers inside a transaction match etcd's format", async () => {
     const { header } = await call('KV/Range', { key: text('txn') })
     const { revision } = header as { revision: number }
     const inner = { success: [{ request_put: { key: text('txn/b') } }] }
@@ -152,7 +152,7 @@ describe('KV', () => {
     expect(harness.node.commands.length).toBe(before + 3)
   })
 
-  test('a comparison succeeds for an unknown operator and treats an unknown target as equal', async () => {
+  test('comparisons with an unknown operator or target behave as in etcd', async () => {
     const holds = async (compare: object): Promise<boolean> =>
       'succeeded' in (await call('KV/Txn', { compare: [{ key: text('prev'), ...compare }] }))
     expect(await holds({ result: 9, target: 0, version: 77 })).toBe(true)
@@ -200,7 +200,7 @@ describe('KV', () => {
     expect(count).toEqual([{ range_response: { header: whole['header'], count: 50 } }])
   })
 
-  test('RangeStream halves the key count after an oversized chunk', async () => {
+  test('RangeStream sends fewer keys per message after a message exceeds the size limit', async () => {
     await using fresh = await startHarness({ limits: { maxRequestBytes: 20_000 } })
     const value = new Uint8Array(3_000)
     for (let i = 10; i < 40; i++) await fresh.client.call('KV/Put', { key: text(`k${i}`), value })

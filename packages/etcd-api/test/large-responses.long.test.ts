@@ -95,7 +95,7 @@ describe.each(LISTS)('$what is sent in chunks', ({ from, to, leastTurns }) => {
   }
   const withoutHeader = (answer: object): object => ({ ...answer, header: undefined })
 
-  test('over gRPC', async () => {
+  test('streams a large response over gRPC', async () => {
     const before = turns
     const bytes = await harness.client.bytes(
       '/etcdserverpb.KV/Range',
@@ -105,7 +105,7 @@ describe.each(LISTS)('$what is sent in chunks', ({ from, to, leastTurns }) => {
     expect(turns - before).toBeGreaterThanOrEqual(leastTurns)
   })
 
-  test('in a transaction with other operations', async () => {
+  test('streams a large response inside a transaction result', async () => {
     const success = [
       { request_range: { key: text('many/1') } },
       { request_range: request },
@@ -123,7 +123,7 @@ describe.each(LISTS)('$what is sent in chunks', ({ from, to, leastTurns }) => {
     ])
   })
 
-  test('as JSON over HTTP/1.1', async () => {
+  test('streams a large JSON response over HTTP/1.1', async () => {
     const before = turns
     const body = JSON.stringify(asJson)
     const response = await fetch(`http://${harness.address}/v3/kv/range`, { method: 'POST', body })
@@ -133,7 +133,7 @@ describe.each(LISTS)('$what is sent in chunks', ({ from, to, leastTurns }) => {
     expect(turns - before).toBeGreaterThan(10)
   })
 
-  test('as JSON over HTTP/2', async () => {
+  test('streams a large JSON response over HTTP/2', async () => {
     const session = connect(`http://${harness.address}`)
     const stream = session.request({ ':method': 'POST', ':path': '/v3/kv/range' })
     stream.end(JSON.stringify(asJson))
@@ -144,13 +144,13 @@ describe.each(LISTS)('$what is sent in chunks', ({ from, to, leastTurns }) => {
     expect({ ...answer, header: undefined }).toEqual(plain(expected(from, to)))
   })
 
-  test('as JSON over a WebSocket', async () => {
+  test('streams a large JSON response over a WebSocket', async () => {
     using client = await webSocket(harness.address, '/v3/kv/range')
     client.send(JSON.stringify(asJson))
     expect({ ...(await client.next()), header: undefined }).toEqual(plain(expected(from, to)))
   })
 
-  test('to an in-process client', async () => {
+  test('returns a large response to an in-process client', async () => {
     const { pairs, count } = await harness.server.client.range({ from, to })
     expect(pairs).toHaveLength(count)
     const answer = await harness.server.client.call<object>('etcdserverpb.KV/Range', request)
@@ -169,7 +169,7 @@ test('the gateway closes the connection if the deadline expires mid-response', a
   await expect(answer.then(({ status }) => status)).rejects.toMatchObject({ code: 'ECONNRESET' })
 })
 
-test('RangeStream ignores the sort target when there is no sort order', async () => {
+test('RangeStream and Range return the same keys for a sort target without a sort order', async () => {
   const request = {
     key: Buffer.from('many/').toString('base64'),
     range_end: Buffer.from('many0').toString('base64'),

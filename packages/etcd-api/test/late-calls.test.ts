@@ -98,7 +98,7 @@ describe('a call that exceeds its deadline', () => {
     })
   })
 
-  test('never returns a status that triggers client write retries', async () => {
+  test("an expired call never returns a status that would make etcd's client retry a write", async () => {
     const answers = oneWay.map(async (schema) => {
       const answer = await ask(session, schema, WRITES[nameOf(schema)] ?? {}, '20m')
       return [nameOf(schema), answer['grpc-status']] as const
@@ -109,7 +109,7 @@ describe('a call that exceeds its deadline', () => {
 })
 
 describe('a cancelled write', () => {
-  test('is not proposed after a leader is elected', async () => {
+  test('a write that timed out without a leader is not applied after the next election', async () => {
     await using cluster = await startRealCluster()
     const [{ client, node }] = cluster.followers as [RealMember]
     await client.call('KV/Range', { key })
@@ -129,7 +129,7 @@ describe('a cancelled write', () => {
     expect(await client.call('Lease/LeaseLeases')).not.toHaveProperty('leases')
   })
 
-  test('is not forwarded to a new leader', async () => {
+  test('a cancelled membership change is not executed by the next leader', async () => {
     const time = stagedTime()
     await using harness = await startHarness({
       environment: time,
@@ -156,7 +156,7 @@ describe('a cancelled write', () => {
     expect(change).toHaveBeenCalledTimes(1)
   })
 
-  test('is not proposed if it was cancelled during the membership safety checks', async () => {
+  test('a membership change that is cancelled during the quorum check is not proposed', async () => {
     await using harness = await startHarness()
     const { client, node } = harness
     const change = vi.spyOn(node, 'changeMembership')

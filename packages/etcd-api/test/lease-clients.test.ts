@@ -36,7 +36,7 @@ const lost = (lease: Lease): Promise<unknown> =>
   })
 
 describe('leases with the etcd3 npm client', () => {
-  test('are granted, and delete their keys when revoked', async () => {
+  test('revoking a lease deletes its keys', async () => {
     const lease = client.lease(60)
     await lease.put('leased').value('x')
     await client
@@ -48,7 +48,7 @@ describe('leases with the etcd3 npm client', () => {
     expect(await client.getAll().keys()).toEqual([])
   })
 
-  test('are kept alive', async () => {
+  test('a keep-alive resets the TTL of a lease', async () => {
     const lease = client.lease(60, { autoKeepAlive: false })
     const id = await lease.grant()
     time.jump(50_000)
@@ -59,7 +59,7 @@ describe('leases with the etcd3 npm client', () => {
     await lease.revoke()
   })
 
-  test('expire, and their keys are deleted', async () => {
+  test('the keys of an expired lease are deleted', async () => {
     const lease = client.lease(60, { autoKeepAlive: false })
     await lease.put('leased').value('x')
     time.jump(61_000)
@@ -69,7 +69,7 @@ describe('leases with the etcd3 npm client', () => {
     expect(await told).toBeInstanceOf(EtcdLeaseInvalidError)
   })
 
-  test('support locks', async () => {
+  test('the client can acquire and release a lock', async () => {
     const lock = client.lock('resource')
     await lock.acquire()
     await expect(client.lock('resource').acquire()).rejects.toBeInstanceOf(EtcdLockFailedError)
@@ -79,7 +79,7 @@ describe('leases with the etcd3 npm client', () => {
     await again.release()
   })
 
-  test('support elections', async () => {
+  test('the client can run an election with a lease', async () => {
     const lease = client.lease(60, { autoKeepAlive: false })
     const id = await lease.grant()
     const key = `election/chief/${id}`

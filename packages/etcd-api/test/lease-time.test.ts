@@ -40,7 +40,7 @@ function countOf(cluster: FakeCluster, type: KvCommand['type']): number {
 }
 
 describe('lease expiry', () => {
-  test('happens at the deadline, and not earlier', async () => {
+  test('a lease expires when its TTL has passed, and not earlier', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 10)
     await cluster.pass(9_990)
@@ -50,7 +50,7 @@ describe('lease expiry', () => {
     expect(exists(cluster, 1, 'c')).toBe(false)
   })
 
-  test('deletes the attached keys', async () => {
+  test('lease expiry deletes the attached keys', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 2)
     const { stateMachine } = cluster.member('a')
@@ -61,7 +61,7 @@ describe('lease expiry', () => {
     expect(stateMachine.keyCount).toBe(0)
   })
 
-  test('is postponed by each keep-alive, on any member', async () => {
+  test('a keep-alive sent to any member extends the lease', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 10)
     for (const by of ['a', 'b', 'c']) {
@@ -75,7 +75,7 @@ describe('lease expiry', () => {
     expect(await renew(cluster, 1, 'b')).toBe(0)
   })
 
-  test('does not happen without a leader', async () => {
+  test('leases do not expire while there is no leader', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 2)
     cluster.elect(null)
@@ -84,7 +84,7 @@ describe('lease expiry', () => {
     expect(countOf(cluster, 'lease-revoke')).toBe(0)
   })
 
-  test('has a minimum TTL that outlives an election', async () => {
+  test('the minimum TTL is longer than the election timeout', async () => {
     await using cluster = await led()
     const granted = await cluster.member('b').lease('LeaseGrant', { ID: 0, TTL: -3 })
     expect(granted).toMatchObject({ TTL: 2 })
@@ -92,7 +92,7 @@ describe('lease expiry', () => {
 })
 
 describe('a leader change', () => {
-  test('extends the remaining time by an election timeout', async () => {
+  test('a new leader extends leases by one election timeout', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
     await cluster.pass(40_000)
@@ -104,7 +104,7 @@ describe('a leader change', () => {
     expect(exists(cluster, 1)).toBe(false)
   })
 
-  test('gives an overdue lease a grace period of one election timeout', async () => {
+  test('a new leader waits one election timeout before revoking an overdue lease', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     await grant(cluster, 2, 5)
@@ -118,7 +118,7 @@ describe('a leader change', () => {
     expect(exists(cluster, 2)).toBe(false)
   })
 
-  test('uses the last checkpoint if the new leader was down', async () => {
+  test('a leader that recently restarted uses the checkpointed TTL of a lease', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
     await cluster.pass(31_000)
@@ -131,7 +131,7 @@ describe('a leader change', () => {
     expect(exists(cluster, 1)).toBe(false)
   })
 
-  test("uses the previous leader's checkpoint to correct a stale deadline", async () => {
+  test("a new leader shortens a lease's deadline when it applies a late TTL checkpoint", async () => {
     await using cluster = await led(['a', 'b'])
     await grant(cluster, 1, 60)
     await cluster.pass(10_000)
@@ -148,7 +148,7 @@ describe('a leader change', () => {
     expect(exists(cluster, 1)).toBe(false)
   })
 
-  test('stops the old leader’s revocations immediately', async () => {
+  test('a former leader stops revoking expired leases immediately', async () => {
     await using cluster = await led()
     for (let id = 1; id <= 500; id++) await grant(cluster, id, 2)
     cluster.hold()
@@ -162,7 +162,7 @@ describe('a leader change', () => {
 })
 
 describe('a leader that was paused', () => {
-  test('revokes nothing before a quorum confirms its leadership', async () => {
+  test('a leader confirms its leadership with a quorum before revoking leases', async () => {
     await using cluster = await led()
     const leader = cluster.member('a')
     await grant(cluster, 1, 5)
@@ -175,7 +175,7 @@ describe('a leader that was paused', () => {
     expect(countOf(cluster, 'lease-revoke')).toBe(1)
   })
 
-  test('revokes nothing if there is a new leader by then', async () => {
+  test('a leader revokes no leases if it finds that it has been replaced', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     cluster.member('a').onRead = async () => {
@@ -189,7 +189,7 @@ describe('a leader that was paused', () => {
     expect(exists(cluster, 1)).toBe(true)
   })
 
-  test('extends leases by an election timeout', async () => {
+  test('a leader extends leases by one election timeout after a process pause', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     await cluster.freeze(60_000)
@@ -199,7 +199,7 @@ describe('a leader that was paused', () => {
     expect(exists(cluster, 1)).toBe(true)
   })
 
-  test('reconfirms leadership if paused while revoking leases', async () => {
+  test('a leader confirms its leadership again if it is paused while revoking leases', async () => {
     await using cluster = await led(['a'])
     for (let id = 1; id <= 100; id++) await grant(cluster, id, 5)
     cluster.hold()
@@ -211,7 +211,7 @@ describe('a leader that was paused', () => {
     expect(countOf(cluster, 'lease-revoke')).toBe(16)
   })
 
-  test('does not revoke leases that are renewed while it confirms its leadership', async () => {
+  test('a lease that is renewed just before its revocation stays alive', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     await grant(cluster, 2, 5)
@@ -226,7 +226,7 @@ describe('a leader that was paused', () => {
     expect(countOf(cluster, 'lease-revoke')).toBe(1)
   })
 
-  test('does not revoke a lease that was renewed under a new leader', async () => {
+  test('a stale leader cannot revoke a lease that has been renewed', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)
     const old = cluster.member('a')
@@ -251,7 +251,7 @@ describe('a leader that was paused', () => {
 })
 
 describe('leases in bulk', () => {
-  test('expire at no more than 1000 per second, 16 at a time', async () => {
+  test('lease expiry is limited to 1000 revocations per second', async () => {
     await using cluster = await led(['a'])
     for (let id = 1; id <= 2_500; id++) await grant(cluster, id, 5)
     await cluster.pass(4_990)
@@ -264,7 +264,7 @@ describe('leases in bulk', () => {
     expect(cluster.mostInFlight).toBeLessThanOrEqual(16)
   })
 
-  test('are retried if revocation fails', async () => {
+  test('a failed revocation of an expired lease is retried', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 2)
     cluster.failWith(new RaftError('PROPOSAL_DROPPED', 'no room'))
@@ -275,7 +275,7 @@ describe('leases in bulk', () => {
     expect(exists(cluster, 1)).toBe(false)
   })
 
-  test('are renewed by a single log entry', async () => {
+  test('concurrent keep-alives are batched into one log entry', async () => {
     await using cluster = await led()
     for (let id = 1; id <= 500; id++) await grant(cluster, id, 60)
     const answers = Array.from({ length: 500 }, (_, at) => cluster.member('b').renew(at + 1))
@@ -286,7 +286,7 @@ describe('leases in bulk', () => {
 })
 
 describe('lease checkpoints', () => {
-  test('are written each time the remaining TTL halves, down to a few seconds', async () => {
+  test('a lease is checkpointed each time half of its remaining TTL has passed', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
     const seen = (): number[] =>
@@ -302,7 +302,7 @@ describe('lease checkpoints', () => {
     expect(exists(cluster, 1)).toBe(true)
   })
 
-  test('are written every five minutes for long leases', async () => {
+  test('a lease with a long TTL is checkpointed every five minutes', async () => {
     await using cluster = await led(['a'])
     await grant(cluster, 1, 86_400)
     await cluster.freeze(0)
@@ -313,7 +313,7 @@ describe('lease checkpoints', () => {
     expect(countOf(cluster, 'lease-checkpoint')).toBe(6)
   })
 
-  test('are skipped if the client renews in time', async () => {
+  test('a lease that is renewed regularly is never checkpointed', async () => {
     await using cluster = await led(['a'])
     await grant(cluster, 1, 30)
     for (let at = 0; at < 10; at++) {
@@ -323,7 +323,7 @@ describe('lease checkpoints', () => {
     expect(countOf(cluster, 'lease-checkpoint')).toBe(0)
   })
 
-  test('are batched into a single log entry', async () => {
+  test('checkpoints for many leases are batched into one log entry', async () => {
     await using cluster = await led(['a'])
     for (let id = 1; id <= 900; id++) await grant(cluster, id, 60)
     await cluster.pass(30_000 + LOOK_MS)
@@ -332,7 +332,7 @@ describe('lease checkpoints', () => {
 })
 
 describe('the time to live', () => {
-  test('is returned by every member, in whole seconds, rounded down', async () => {
+  test('every member reports the remaining TTL, rounded down to seconds', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
     await cluster.pass(10_500)
@@ -343,7 +343,7 @@ describe('the time to live', () => {
       })
   })
 
-  test('is at most the granted TTL, and 0 after expiry', async () => {
+  test('the reported TTL stays between 0 and the granted TTL', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 60)
     cluster.elect('b')
@@ -355,7 +355,7 @@ describe('the time to live', () => {
     expect(await ask()).toMatchObject({ TTL: 0 })
   })
 
-  test('waits for the read barrier', async () => {
+  test("a follower catches up with the leader before reporting a lease's TTL", async () => {
     await using cluster = await led()
     cluster.member('b').onRead = () => grant(cluster, 1, 60)
     const answer = await cluster.member('b').lease('LeaseTimeToLive', { ID: 1 })
@@ -363,7 +363,7 @@ describe('the time to live', () => {
   })
 })
 
-test('installing a snapshot resets only the deadlines of renewed leases', async () => {
+test("installing a snapshot keeps a lease's deadline unless the lease was renewed", async () => {
   await using cluster = await led(['a', 'b'])
   const { stateMachine } = cluster.member('b')
   await grant(cluster, 1, 60)
@@ -378,7 +378,7 @@ test('installing a snapshot resets only the deadlines of renewed leases', async 
   expect(await ask(2)).toMatchObject({ TTL: 60 })
 })
 
-test('nothing is revoked after disposal', async () => {
+test('a stopped server does not revoke leases', async () => {
   const cluster = await led()
   await grant(cluster, 1, 2)
   await cluster[Symbol.asyncDispose]()
@@ -386,7 +386,7 @@ test('nothing is revoked after disposal', async () => {
   expect(exists(cluster, 1)).toBe(true)
 })
 
-test("a migrated lease's TTL starts at its first renewal or when the migration finishes", async () => {
+test('a migrated lease does not expire until it is renewed or the migration finishes', async () => {
   await using cluster = await led(['a'])
   const { stateMachine } = cluster.member('a')
   const enter = (phase: MigrationTransition['phase']): void => {

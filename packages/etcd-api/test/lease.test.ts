@@ -95,7 +95,7 @@ describe('LeaseGrant', () => {
     })
   })
 
-  test('is subject to the quota, but revocation is not', async () => {
+  test('LeaseGrant fails when the storage quota is exceeded', async () => {
     await grant(7)
     await using full = await startHarness({ limits: { quotaBackendBytes: 1 } })
     await expect(full.client.call('Lease/LeaseGrant', { TTL: 5 })).rejects.toMatchObject({
@@ -142,7 +142,7 @@ describe('LeaseKeepAlive', () => {
     expect(answers[0]).toHaveProperty('header.revision', 1)
   })
 
-  test('ends without a response if there was no request', async () => {
+  test('a keep-alive stream with no requests closes normally', async () => {
     expect(await keepAlive(harness)).toEqual({ answers: [], code: 0, details: '' })
   })
 
@@ -153,7 +153,7 @@ describe('LeaseKeepAlive', () => {
     expect(harness.node.commands.length).toBeLessThan(500)
   })
 
-  test('ends with the error of a failed renewal', async () => {
+  test('a keep-alive stream closes with an error if a renewal fails', async () => {
     await grant(7)
     harness.node.failWith(new RaftError('STOPPED', 'stopped'))
     expect(await keepAlive(harness, 7)).toEqual({
@@ -201,7 +201,7 @@ describe('LeaseKeepAlive', () => {
     expect(await keepAlive(harness, 7)).toMatchObject({ code: 0, answers: [{ TTL: 60 }] })
   })
 
-  test('is rejected by a learner', async () => {
+  test('a learner rejects keep-alive requests', async () => {
     const { membership } = harness.node.status()
     const [id = ''] = membership.voters
     harness.node.changeStatus({
@@ -213,7 +213,7 @@ describe('LeaseKeepAlive', () => {
       .toMatchObject({ code: 9, details: 'etcdserver: rpc not supported for learner' })
   })
 
-  test('ends when the server stops', async () => {
+  test('a keep-alive stream closes when the server stops', async () => {
     using stream = keepAlives()
     await grant(7)
     harness.node.hold()
@@ -236,20 +236,20 @@ describe('LeaseTimeToLive', () => {
     expect(withKeys).toMatchObject({ keys: ['a', 'b'] })
   })
 
-  test('returns -1 for an unknown lease, and no error', async () => {
+  test('LeaseTimeToLive returns a TTL of -1 for an unknown lease', async () => {
     const told = await call('Lease/LeaseTimeToLive', { ID: 7, keys: true })
     expect(told).toMatchObject({ ID: 7, TTL: -1 })
     expect(told).not.toHaveProperty('grantedTTL')
   })
 
-  test('is linearizable', async () => {
+  test('LeaseTimeToLive requires a quorum', async () => {
     harness.node.failWith(new RaftError('UNAVAILABLE', 'no majority'))
     await expect(call('Lease/LeaseTimeToLive', { ID: 7 })).rejects.toMatchObject({ code: 14 })
   })
 })
 
 describe('LeaseLeases', () => {
-  test('lists all leases by deadline, without a read barrier', async () => {
+  test('LeaseLeases lists leases in expiry order, even without a quorum', async () => {
     for (const [id, ttl] of [
       [1, 500],
       [2, 100],

@@ -34,7 +34,7 @@ async function watching(server: Harness, token: string): Promise<RawDuplex> {
 describe('transient errors during watch creation', () => {
   const unavailable = new RaftError('UNAVAILABLE', 'no majority')
 
-  test('close the stream if the member starts without a leader', async () => {
+  test('a watch fails with a retryable error if a new member has no leader', async () => {
     harness = await startHarness({}, (node) => {
       node.changeStatus({ appliedIndex: 0, leader: null })
       node.failWith(unavailable)
@@ -47,15 +47,18 @@ describe('transient errors during watch creation', () => {
   test.each([
     ['a member without a quorum', unavailable],
     ['a member with an unexpected error', new TypeError('a defect')],
-  ])('close the stream if authorization is unavailable on %s', async (_, error) => {
-    const { client, node, tokens } = await guarded()
-    node.failWith(error)
-    using watch = client.duplex('Watch/Watch', { token: tokens.ann })
-    watch.send({ create_request: { key: text('secret') } })
-    expect(await outcomeOf(watch.next())).toMatchObject({ code: 14 })
-  })
+  ])(
+    'a watch fails with a retryable error if permissions cannot be checked (case: %s)',
+    async (_, error) => {
+      const { client, node, tokens } = await guarded()
+      node.failWith(error)
+      using watch = client.duplex('Watch/Watch', { token: tokens.ann })
+      watch.send({ create_request: { key: text('secret') } })
+      expect(await outcomeOf(watch.next())).toMatchObject({ code: 14 })
+    },
+  )
 
-  test('close the stream instead of denying access when there is no leader', async () => {
+  test('a watch with an unknown token gets a retryable error when there is no leader', async () => {
     const { client, node } = await guarded()
     node.changeStatus({ leader: null })
     node.failWith(unavailable)
@@ -68,7 +71,7 @@ describe('transient errors during watch creation', () => {
     expect(await outcomeOf(watch.next())).toEqual(TIMED_OUT)
   })
 
-  test('use a Coracle-specific message for authentication failures', async () => {
+  test("a login without a leader fails with an error that etcd's Go client retries", async () => {
     harness = await startHarness({}, (node) => {
       node.changeStatus({ appliedIndex: 0, leader: null })
       node.failWith(unavailable)
@@ -80,7 +83,7 @@ describe('transient errors during watch creation', () => {
     })
   })
 
-  test('close the stream if the member is overloaded', async () => {
+  test('a watch fails with a retryable error if the member is overloaded', async () => {
     const limits = { maxPendingRequests: 1 }
     harness = await startHarness({ limits }, (node) => {
       node.changeStatus({ appliedIndex: 0 })
@@ -109,7 +112,7 @@ describe('a running watch', () => {
     ['the password was changed', 'Auth/UserChangePassword', { name: 'ann', password: 'new' }],
   ]
 
-  test.each(losses)('gets no event after %s', async (_, method, request) => {
+  test.each(losses)('a watch receives no more events after %s', async (_, method, request) => {
     const server = await guarded()
     using watch = await watching(server, server.tokens.ann)
     await server.manage(method, request)
@@ -117,7 +120,7 @@ describe('a running watch', () => {
     expect(await outcomeOf(watch.next())).toEqual(CHANGED)
   })
 
-  test.each(losses)('ends soon after %s, even without events', async (_, method, request) => {
+  test.each(losses)('an idle watch is closed soon after %s', async (_, method, request) => {
     const server = await guarded()
     using watch = await watching(server, server.tokens.ann)
     await server.manage(method, request)
@@ -125,7 +128,7 @@ describe('a running watch', () => {
     expect(await outcomeOf(watch.next())).toEqual(CHANGED)
   })
 
-  test('ends when authentication is enabled, unless its client is authenticated', async () => {
+  test('enabling authentication closes anonymous watches', async () => {
     const time = stagedTime()
     harness = await startHarness({ auth: { bcryptCost: 4 }, environment: time })
     using watch = await watching(harness, '')
@@ -136,7 +139,7 @@ describe('a running watch', () => {
     expect(again.arrived).toBe(0)
   })
 
-  test('survives unrelated user changes and token expiry', async () => {
+  test('a watch is not affected by token expiry or by changes to other users', async () => {
     const server = await guarded()
     using watch = await watching(server, server.tokens.ann)
     await server.manage('Auth/UserAdd', { name: 'bob', password: 'bob' })
@@ -147,7 +150,7 @@ describe('a running watch', () => {
     expect(await watch.next()).toMatchObject({ events: [{ kv: { key: 'k' } }] })
   })
 
-  test('enforces read permissions for election observers', async () => {
+  test('an Observe stream fails after its user loses read permission', async () => {
     const server = await guarded()
     const { client, tokens, manage } = server
     const seen: unknown[] = []

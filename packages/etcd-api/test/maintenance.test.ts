@@ -31,7 +31,7 @@ function databaseIn(messages: readonly SnapshotResponse[]): Uint8Array {
 }
 
 describe('a snapshot', () => {
-  test('is sent in 32 KiB chunks with remaining byte counts and a SHA-256 checksum', async () => {
+  test('a snapshot is sent in 32 KiB chunks, followed by a SHA-256 checksum', async () => {
     for (let i = 0; i < 200; i++)
       await harness.client.call('KV/Put', { key: text(`k${i}`), value: new Uint8Array(1_000 + i) })
     const { revision } = harness.stateMachine
@@ -60,7 +60,7 @@ describe('a snapshot', () => {
     })
   })
 
-  test('is consistent despite concurrent writes', async () => {
+  test('a snapshot is consistent despite concurrent writes', async () => {
     await harness.client.call('KV/Put', { key: text('a'), value: text('before') })
     const asked = snapshotOf(harness)
     const { revision } = harness.stateMachine
@@ -69,7 +69,7 @@ describe('a snapshot', () => {
     expect(saved.revision).toBeLessThanOrEqual(revision + 1)
   })
 
-  test('contains history, leases, users, roles and alarms', async () => {
+  test('a snapshot contains history, leases, users, roles and alarms', async () => {
     const { stateMachine } = harness
     fillWithEverything(stateMachine)
     const file = databaseIn(await snapshotOf(harness))
@@ -113,7 +113,7 @@ describe('defragmentation', () => {
 })
 
 describe('leadership transfer', () => {
-  test('must be sent to the leader and target a voter', async () => {
+  test('MoveLeader must be sent to the leader, and its target must be a voter', async () => {
     const { client, node } = harness
     const move = (id: bigint) => client.call('Maintenance/MoveLeader', { targetID: wireId(id) })
     expect(await move(MEMBER_ID)).toEqual({})
@@ -161,7 +161,7 @@ describe('a downgrade', () => {
     await expect(ask(1, version)).rejects.toMatchObject({ code: 3, details })
   })
 
-  test('rejects the previous version as unsupported, with no side effects', async () => {
+  test('enabling a downgrade fails as unsupported', async () => {
     expect(await ask(0, '3.5.9')).toMatchObject({ version: '3.6.0' })
     await expect(ask(1, '3.5')).rejects.toMatchObject({
       code: 12,
@@ -171,7 +171,7 @@ describe('a downgrade', () => {
     expect(harness.stateMachine.downgradeTarget).toBe('')
   })
 
-  test('is blocked until a downgrade started by an older release is cancelled', async () => {
+  test('a downgrade that was started under an older release can be cancelled', async () => {
     const none = { code: 9, details: 'etcdserver: no inflight downgrade job' }
     await expect(ask(2)).rejects.toMatchObject(none)
     await harness.node.propose(encodeCommand({ type: 'downgrade', request: { target: '3.5.0' } }))
@@ -188,7 +188,7 @@ describe('a downgrade', () => {
 describe('alarms', () => {
   const alarm = (request: object) => harness.client.call('Maintenance/Alarm', request)
 
-  test('are raised, listed and cleared by member and type', async () => {
+  test('alarms can be raised, listed and cleared by member and type', async () => {
     const [a, b] = [0x0an, 0xffff_ffff_ffff_fff0n]
     await alarm({ action: 1, memberID: wireId(a), alarm: 1 })
     expect(await alarm({ action: 1, memberID: wireId(b), alarm: 2 })).toMatchObject({
@@ -211,7 +211,7 @@ describe('alarms', () => {
     expect(await alarm({})).toMatchObject({ alarms: [{ memberID: 10, alarm: 1 }] })
   })
 
-  test('take effect without a member id', async () => {
+  test('an alarm without a member id still blocks writes', async () => {
     expect(await alarm({ action: 1, alarm: 1 })).toMatchObject({ alarms: [{ alarm: 1 }] })
     expect(await harness.client.call('Maintenance/Status')).toMatchObject({
       errors: ['alarm:NOSPACE '],
@@ -222,7 +222,7 @@ describe('alarms', () => {
     expect(await harness.client.call('KV/Put', { key: text('a') })).toHaveProperty('header')
   })
 
-  test('are ignored if they have no type', async () => {
+  test('a request to raise an alarm without a type is ignored', async () => {
     expect(await alarm({ action: 1, memberID: 10 })).not.toHaveProperty('alarms')
     expect(await alarm({})).not.toHaveProperty('alarms')
   })

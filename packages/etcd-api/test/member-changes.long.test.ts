@@ -51,7 +51,7 @@ describe.concurrent('adding a voter', () => {
     [3, 1],
     [5, 2],
   ])(
-    'is rejected in a cluster of %i voters when %i just failed, and writes still succeed',
+    'adding a voter is rejected if it would cause quorum loss (voters: %i, failed: %i)',
     async (size, gone) => {
       await using cluster = await started(size)
       const leader = await without(cluster, gone)
@@ -64,7 +64,7 @@ describe.concurrent('adding a voter', () => {
     [4, 1],
     [5, 1],
   ])(
-    'is accepted in a cluster of %i voters when %i just failed, and writes still succeed',
+    'adding a voter succeeds if enough members are healthy (voters: %i, failed: %i)',
     async (size, gone) => {
       await using cluster = await started(size)
       const leader = await without(cluster, gone)
@@ -73,7 +73,7 @@ describe.concurrent('adding a voter', () => {
     },
   )
 
-  test('is rejected if another unstarted voter puts the quorum at risk', async () => {
+  test('a voter that was added but never started does not count as healthy', async () => {
     await using cluster = await started(4)
     const leader = await without(cluster, 1)
     await add(leader)
@@ -81,19 +81,19 @@ describe.concurrent('adding a voter', () => {
     await expectWrites(leader)
   })
 
-  test('is accepted in a single-member cluster', async () => {
+  test('a voter can be added to a single-member cluster', async () => {
     await using cluster = await started(1)
     expect(await add(cluster.leader)).not.toBe('')
   })
 
-  test('is accepted without strictReconfigCheck', async () => {
+  test('disabling strictReconfigCheck allows an unsafe voter addition', async () => {
     await using cluster = await started(3, false)
     expect(await add(await without(cluster, 1))).not.toBe('')
   })
 })
 
 describe.concurrent('removing a voter', () => {
-  test('is rejected for an active voter or the leader while another is down', async () => {
+  test('a healthy voter cannot be removed if that would cause quorum loss', async () => {
     await using cluster = await started(3)
     const leader = await without(cluster, 1)
     const [other] = cluster.followers
@@ -102,7 +102,7 @@ describe.concurrent('removing a voter', () => {
     await expectWrites(leader)
   })
 
-  test('is accepted for a voter that is down, which can then be replaced', async () => {
+  test('a failed voter can be removed and replaced', async () => {
     await using cluster = await started(3)
     const [dead] = cluster.followers
     const leader = await without(cluster, 1)
@@ -113,14 +113,14 @@ describe.concurrent('removing a voter', () => {
 })
 
 describe.concurrent('a learner', () => {
-  test('is added and removed while a voter is down: it does not affect the quorum', async () => {
+  test('a learner can be added and removed while a voter is down', async () => {
     await using cluster = await started(3)
     const leader = await without(cluster, 1)
     await call(leader, 'MemberRemove', await add(leader, true))
     await expectWrites(leader)
   })
 
-  test('is promoted while a voter is down, if it is active', async () => {
+  test('a healthy learner can be promoted while a voter is down', async () => {
     await using cluster = await started(3)
     const id = await add(cluster.leader, true)
     const learner = await cluster.join(id)
@@ -130,7 +130,7 @@ describe.concurrent('a learner', () => {
     await expectWrites(leader)
   })
 
-  test('is not promoted if it has just failed', async () => {
+  test('a learner that has just failed is not promoted', async () => {
     await using cluster = await started(3)
     const id = await add(cluster.leader, true)
     await caughtUp(cluster.leader, await cluster.join(id))
@@ -155,7 +155,7 @@ describe.concurrent('a learner added with auto-promotion', () => {
     await node.propose(encodeCommand({ type: 'publish-member', request }))
   }
 
-  test('is promoted after a leader change, unlike regular learners', async () => {
+  test('automatic promotion still works after a leader change', async () => {
     await using cluster = await started(3)
     const plain = await add(cluster.leader, true)
     await start(cluster, plain)

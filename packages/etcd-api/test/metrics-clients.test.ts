@@ -21,7 +21,7 @@ describe('client request metrics', () => {
   const requests = (type: string, version: string): string =>
     `etcd_server_client_requests_total{client_api_version="${version}",type="${type}"}`
 
-  test('are labelled by API version', async () => {
+  test('requests are counted by client API version', async () => {
     const metadata = { 'client-api-version': '3.5' }
     for (const key of ['a', 'b'])
       await harness.client.call('KV/Put', { key: text(key) }, { metadata })
@@ -32,7 +32,7 @@ describe('client request metrics', () => {
     expect(await valueOf(requests('stream', 'unknown'))).toBeUndefined()
   })
 
-  test('limit the cardinality of the version label', async () => {
+  test('the number of distinct client version labels is limited', async () => {
     const versions = Array.from({ length: 110 }, (_, at) => `1.${at}`)
     for (const version of [...versions, 'x'.repeat(33)])
       await harness.client.call(
@@ -46,7 +46,7 @@ describe('client request metrics', () => {
     expect(await valueOf(requests('unary', 'unknown'))).toBe(11)
   })
 
-  test('count a Lock call once', async () => {
+  test('a Lock call is counted as one request', async () => {
     const started = (service: string, method: string): string =>
       `grpc_server_started_total{grpc_method="${method}",grpc_service="${service}",grpc_type="unary"}`
     await post(harness.address, '/v3/lock/lock', { name: 'YQ==' })

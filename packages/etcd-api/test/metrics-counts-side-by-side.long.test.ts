@@ -30,17 +30,17 @@ const isNew = { key: A, target: 'VERSION', result: 'EQUAL', version: 0 }
 
 const REQUESTS: readonly (readonly [what: string, path: string, body: object])[] = [
   ['a put', 'kv/put', { key: A, value: 'dmFsdWU=' }],
-  ['a put that answers with what was there', 'kv/put', { key: A, value: A, prev_kv: true }],
-  ['a put that keeps the value', 'kv/put', { key: A, ignore_value: true }],
-  ['a put that finds nothing to keep', 'kv/put', { key: NONE, ignore_value: true }],
-  ['a put with a lease that is not there', 'kv/put', { key: A, lease: '77' }],
+  ['a put with prev_kv', 'kv/put', { key: A, value: A, prev_kv: true }],
+  ['a put with ignore_value', 'kv/put', { key: A, ignore_value: true }],
+  ['a put with ignore_value on a missing key', 'kv/put', { key: NONE, ignore_value: true }],
+  ['a put with an unknown lease', 'kv/put', { key: A, lease: '77' }],
   ['a range', 'kv/range', { key: A }],
-  ['a range on this member alone', 'kv/range', { key: A, serializable: true }],
-  ['a range of the future', 'kv/range', { key: A, revision: '99' }],
+  ['a serializable range', 'kv/range', { key: A, serializable: true }],
+  ['a range at a future revision', 'kv/range', { key: A, revision: '99' }],
   ['a delete', 'kv/deleterange', { key: NONE }],
-  ['a delete that answers', 'kv/deleterange', { key: A, prev_kv: true }],
+  ['a delete with prev_kv', 'kv/deleterange', { key: A, prev_kv: true }],
   ['a txn of one put', 'kv/txn', { success: [put(A)] }],
-  ['a txn of two', 'kv/txn', { success: [put(A), put(B)] }],
+  ['a txn with two puts', 'kv/txn', { success: [put(A), put(B)] }],
   ['a txn of two ranges', 'kv/txn', { success: [range, range] }],
   ['a txn that compares', 'kv/txn', { compare: [exists], success: [put(A)] }],
   ['a txn that compares twice', 'kv/txn', { compare: [exists, exists], success: [put(A)] }],
@@ -48,7 +48,7 @@ const REQUESTS: readonly (readonly [what: string, path: string, body: object])[]
   ['a txn that compares and reads', 'kv/txn', { compare: [exists], success: [range] }],
   ['a txn that keeps a value', 'kv/txn', { success: [put(A, { value: '', ignore_value: true })] }],
   [
-    'a txn that finds one of two',
+    'a txn with ignore_value on an existing and a missing key',
     'kv/txn',
     {
       success: [
@@ -58,7 +58,7 @@ const REQUESTS: readonly (readonly [what: string, path: string, body: object])[]
     },
   ],
   [
-    'a txn in a txn',
+    'a nested txn',
     'kv/txn',
     {
       compare: [exists],
@@ -69,13 +69,13 @@ const REQUESTS: readonly (readonly [what: string, path: string, body: object])[]
   ['the same compaction', 'kv/compaction', { revision: '6' }],
   ['one more', 'kv/compaction', { revision: '10' }],
   ['a lease', 'lease/grant', { ID: '7', TTL: '60' }],
-  ['a key of it', 'kv/put', { key: A, lease: '7' }],
+  ['a put with a lease', 'kv/put', { key: A, lease: '7' }],
   ['another', 'kv/put', { key: B, lease: '7' }],
   ['a renewal', 'lease/keepalive', { ID: '7' }],
   ['its end', 'lease/revoke', { ID: '7' }],
   ['a hash', 'maintenance/hash', {}],
   ['a defragmentation', 'maintenance/defragment', {}],
-  ['the promotion of nobody', 'cluster/member/promote', { ID: '77' }],
+  ['a promotion of an unknown member', 'cluster/member/promote', { ID: '77' }],
 ]
 
 async function countsAt(address: string): Promise<Samples> {
@@ -111,11 +111,11 @@ test.runIf(isInstalled('etcd'))('request counters match etcd', async () => {
     stream.send({ create_request: { key: text('a'), prev_kv: true } })
     await stream.next()
   }
-  await agree('a watch of a client that says who it is')
+  await agree('a watch with a client API version')
   for (const [what, method, request] of [
     ['an event', 'KV/Put', { key: text('a') }],
-    ['an event about what was there', 'KV/Put', { key: text('a') }],
-    ['an event about what is gone', 'KV/DeleteRange', { key: text('a') }],
+    ['an update event', 'KV/Put', { key: text('a') }],
+    ['a delete event', 'KV/DeleteRange', { key: text('a') }],
   ] as const) {
     for (const { client } of both) await client.call(method, request, { metadata })
     for (const stream of streams) await stream.next()

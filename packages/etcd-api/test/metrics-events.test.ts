@@ -56,7 +56,7 @@ const pendingAndSent = (): Promise<(number | undefined)[]> =>
   numbers('pending_events_total', 'events_total')
 
 describe('an event', () => {
-  test('is pending until it is sent, and counts for each watcher', async () => {
+  test('a watch event is counted as pending until it is sent', async () => {
     const [first, second] = [watching('a'), watching('a')]
     await put('a')
     await put('b')
@@ -67,7 +67,7 @@ describe('an event', () => {
     expect(await pendingAndSent()).toEqual([0, 2])
   })
 
-  test('is no longer pending when its client disconnects', async () => {
+  test('the pending event count drops when a client disconnects', async () => {
     const call = watching('a')
     await put('a')
     call.cancel()
@@ -76,7 +76,7 @@ describe('an event', () => {
     expect(await pendingAndSent()).toEqual([0, 0])
   })
 
-  test('counts once, regardless of fragments', async () => {
+  test('events in a fragmented response are counted once', async () => {
     const call = watching('a', { fragment: true, range_end: text('c') })
     const request = (key: string) => ({
       request_put: { key: text(key), value: new Uint8Array(700) },
@@ -87,7 +87,7 @@ describe('an event', () => {
     expect(await pendingAndSent()).toEqual([0, 2])
   })
 
-  test('increments the range counter if it includes a previous value', async () => {
+  test('an event with prev_kv is counted as a range read', async () => {
     watching('a', { prev_kv: true })
     watching('a')
     const [before = 0] = await numbers('range_total')

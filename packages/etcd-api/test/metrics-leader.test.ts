@@ -28,7 +28,7 @@ async function valueOf(name: string): Promise<number | undefined> {
 }
 
 describe('leases', () => {
-  test('are counted by TTL when granted, and counted by the leader when they expire', async () => {
+  test('lease metrics record granted TTLs and expired leases', async () => {
     const ended = ['debugging_server_lease_expired', 'debugging_lease_revoked'].map(
       (name) => `etcd_${name}_total`,
     )
@@ -73,7 +73,7 @@ describe('promotion metrics', () => {
     node.changeStatus({ membership, lastIndex, peers: peers as never })
   }
 
-  test("label failures with etcd's reasons", async () => {
+  test('failed promotions are labelled with the same reasons as in etcd', async () => {
     await promote(9)
     addLearner(0)
     await promote(7)
@@ -87,7 +87,7 @@ describe('promotion metrics', () => {
     ).toEqual([1, 1, 0])
   })
 
-  test('are not recorded on followers', async () => {
+  test('a promotion that fails with NOT_LEADER is not counted', async () => {
     addLearner(harness.node.status().lastIndex)
     harness.node.changeMembership = () => {
       harness.node.changeStatus({ role: 'follower' })
@@ -110,7 +110,7 @@ describe('promotion metrics', () => {
     ])
   })
 
-  test('count successful promotions', async () => {
+  test('successful promotions are counted', async () => {
     addLearner(harness.node.status().lastIndex)
     const { id } = harness.node.status()
     const promoted = bootstrapMembership([
@@ -142,7 +142,7 @@ describe('slow operations', () => {
     harness.node.release()
   })
 
-  test('applies that take more than 0.1 s are counted', async () => {
+  test('an apply that takes more than 0.1 s is counted as slow', async () => {
     const metrics = etcdMetrics({ environment: time })
     const apply = (index: number, ms: number): void => {
       metrics.trace({ type: 'entries-committed', node: 'a', term: 1, index })

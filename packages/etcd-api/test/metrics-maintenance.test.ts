@@ -30,7 +30,7 @@ const secondsOf = (name: string): Promise<(number | undefined)[]> =>
   valuesOf(`${name}_duration_seconds_count`, `${name}_duration_seconds_sum`)
 
 describe('maintenance', () => {
-  test('is measured, except for calls that fail immediately', async () => {
+  test('the durations of hash and snapshot requests are recorded', async () => {
     await harness.client.call('Maintenance/Hash')
     expect(await secondsOf('etcd_mvcc_hash')).toEqual([1, 0])
     expect(await secondsOf('etcd_mvcc_hash_rev')).toEqual([0, 0])
