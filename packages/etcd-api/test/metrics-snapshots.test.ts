@@ -58,7 +58,7 @@ beforeEach(() => {
   transport = metrics.measureTransport(staged)
 })
 
-/** The metrics of snapshots, without buckets. */
+/** Returns the snapshot transfer metrics, excluding histogram buckets. */
 async function transfers(): Promise<Record<string, number>> {
   const prefix = 'etcd_network_snapshot_'
   const samples = [...samplesOf(await metrics.registry.metrics())]

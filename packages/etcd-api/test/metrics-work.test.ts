@@ -1,4 +1,4 @@
-/** The duration of commands and ranges, with etcd's names since 3.5. */
+/** Tests the apply and range duration metrics that etcd added in version 3.5. */
 import { expect, test } from 'vitest'
 import { startHarness, text } from './harness.ts'
 import { http } from './http-client.ts'

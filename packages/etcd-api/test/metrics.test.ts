@@ -1,4 +1,4 @@
-/** Prometheus metrics: etcd's official dashboard and alerts work. */
+/** Tests that the Prometheus metrics work with etcd's official dashboard and alerts. */
 import { bootstrapMembership, type Message, startNode, type Transport } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'

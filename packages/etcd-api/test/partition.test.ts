@@ -2,7 +2,7 @@ import { Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { startCluster } from '../src/index.ts'
 
-/** Simulates the window before the member detects leader loss. */
+/** Disables the "no leader" check, to simulate a member that has not yet noticed the partition. */
 const UNAWARE = { timeoutMs: 100, metadata: { hasleader: 'false' } }
 const UNANSWERED = {
   code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),

@@ -1,4 +1,7 @@
-/** A member above its quota raises an alarm, whichever member accepted the writes. */
+/**
+ * Tests that a member raises an alarm when it exceeds its quota, even if another member accepted
+ * the writes.
+ */
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type RawClient, startHarness, text } from './harness.ts'

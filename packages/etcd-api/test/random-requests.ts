@@ -2,7 +2,10 @@
 import type { Random } from '@coracle/raft-core/conformance'
 import { text, wireId } from './harness.ts'
 
-/** `WATCH` and `KEEP_ALIVE` use streams, all others are unary. */
+/**
+ * A single request. `WATCH` and `KEEP_ALIVE` requests are sent on a stream, and all others are
+ * unary calls.
+ */
 export interface Step {
   readonly method: string
   readonly request: object
@@ -172,7 +175,10 @@ function compaction(random: Random, revision: number): object {
   return { revision: near, physical: true }
 }
 
-/** Uses TTLs that outlast the test, because the servers have independent clocks. */
+/**
+ * Generates a lease grant. The TTL is longer than the test, because the two servers would not
+ * expire a lease at the same moment.
+ */
 function grant(random: Random): object {
   const TTL = chance(random, 10)
     ? pick(random, [9_000_000_000, 9_000_000_001])

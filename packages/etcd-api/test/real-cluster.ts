@@ -1,6 +1,6 @@
 /**
- * A cluster in this process, by default of three members: real Raft over an in-memory network, with a
- * server for each member.
+ * An in-process test cluster that runs real Raft nodes over an in-memory network. It has three
+ * members by default, each with its own server.
  */
 import { kvStateMachine, type KvStateMachine, type KvResult } from '@coracle/kv-state-machine'
 import {
@@ -31,13 +31,13 @@ export interface RealCluster extends AsyncDisposable {
   readonly followers: readonly RealMember[]
   /** Restarts the member with its data. */
   restart(id: string): Promise<RealMember>
-  /** Starts an added member without data. */
+  /** Starts a newly added member with an empty disk. */
   join(id: string): Promise<RealMember>
   /** Stops the member permanently. */
   stop(id: string): Promise<void>
 }
 
-/** The members and the options of their nodes. */
+/** The ids of the initial members, and options for their Raft nodes. */
 export interface Founding extends Pick<StartOptions<KvResult>, 'snapshotEntries' | 'keepEntries'> {
   readonly ids?: readonly string[]
 }

@@ -74,8 +74,8 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
 
   test('can be compacted, modified and reopened by etcd', async () => {
     await using source = await startHarness()
-    // With 3 values per leaf and 123 leaves per branch, this creates one extra leaf, which the
-    // compaction shrinks.
+    // A bbolt leaf page holds 3 of these values, and a branch page holds 123 leaves. Writing 372
+    // values therefore overflows the first branch by one leaf, which the compaction then shrinks.
     for (let index = 1; index <= 372; index++) {
       const data = encodeCommand(put(`k${Math.min(index, 370)}`, 'x'.repeat(1_100)))
       source.stateMachine.apply([{ term: 1, index, data }])

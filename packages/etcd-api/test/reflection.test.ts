@@ -1,4 +1,4 @@
-/** gRPC reflection as grpcurl uses it: list, describe, call. */
+/** Tests gRPC reflection in the way that grpcurl uses it. */
 import { codecOf, FILES, MESSAGES, METHODS } from '@coracle/etcd-protocol'
 import { Client, credentials } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'

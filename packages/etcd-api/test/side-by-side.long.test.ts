@@ -8,7 +8,7 @@ import { KEEP_ALIVE, randomRequests, type Step, WATCH } from './random-requests.
 import { startRealEtcd } from './real-etcd.ts'
 import { exact, type Side, sideOf } from './side.ts'
 
-/** `.ci/nightly` uses a higher count. */
+/** The number of random sequences. The nightly CI run overrides it with a higher value. */
 const SEQUENCES = Number(process.env['CORACLE_SIDE_BY_SIDE'] ?? 60)
 const FIRST_SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const STEPS = 25
@@ -16,7 +16,7 @@ const STEPS = 25
  * Only every Nth sequence uses watches, which are slow because etcd syncs watchers every 100 ms.
  */
 const WATCHES = 5
-/** The number of concurrent comparisons. They are mostly I/O-bound. */
+/** The number of server pairs that are compared concurrently. The tests are mostly I/O-bound. */
 const PAIRS = 3
 
 const key = text('k')
@@ -166,7 +166,10 @@ async function compareSequence(sides: Sides, seed: number): Promise<void> {
   if (isWatching) await expectSameStories(sides, seed, steps)
 }
 
-/** These requests race with the delivery of pending watch events. */
+/**
+ * Whether the request can discard undelivered watch events. Watchers must catch up before such a
+ * request, or the result would depend on timing.
+ */
 function cutsStoriesShort({ method, request }: Step): boolean {
   return method === 'KV/Compact' || (method === WATCH && 'cancel_request' in request)
 }

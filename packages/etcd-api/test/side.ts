@@ -12,11 +12,11 @@ const PROBES = 1_000_000
 const PROBE_KEY = '~probe'
 
 export interface Side extends Disposable {
-  /** The response or error, without values that differ between clusters. */
+  /** Sends a request and returns its response or error, with cluster-specific values removed. */
   take(step: Step): Promise<unknown>
-  /** The store's revision in the latest response that has one. */
+  /** The last store revision seen in a response. */
   readonly revision: number
-  /** All messages of the watch stream in this sequence. */
+  /** The watch responses received since the last call to `begin`. */
   readonly watched: Watched
   /** Resolves when all watchers have caught up. */
   settle(): Promise<void>
@@ -45,7 +45,10 @@ class TheSide implements Side {
     this.#client = client
   }
 
-  /** Excludes deletes at the compaction revision, which etcd delivers only from 3.4.36 onwards. */
+  /**
+   * Returns the watch responses. Delete events at a compacted revision are left out, because etcd
+   * did not send them before 3.4.36.
+   */
   get watched(): Watched {
     const { answers, told } = this.#stream?.watched ?? { answers: [], told: {} }
     const isForgotten = (event: object): boolean => {
@@ -81,8 +84,8 @@ class TheSide implements Side {
   }
 
   /**
-   * Waits until all watchers have caught up. etcd updates lagging watchers periodically, so waiting
-   * for two updates guarantees that one full update has run.
+   * Waits until all watchers have caught up. etcd syncs lagging watchers in periodic passes. One
+   * pass may already be under way, so wait for two.
    */
   async settle(): Promise<void> {
     if (this.#stream === null) return
@@ -137,7 +140,10 @@ class WatchStream implements Disposable {
   }
   readonly #call: RawDuplex
   readonly #live = new Set<number>()
-  /** Ids whose cancellation is confirmed, including those of watchers canceled by a compaction. */
+  /**
+   * The watch ids that are in use, so the server will respond to a cancel request for them. This
+   * includes watches that failed because of compaction.
+   */
   readonly #taken = new Set<number>()
   readonly #last = new Map<number, number>()
   #answers = 0
@@ -193,7 +199,8 @@ class WatchStream implements Disposable {
     else if (events !== undefined) this.#tell(id, message)
     else if (message.created || message.canceled) {
       const answer = { ...message, header: header.revision }
-      // Compaction cancellations have nondeterministic timing, so compare them separately.
+      // A watch can be cancelled by compaction at any time, so record that with its events rather
+      // than with the responses to requests.
       if ('compact_revision' in message) (this.watched.told[id] ??= []).push(answer)
       else this.#answer(id, message, answer)
       if (message.canceled) this.#live.delete(id)

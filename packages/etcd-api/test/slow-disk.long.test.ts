@@ -8,7 +8,10 @@ import { status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type Harness, startHarness, text } from './harness.ts'
 
-/** Enough keys to cross 128 and 16,384 changes per revision, where the record header grows. */
+/**
+ * All keys are written in one revision. This many keys produce sub-revisions that take one, two and
+ * three bytes to encode.
+ */
 const KEYS = 16_500
 const PAIRS = Array.from({ length: KEYS }, (_, at) => ({
   key: `${10_000 + at}`,

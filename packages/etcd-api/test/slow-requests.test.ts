@@ -15,7 +15,7 @@ async function start(options: Partial<EtcdServerOptions> = {}, environment = sta
   const harness = await startHarness({ environment, slowRequests: { warn }, ...options })
   const { node, client } = harness
   await client.call('KV/Put', { key: text('first') })
-  /** Advances time without simulating a stall. */
+  /** Advances time in small steps, so that it is not reported as an event-loop stall. */
   const pass = (ms: number): void => {
     for (let passed = 0; passed < ms; passed += 50) environment.advance(50)
   }

@@ -66,7 +66,7 @@ test('shares encoded events between watchers', async () => {
   ]
   expect(told).toEqual([...expected, ...expected])
   const events = written.flatMap((each) => (each as readonly Uint8Array[]).slice(2))
-  // Two events, with and without their previous values.
+  // The ten events share four buffers: one per key with `prev_kv`, and one per key without it.
   expect(events).toHaveLength(10)
   expect(new Set(events).size).toBe(4)
 })

@@ -13,7 +13,7 @@ const responses = codecOf('etcdserverpb.WatchResponse')
 class SlowClient {
   readonly call = new FakeCall<object, object>()
   readonly messages: Record<string, unknown>[] = []
-  /** The maximum size of the send queue in bytes. */
+  /** The largest size that the send queue has reached, in bytes. */
   mostBytes = 0
   #waitingBytes = 0
 
@@ -90,7 +90,7 @@ async function readUntil(call: SlowClient, isDone: () => boolean): Promise<void>
 const from = (first: number, count: number): number[] =>
   Array.from({ length: count }, (_, at) => first + at)
 
-// etcd #17529: events lost when a stream starves.
+// Regression tests for etcd issue #17529, in which a slow watch stream lost events.
 describe('a slow client', () => {
   test('receives all events with bounded memory and does not delay other clients', async () => {
     await using harness = await startHarness()

@@ -56,7 +56,10 @@ async function create(request: object, on: RawDuplex = stream): Promise<Message>
   return await on.next()
 }
 
-/** Returns all messages sent so far, using an extra create request as a barrier. */
+/**
+ * Returns all messages that the server has sent so far. It sends an invalid create request and
+ * reads until the rejection arrives.
+ */
 async function settled(on: RawDuplex = stream): Promise<Message[]> {
   on.send({ create_request: { key: text('b'), range_end: text('a') } })
   const messages: Message[] = []
@@ -326,7 +329,8 @@ describe('progress', () => {
     expect(await settled()).toEqual([])
   })
 
-  // etcd #15220: a progress notification arrived before earlier events.
+  // Regression test for etcd issue #15220, in which a progress notification overtook earlier
+  // events.
   test('is not sent while a watcher is catching up', async () => {
     await put('a')
     const turns: (() => void)[] = []
@@ -341,7 +345,8 @@ describe('progress', () => {
     expect(await settled()).toMatchObject([{ watch_id: 1, events: [{}] }, { watch_id: -1 }])
   })
 
-  // etcd #20221: a progress notification reported a revision below the start revision.
+  // Regression test for etcd issue #20221, in which a progress notification reported a revision
+  // below the start revision.
   test('is not sent while a watcher waits for a future revision', async () => {
     await create({ ...watchA, start_revision: 3, progress_notify: true })
     stream.send(progress)

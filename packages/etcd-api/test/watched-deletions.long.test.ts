@@ -179,8 +179,8 @@ test('keeps fragments contiguous when writes complete synchronously', async () =
   )
   const { call } = client
   const messages: Message[] = []
-  // Mimic gRPC with an open flow-control window, which delivers a pending request synchronously in
-  // `resume`.
+  // Simulate a fast gRPC connection. Writes complete synchronously, and `resume` immediately
+  // delivers the next request.
   const write = call.write.bind(call)
   call.write = (message, taken) => {
     write(message)

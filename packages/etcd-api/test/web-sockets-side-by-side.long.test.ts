@@ -10,7 +10,8 @@ test.runIf(isInstalled('etcd'))("WebSocket responses match etcd's", async () => 
   const etcd = await startRealEtcd()
   // Unlike `await using`, this hook also runs after a test timeout.
   onTestFinished(async () => etcd[Symbol.asyncDispose]())
-  // Since 3.6, etcd handles a unary request only after its body ends, and WebSocket bodies never end.
+  // etcd 3.6 and later cannot serve unary calls over a WebSocket, because they wait for the request
+  // body to end.
   const isStreamsOnly = isEtcdAtLeast('etcd', '3.6')
   const questions: readonly (readonly [path: string, ...messages: string[]])[] = [
     [

@@ -21,8 +21,8 @@ const open = (path: string, options?: WebSocketOptions): Promise<WebSocketClient
   webSocket(harness.address, path, options)
 const creating = (key: string): string => JSON.stringify({ create_request: { key: base64(key) } })
 /**
- * Splits the JSON outside any string, because the server inserts a line break between WebSocket
- * messages.
+ * Splits a JSON request in two after the first colon. The server joins WebSocket messages with a
+ * line break, so the split must not fall inside a string.
  */
 const halves = (text: string): [string, string] => {
   const at = text.indexOf(':') + 1
