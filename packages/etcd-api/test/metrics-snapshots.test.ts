@@ -73,11 +73,11 @@ describe('snapshot transfer metrics', () => {
   const open = () => Promise.reject(new Error('not read here'))
   const { signal } = new AbortController()
 
-  test('have no series before the first transfer', async () => {
+  test('no snapshot transfer metrics are exported before the first transfer', async () => {
     expect(await transfers()).toEqual({})
   })
 
-  test('report an outgoing transfer as in flight until it completes', async () => {
+  test('an outgoing snapshot is reported as in flight until it completes', async () => {
     const sent = transport.sendSnapshot(message('a', 'b'), open, { signal })
     expect(await transfers()).toEqual({ 'send_inflights_total{To="b"}': 1 })
     time.advance(1_500)
@@ -91,7 +91,7 @@ describe('snapshot transfer metrics', () => {
     })
   })
 
-  test('count a failed transfer and propagate its error', async () => {
+  test('a failed snapshot transfer is counted, and its error is rethrown', async () => {
     const sent = transport.sendSnapshot(message('a', 'b'), open, { signal })
     staged.end(new Error('staged'))
     await expect(sent).rejects.toThrow('staged')
@@ -101,7 +101,7 @@ describe('snapshot transfer metrics', () => {
     })
   })
 
-  test('count incoming transfers per peer', async () => {
+  test('incoming snapshots are counted per peer', async () => {
     const outcomes = [Promise.resolve(), Promise.reject(new Error('staged'))]
     await transport.start({
       onMessage() {},
@@ -136,7 +136,7 @@ test('reports snapshot writes under both etcd metric names', async () => {
     expect(samples.get(`${name}_total_duration_seconds_sum`)).toBe(0.25)
 })
 
-test('times durable state machine snapshots', async () => {
+test('records the snapshot write duration of a durable state machine', async () => {
   const store = durableKvStateMachine(memoryStateFiles())
   const { signal } = new AbortController()
   const machine = metrics.measureStateMachine({

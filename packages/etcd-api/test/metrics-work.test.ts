@@ -6,7 +6,7 @@ import { samplesAt } from './scrape.ts'
 
 const APPLY = 'etcd_server_apply_duration_seconds'
 
-test('applied commands are measured by type and success', async () => {
+test('apply durations are labelled by command type and outcome', async () => {
   await using harness = await startHarness()
   const { client, address } = harness
   const count = async (op: string, success: boolean): Promise<number | undefined> =>
@@ -23,7 +23,7 @@ test('applied commands are measured by type and success', async () => {
   expect(await count('Txn', false)).toBeUndefined()
 })
 
-test("uses etcd's cumulative buckets", async () => {
+test('the apply duration histogram uses the same buckets as etcd', async () => {
   let now = 0
   const environment = {
     now: () => (now += 0.15),

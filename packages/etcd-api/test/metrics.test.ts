@@ -96,7 +96,7 @@ const rpc = (service: string, method: string, type = 'unary'): string =>
   `grpc_method="${method}",grpc_service="etcdserverpb.${service}",grpc_type="${type}"`
 
 describe('compatibility with etcd dashboards and alerts', () => {
-  test('exports all queried metrics', async () => {
+  test("exports every metric that etcd's dashboard and alerts use", async () => {
     const body = await scrape()
     const asked = QUERIES.match(/\b(?:etcd|grpc|process)_[a-z_]+/g) ?? []
     const names = new Set(asked.filter((name) => !/^grpc_(type|service|method|code)$/.test(name)))
@@ -122,7 +122,7 @@ describe('compatibility with etcd dashboards and alerts', () => {
 })
 
 describe('request metrics', () => {
-  test('count started calls, status codes and bytes', async () => {
+  test('request metrics count calls, status codes and bytes', async () => {
     const before = await valueOf('grpc_server_started_total', rpc('KV', 'Put'))
     const bytes = await valueOf('etcd_network_client_grpc_received_bytes_total')
     await harness.client.call('KV/Put', { key: text('a'), value: text('1') })
@@ -136,7 +136,7 @@ describe('request metrics', () => {
     expect(await valueOf('etcd_network_client_grpc_sent_bytes_total')).toBeGreaterThan(0)
   })
 
-  test('include JSON gateway calls', async () => {
+  test('request metrics include JSON gateway calls', async () => {
     const range = rpc('KV', 'Range')
     const numbers = (): Promise<number[]> =>
       Promise.all([
@@ -154,7 +154,7 @@ describe('request metrics', () => {
     ])
   })
 
-  test('count health checks by result', async () => {
+  test('health checks are counted by result', async () => {
     const answers = (): Promise<number[]> =>
       Promise.all([valueOf('etcd_server_health_success'), valueOf('etcd_server_health_failures')])
     const [well = 0, ill = 0] = await answers()
@@ -172,13 +172,13 @@ describe('request metrics', () => {
     expect(await valueOf('etcd_server_healthchecks_total', `${check},status="success"`)).toBe(1)
   })
 
-  test('report the auth revision', async () => {
+  test('the auth revision is exported as a metric', async () => {
     const before = await valueOf('etcd_debugging_auth_revision')
     await harness.client.call('Auth/RoleAdd', { name: 'counted' })
     expect(await valueOf('etcd_debugging_auth_revision')).toBe(before + 1)
   })
 
-  test('count open streams as started but not completed', async () => {
+  test('an open stream is counted as started but not handled', async () => {
     const watch = rpc('Watch', 'Watch', 'bidi_stream')
     const stream = harness.client.duplex('Watch/Watch')
     stream.send({ create_request: { key: text('a') } })
@@ -195,7 +195,7 @@ describe('request metrics', () => {
     expect(await valueOf('grpc_server_msg_sent_total', watch)).toBe(1)
   })
 
-  test('count pending and failed proposals', async () => {
+  test('pending and failed proposals are counted', async () => {
     const failed = await valueOf('etcd_server_proposals_failed_total')
     harness.node.hold()
     const put = harness.client.call('KV/Put', { key: text('b') }).catch(() => {})
@@ -207,7 +207,7 @@ describe('request metrics', () => {
     expect(await valueOf('etcd_server_proposals_failed_total')).toBe(failed + 1)
   })
 
-  test('count granted, renewed and revoked leases', async () => {
+  test('lease grants, renewals and revocations are counted', async () => {
     const [granted, renewed, revoked] = await leaseCounts()
     const { ID } = (await post(harness.address, '/v3/lease/grant', { TTL: 60 })).json
     await post(harness.address, '/v3/lease/keepalive', JSON.stringify({ ID }))
@@ -222,7 +222,7 @@ describe('request metrics', () => {
       ),
     )
 
-  test('report active alarms', async () => {
+  test('active alarms are exported as a metric', async () => {
     const alarm = { action: 'ACTIVATE', memberID: '7', alarm: 'NOSPACE' }
     await post(harness.address, '/v3/maintenance/alarm', alarm)
     const labels = 'server_id="7",alarm_type="NOSPACE"'
@@ -237,11 +237,11 @@ describe('call duration', () => {
   const range = rpc('KV', 'Range')
   const watch = rpc('Watch', 'Watch', 'bidi_stream')
 
-  test('is only measured if requested', async () => {
+  test('call durations are not measured by default', async () => {
     expect(await scrape()).not.toContain(HANDLING)
   })
 
-  test("uses Go's default buckets, even for unused methods", async () => {
+  test("the call duration histogram uses the default buckets of Prometheus's Go client", async () => {
     await using extensive = await startHarness({ metricsDetail: 'extensive' })
     const body = await scrape(extensive.address)
     expect(body).toContain(`# TYPE ${HANDLING} histogram\n`)
@@ -252,7 +252,7 @@ describe('call duration', () => {
     expect(bounds).toEqual([...expected, '+Inf'])
   })
 
-  test('is recorded for both successful and failed calls', async () => {
+  test('call durations are recorded for both successful and failed calls', async () => {
     const environment = stagedTime()
     await using extensive = await startHarness({ metricsDetail: 'extensive', environment })
     const sumAndCount = (labels: string): Promise<number[]> =>
@@ -281,7 +281,7 @@ describe('call duration', () => {
 })
 
 describe('a member', () => {
-  test('preserves message reordering support in the instrumented transport', async () => {
+  test('the instrumented transport passes on the acceptsReordering option', async () => {
     const transport = memoryNetwork().transport('a')
     const start = vi.spyOn(transport, 'start')
     await using _ = await startNode({
@@ -332,7 +332,7 @@ describe('a member', () => {
     expect(await valueOf('etcd_disk_wal_write_bytes_total', '', address)).toBeGreaterThan(0)
   })
 
-  test('reports the other members', async () => {
+  test('etcd_network_known_peers lists the other members', async () => {
     const { membership, id } = harness.node.status()
     const peers = [...membership.peers, { id: '7', address: '' }]
     harness.node.changeStatus({ membership: { ...membership, peers } })
@@ -341,18 +341,21 @@ describe('a member', () => {
     expect(others).toEqual([`etcd_network_known_peers{Local="${id}",Remote="7"} 1`])
   })
 
-  test.runIf(existsSync('/proc/self/stat'))('reports its virtual memory', async () => {
-    const [used, most, resident] = await Promise.all([
-      valueOf('process_virtual_memory_bytes'),
-      valueOf('process_virtual_memory_max_bytes'),
-      valueOf('process_resident_memory_bytes'),
-    ])
-    expect(used).toBeGreaterThan(resident)
-    expect(most).toBeGreaterThanOrEqual(used)
-    expect(used % 4096).toBe(0)
-  })
+  test.runIf(existsSync('/proc/self/stat'))(
+    'virtual memory usage is exported as a metric',
+    async () => {
+      const [used, most, resident] = await Promise.all([
+        valueOf('process_virtual_memory_bytes'),
+        valueOf('process_virtual_memory_max_bytes'),
+        valueOf('process_resident_memory_bytes'),
+      ])
+      expect(used).toBeGreaterThan(resident)
+      expect(most).toBeGreaterThanOrEqual(used)
+      expect(used % 4096).toBe(0)
+    },
+  )
 
-  test('has etcd’s buckets for durations', async () => {
+  test('the snapshot duration histogram uses the same buckets as etcd', async () => {
     const buckets = await etcdMetrics().registry.metrics()
     const bounds = buckets.matchAll(
       /^etcd_snap_db_save_total_duration_seconds_bucket\{le="(.*?)"/gm,
@@ -361,7 +364,7 @@ describe('a member', () => {
     expect([...bounds].map(([, bound]) => bound)).toEqual([...expected, '+Inf'])
   })
 
-  test('counts bytes per peer, and measures heartbeats', async () => {
+  test('peer metrics record bytes transferred and heartbeat round-trip times', async () => {
     const metrics = etcdMetrics()
     const header = { from: 'b', to: 'a', term: 1 }
     const started: Parameters<Transport['start']>[0][] = []
@@ -420,7 +423,7 @@ describe('a member', () => {
     expect(body).toMatch(/etcd_network_peer_round_trip_time_seconds_count\{To="b"\} 1\n/)
   })
 
-  test('cannot share a metrics instance with another member', async () => {
+  test('two servers cannot share a metrics instance', async () => {
     const metrics = etcdMetrics()
     await using first = await startHarness({ metrics })
     await expect(startHarness({ metrics })).rejects.toThrow('already been registered')

@@ -9,7 +9,7 @@ const UNANSWERED = {
   outcome: 'not-applied',
 }
 
-test('a partitioned member does not serve reads or compare-only transactions', async () => {
+test('a partitioned member does not serve linearizable reads or evaluate transaction conditions', async () => {
   await using cluster = await startCluster({ members: 3 })
   const leader = await cluster.leader()
   const follower = cluster.members.find((member) => member !== leader)!

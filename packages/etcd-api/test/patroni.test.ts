@@ -38,7 +38,7 @@ describe('Patroni', () => {
       expect(versions[name]?.split('.').map(Number).every(Number.isInteger)).toBe(true)
   })
 
-  test('gets client URLs that it can dial', async () => {
+  test('the member list contains reachable client URLs', async () => {
     const { json } = await ask('/cluster/member/list')
     expect(json['members']).toMatchObject([{ clientURLs: [`http://${address}`] }])
   })
@@ -112,7 +112,7 @@ describe('Patroni', () => {
     expect(refused['responses']).toMatchObject([{ response_range: { kvs: [{ value: 'Mg==' }] } }])
   })
 
-  test('deletes the leader key only if it owns it', async () => {
+  test('the leader deletes its leader key with a conditional transaction', async () => {
     const { json } = await ask('/kv/txn', {
       compare: [{ key: LEADER, target: 'VALUE', result: 'EQUAL', value: base64('a') }],
       success: [{ request_delete_range: { key: LEADER } }],

@@ -29,7 +29,7 @@ function setUp() {
 }
 
 describe('a pending request', () => {
-  test('is aborted at the next check after its client canceled it', async () => {
+  test('a pending request is rejected soon after the client cancels it', async () => {
     const { pending, look } = setUp()
     const call = { cancelled: false }
     const answer = pending.run({ call, bytes: 0, send: never, toError: unexpected })
@@ -39,7 +39,7 @@ describe('a pending request', () => {
     await expect(answer).rejects.toMatchObject({ code: 1, message: 'context canceled' })
   })
 
-  test('fails when the server stops', async () => {
+  test('a pending request fails when the server stops', async () => {
     const { pending, isStopped } = setUp()
     const call = { cancelled: false }
     const answer = pending.run({ call, bytes: 0, send: never, toError: unexpected })

@@ -17,7 +17,7 @@ const put = (client: RawClient): Promise<unknown> =>
 const activeAlarms = async ({ client }: { readonly client: RawClient }): Promise<unknown> =>
   (await client.call('Maintenance/Alarm', {}))['alarms'] ?? []
 
-test('raises NOSPACE on members whose smaller quota is exceeded by a replicated put', async () => {
+test('a member raises NOSPACE when replicated writes exceed its own quota', async () => {
   await using cluster = await startRealCluster(({ id }) => ({
     limits: { quotaBackendBytes: id === 'a' ? 0 : 2 * MEGABYTE },
   }))

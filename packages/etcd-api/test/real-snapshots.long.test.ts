@@ -49,7 +49,7 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     return (await promisify(execFile)(findSnapshotTool(), args, { env })).stdout
   }
 
-  test("has the same hash, revision and size in etcd's snapshot status", async () => {
+  test("etcd's snapshot status command reports the expected hash, revision and size", async () => {
     const { hash, revision } = await describeEtcdDatabase(inMemory(file.subarray(0, -32)))
     const status = JSON.parse(await runTool('snapshot', 'status', path, '-w', 'json')) as object
     expect(status).toMatchObject({ hash, revision, totalSize: file.length - 32 })
@@ -65,14 +65,14 @@ describe.runIf(isInstalled('etcd') && isInstalled('etcdctl'))('a snapshot', () =
     return rest
   }
 
-  test('restores all uncompacted revisions into etcd', async () => {
+  test('etcd serves every uncompacted revision after restoring a snapshot', async () => {
     const { revision, compactRevision } = own.stateMachine
     for (let at = compactRevision; at <= revision; at++)
       await both(answer('KV/Range', { ...EVERYTHING, revision: at }))
     await both(async (client) => (await client.call('Maintenance/HashKV', { revision }))['hash'])
   })
 
-  test('can be compacted, modified and reopened by etcd', async () => {
+  test('etcd can compact, modify and reopen a restored snapshot', async () => {
     await using source = await startHarness()
     // A bbolt leaf page holds 3 of these values, and a branch page holds 123 leaves. Writing 372
     // values therefore overflows the first branch by one leaf, which the compaction then shrinks.

@@ -17,7 +17,7 @@ async function start(options: Partial<EtcdServerOptions> = {}) {
 }
 
 test.each(['.catalog', '.sessions/1f', '.deleted/users'])(
-  'redacts the keys of a database that is detected by its %s key',
+  'redacts the row keys under a prefix that contains the metadata key %s',
   async (marker) => {
     const { client, records, logged } = await start()
     expect(await logged(`é/app/${marker}`)).toBe(`é/app/${marker}`)
@@ -40,7 +40,7 @@ test.each(['.catalog', '.sessions/1f', '.deleted/users'])(
   },
 )
 
-test('hashes match across servers only with a shared secret, and redaction can be disabled', async () => {
+test('two servers produce the same key hashes only if they share a redaction secret', async () => {
   const key = 'app/users/zoe'
   const logWith = async (options = {}) => {
     const { logged } = await start(options)
@@ -56,7 +56,7 @@ test('hashes match across servers only with a shared secret, and redaction can b
   await expect(start({ logRedactionSecret: '' })).rejects.toThrow('at least 16')
 })
 
-test('redacts keys even if the first commit to a database fails', async () => {
+test('redacts keys even if the first transaction in a tables database fails', async () => {
   const { client, records } = await start()
   const compare = [{ key: 'app/.sessions/1f', modRevision: 0 }]
   await expect(
@@ -65,7 +65,7 @@ test('redacts keys even if the first commit to a database fails', async () => {
   expect(JSON.stringify(records)).toContain('app/users/\\\\#')
 })
 
-test('a read of a nonexistent catalog key enables redaction in the slow request log, but not in the audit log', async () => {
+test('a read request cannot cause keys to be redacted in the audit log', async () => {
   const lines: string[] = []
   let nowMs = 0
   const { client, logged } = await start({

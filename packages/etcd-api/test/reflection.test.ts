@@ -54,7 +54,7 @@ describe.each(['v1', 'v1alpha'])('grpc.reflection.%s', (version) => {
     expect(new Set(names)).toEqual(new Set(METHODS.map(({ service }) => service)))
   })
 
-  test('describes a service completely enough to call it', async () => {
+  test('a client can call a service using only its reflected descriptors', async () => {
     const answer = await ask(version, { file_containing_symbol: 'etcdserverpb.KV' })
     const files = answer.file_descriptor_response?.file_descriptor_proto ?? []
     const root = rootOf(files)
@@ -81,7 +81,7 @@ describe.each(['v1', 'v1alpha'])('grpc.reflection.%s', (version) => {
 describe('the descriptors', () => {
   const root = rootOf(FILES.map(({ base64 }) => Buffer.from(base64, 'base64')))
 
-  test('match the .proto files', () => {
+  test('the descriptors match the .proto files', () => {
     for (const name of Object.keys(MESSAGES)) {
       const facts = (type: protobuf.Type): unknown =>
         type.fieldsArray.map((field) => {
@@ -97,7 +97,7 @@ describe('the descriptors', () => {
     expect(event.fields['type']?.resolve().resolvedType?.name).toBe('EventType')
   })
 
-  test('list all imports of each file', () => {
+  test('the descriptors list the imports of each file', () => {
     for (const { base64, name } of FILES) {
       const file = descriptor.FileDescriptorProto.decode(Buffer.from(base64, 'base64'))
       expect(file['syntax']).toBe('proto3')

@@ -133,7 +133,7 @@ describe('methods without an implementation return UNIMPLEMENTED', () => {
     (name) => !served.test(name),
   )
 
-  test.each(others)('%s', async (name) => {
+  test.each(others)('%s returns UNIMPLEMENTED', async (name) => {
     const [service, method] = name.split('/')
     const { bytes } = harness.client
     await expect(bytes(`/${name}`, new Uint8Array(0))).rejects.toMatchObject({
@@ -147,7 +147,7 @@ describe('methods without an implementation return UNIMPLEMENTED', () => {
     ['/no.such.Service/Method', 'unknown service no.such.Service'],
     ['/x', 'malformed method name: "/x"'],
     ['/', 'malformed method name: "/"'],
-  ])('the unknown path %s is unimplemented', async (path, details) => {
+  ])('the unknown path %s returns UNIMPLEMENTED', async (path, details) => {
     await expect(harness.client.bytes(path, new Uint8Array(0))).rejects.toMatchObject({
       code: 12,
       details,
@@ -157,7 +157,7 @@ describe('methods without an implementation return UNIMPLEMENTED', () => {
 
 describe('malformed requests', () => {
   const cut = ['0a05', 'ff', '0b', '08', '0a0161ff', '0a016150', '0a0161120affff']
-  test.each(cut)('rejects a truncated %s request', async (bytes) => {
+  test.each(cut)('rejects the truncated protobuf message %s', async (bytes) => {
     const put = harness.client.bytes('/etcdserverpb.KV/Put', Buffer.from(bytes, 'hex'))
     await expect(put).rejects.toMatchObject({
       code: 13,
@@ -165,13 +165,16 @@ describe('malformed requests', () => {
     })
   })
 
-  test.each(['00', '0affffffff0f', '0a0161f8ffffffff0101'])('%s is rejected', async (bytes) => {
-    const put = harness.client.bytes('/etcdserverpb.KV/Put', Buffer.from(bytes, 'hex'))
-    await expect(put).rejects.toMatchObject({
-      code: 13,
-      details: expect.stringMatching(/^grpc: error unmarshalling request: [^\n]*$/),
-    })
-  })
+  test.each(['00', '0affffffff0f', '0a0161f8ffffffff0101'])(
+    'rejects the invalid protobuf message %s',
+    async (bytes) => {
+      const put = harness.client.bytes('/etcdserverpb.KV/Put', Buffer.from(bytes, 'hex'))
+      await expect(put).rejects.toMatchObject({
+        code: 13,
+        details: expect.stringMatching(/^grpc: error unmarshalling request: [^\n]*$/),
+      })
+    },
+  )
 
   test('invalid UTF-8 is rejected', async () => {
     const name = Buffer.from('0a02c328', 'hex')
@@ -208,7 +211,7 @@ function wrap(tag: number, inside: Uint8Array): Uint8Array<ArrayBuffer> {
 }
 
 describe('the quota', () => {
-  test('rejects puts when exceeded, but allows deletes, compaction and reads', async () => {
+  test('exceeding the quota blocks puts, but not deletes, compaction or reads', async () => {
     await using small = await startHarness({ limits: { quotaBackendBytes: 20_000 } })
     const { call } = small.client
     const value = new Uint8Array(1_000)

@@ -15,7 +15,7 @@ function spyOnCalls() {
   return spy
 }
 
-test('a call has no deadline', async () => {
+test('calls from server.client do not time out', async () => {
   let answer!: (response: object) => void
   const response = new Promise<object>((resolve) => (answer = resolve))
   spyOnCalls().mockReturnValueOnce({ response, cancel() {} })
@@ -25,7 +25,7 @@ test('a call has no deadline', async () => {
   expect(await slow).toBeNull()
 })
 
-test('does not require a leader or retry failed calls', async () => {
+test('server.client does not retry failed calls or set hasleader', async () => {
   const calls = spyOnCalls().mockReturnValueOnce({
     response: Promise.reject(noLeader),
     cancel() {},
@@ -54,14 +54,14 @@ test('ignores extra properties in options and key ranges', async () => {
   expect((await client.delete({ ...own, to: 'r' }, own)).deleted).toBe(1)
 })
 
-test('a prefix overrides other bounds, and `get` takes the first key of a range', async () => {
+test('a prefix takes precedence over from and to in a key range', async () => {
   const keys = { prefix: 'p/', from: 'z' }
   await client.put('p/1', 'first')
   expect((await client.get(keys as never))?.text).toBe('first')
   expect((await client.delete(keys)).deleted).toBe(1)
 })
 
-test('`call` returns integers as numbers and ids as low/high pairs', async () => {
+test('`call` returns 64-bit integers as numbers, except for ids', async () => {
   await client.call('etcdserverpb.Lease/LeaseGrant', { ID: 7, TTL: 60 })
   const { revision } = await client.put('n', 'v', { lease: 7n })
   expect(await client.call('etcdserverpb.KV/Range', { key: Buffer.from('n') })).toMatchObject({

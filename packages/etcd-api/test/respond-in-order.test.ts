@@ -74,7 +74,7 @@ describe('a stream with one response per request', () => {
     expect(call.takeAll()).toEqual([])
   })
 
-  test('flushes earlier responses and then closes on the first failure', async () => {
+  test('a failed request closes the stream after earlier responses have been sent', async () => {
     const call: Call = new FakeCall()
     respondInOrder(call, async (request: number) => {
       if (request > 1) throw new Error(`no ${request}`)

@@ -112,7 +112,7 @@ test('serves keys-only ranges with correct metadata and no disk reads', async ()
   expect(keys.kvs.map(numbers)).toEqual(kvs.map(numbers))
 })
 
-test('writes return previous pairs and ranges', async () => {
+test('a transaction that writes can return values that are stored on disk', async () => {
   const { responses } = await call('Txn', {
     success: [
       { request_range: interval('10', '12') },
@@ -125,7 +125,7 @@ test('writes return previous pairs and ranges', async () => {
   expect(shown(responses[2]!.response_delete_range!.prev_kvs)).toEqual(PAIRS.slice(1_000, 2_000))
 })
 
-test('sends a progress response after events that are blocked on disk reads', async () => {
+test('a progress notification waits for events that are delayed by a disk read', async () => {
   using stream = harness.client.duplex('Watch/Watch')
   const create = { create_request: { key: text('16000'), prev_kv: true } }
   stream.send(create)
@@ -155,7 +155,7 @@ test('does not retry a write whose result cannot be read from disk', async () =>
   await expect(call('Put', { key: text('15000'), prev_kv: true })).rejects.toThrow('was applied')
 })
 
-test('reports a read error to the caller, in metrics and in health checks until the disk recovers', async () => {
+test('a disk read error is reported to the client, in metrics and by /health', async () => {
   isBroken = true
   await expect(
     call('Txn', { success: [{ request_range: { key: text('20499') } }] }),

@@ -32,7 +32,7 @@ async function start(options: Partial<EtcdServerOptions> = {}, environment = sta
   return { ...harness, environment, lines, pass, putWhile }
 }
 
-test('logs a call over 300 ms with its caller, key and cluster wait time', async () => {
+test('logs a warning for a request that takes more than 300 ms', async () => {
   await using member = await start()
   await member.putWhile(() => member.pass(300))
   await member.putWhile(() => member.pass(350))
@@ -70,7 +70,7 @@ test('reports slow log writes and event-loop stalls in the warning', async () =>
   ])
 })
 
-test('logs store operations over 100 ms and counts them as local time', async () => {
+test('logs a warning for a store operation that takes more than 100 ms', async () => {
   await using member = await start()
   let workMs = 150
   member.stateMachine.followWork(() => (member.pass(workMs), () => {}))
@@ -110,7 +110,7 @@ test('does not log lock waits as slow requests', async () => {
   expect(member.lines).toEqual([])
 })
 
-test('finds the longest span even when shorter spans follow it', () => {
+test('the longest recent duration is kept when shorter ones follow it', () => {
   const spans = new LongSpans()
   let now = 0
   for (const ms of [900, 5, 300, 1, 2, 1]) {

@@ -36,7 +36,7 @@ class SlowCall extends EventEmitter {
   }
 }
 
-test('backpressure: a stream waits for a slow client instead of buffering', async () => {
+test('a server stream waits for a slow client instead of buffering', async () => {
   await using harness = await startHarness()
   const { node, stateMachine, client } = harness
   for (let i = 0; i < 40; i++) await client.call('KV/Put', { key: text(`k${i}`) })

@@ -38,7 +38,7 @@ test('/debug/vars reports the Raft status', async () => {
   })
 })
 
-test("labels request durations by type and success, in Go's label order", async () => {
+test('request durations are labelled by type and outcome', async () => {
   await using harness = await startHarness({ metricsDetail: 'extensive' })
   const { client, address } = harness
   const key = text('k')

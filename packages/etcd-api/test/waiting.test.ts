@@ -50,7 +50,7 @@ describe('a member without data', () => {
     ['Lease/LeaseLeases', {}],
     ['Cluster/MemberList', {}],
     ['Maintenance/HashKV', {}],
-  ])('does not respond to %s before the initial sync', async (method, request) => {
+  ])('a new member delays %s until it has caught up with the leader', async (method, request) => {
     await using harness = await newcomer()
     const answer = harness.client.call(method, request)
     await harness.node.holding(1)
@@ -61,7 +61,7 @@ describe('a member without data', () => {
     )
   })
 
-  test('sends no past events to new watchers', async () => {
+  test('a watch on a new member does not receive the history that the member is catching up on', async () => {
     await using harness = await newcomer()
     using watch = harness.client.duplex('Watch/Watch')
     watch.send({ create_request: everything })
@@ -73,7 +73,7 @@ describe('a member without data', () => {
     expect(await watch.next()).toMatchObject({ events: [{ kv: { key: 'after' } }] })
   })
 
-  test('serves status and health, and needs no quorum after the initial sync', async () => {
+  test('a new member serves status and health requests before it has caught up', async () => {
     await using harness = await newcomer()
     expect(await harness.client.call('Maintenance/Status')).toHaveProperty('version')
     expect(await harness.client.call('Health/Check')).toMatchObject({ status: 1 })
@@ -83,7 +83,7 @@ describe('a member without data', () => {
     expect(await harness.client.call('KV/Range', serializable)).toHaveProperty('header')
   })
 
-  test('times out with the usual error', async () => {
+  test('requests time out if a new member cannot reach the leader', async () => {
     await using harness = await newcomer()
     harness.node.release()
     harness.node.failWith(new RaftError('UNAVAILABLE', 'nobody answers'))
@@ -116,7 +116,7 @@ describe('requests without a response from the cluster', () => {
     await expect(answer).rejects.toMatchObject(timedOut)
   })
 
-  test('the error names a leader change as the likely reason', async () => {
+  test('a timeout error mentions the leader failure if the leader changed', async () => {
     await using harness = await staged()
     harness.node.hold()
     const answer = harness.client.call('KV/Put', put)
@@ -129,7 +129,7 @@ describe('requests without a response from the cluster', () => {
     )
   })
 
-  test('a serializable range, a status and a member list need no quorum', async () => {
+  test('serializable reads, Status and MemberList work without a quorum', async () => {
     await using harness = await staged()
     harness.node.hold()
     harness.node.changeStatus({ leader: null })
@@ -155,7 +155,7 @@ describe('requests without a response from the cluster', () => {
     await expect(answer).rejects.toMatchObject(timedOut)
   })
 
-  test('an alarm list and a linearizable member list need a quorum', async () => {
+  test('listing alarms and linearizable MemberList requests require a quorum', async () => {
     await using harness = await staged()
     harness.node.failWith(new RaftError('UNAVAILABLE', 'no majority'))
     await expect(harness.client.call('Maintenance/Alarm')).rejects.toMatchObject(timedOut)
@@ -167,7 +167,7 @@ describe('requests without a response from the cluster', () => {
 
 describe('a canceled call', () => {
   test.each(['KV/Put', 'KV/Range', 'KV/Compact'])(
-    'counts its %s as pending until the node completes it',
+    'a cancelled %s request counts towards the pending limit until Raft completes it',
     async (method) => {
       await using harness = await staged({ maxPendingRequests: 1 })
       const { node, client, time } = harness
@@ -188,7 +188,7 @@ describe('a canceled call', () => {
     },
   )
 
-  test('does not affect other calls when its connection drops', async () => {
+  test('a dropped connection does not affect other clients', async () => {
     await using harness = await staged({ maxPendingRequests: 3 })
     harness.node.hold()
     const session = connect(`http://${harness.address}`)
@@ -223,13 +223,16 @@ describe('Raft error mapping', () => {
     ['KV/Range', new RaftError('STOPPED', ''), 14, 'server stopped'],
     ['KV/Range', new TypeError('a defect'), 2, 'a defect'],
   ]
-  test.each(cases)('maps a %s failure caused by %s', async (method, error, code, reason) => {
-    await using harness = await staged()
-    harness.node.failWith(error)
-    await expect(harness.client.call(method, put)).rejects.toMatchObject(
-      refused(code, `etcdserver: ${reason}`),
-    )
-  })
+  test.each(cases)(
+    'converts a node error to an etcd error (method: %s, error: %s)',
+    async (method, error, code, reason) => {
+      await using harness = await staged()
+      harness.node.failWith(error)
+      await expect(harness.client.call(method, put)).rejects.toMatchObject(
+        refused(code, `etcdserver: ${reason}`),
+      )
+    },
+  )
 
   test.each([
     ['KV/Range', new RaftError('UNAVAILABLE', ''), 'leader changed'],
@@ -243,16 +246,19 @@ describe('Raft error mapping', () => {
       new RaftError('OUTCOME_UNKNOWN', ''),
       'request timed out, possibly due to previous leader failure',
     ],
-  ])('maps a %s failure caused by %s after a leader change', async (method, error, reason) => {
-    await using harness = await staged()
-    harness.node.hold()
-    const answer = harness.client.call(method, put)
-    await harness.node.holding(1)
-    harness.node.changeStatus({ term: 3, leader: 'abc', role: 'follower' })
-    await harness.client.call('Maintenance/Status')
-    harness.node.release(error)
-    await expect(answer).rejects.toMatchObject(refused(14, `etcdserver: ${reason}`))
-  })
+  ])(
+    'errors mention the leader change that caused them (method: %s, error: %s)',
+    async (method, error, reason) => {
+      await using harness = await staged()
+      harness.node.hold()
+      const answer = harness.client.call(method, put)
+      await harness.node.holding(1)
+      harness.node.changeStatus({ term: 3, leader: 'abc', role: 'follower' })
+      await harness.client.call('Maintenance/Status')
+      harness.node.release(error)
+      await expect(answer).rejects.toMatchObject(refused(14, `etcdserver: ${reason}`))
+    },
+  )
 
   test('reports a timeout for a proposal that is dropped while there is no leader', async () => {
     await using harness = await staged()
@@ -263,7 +269,7 @@ describe('Raft error mapping', () => {
 })
 
 describe('limits', () => {
-  test('too many pending requests are rejected', async () => {
+  test('requests are rejected when too many are pending', async () => {
     await using harness = await staged({ maxPendingRequests: 2 })
     harness.node.hold()
     const waiting = [1, 2].map(() => harness.client.call('KV/Put', put).catch(() => {}))
@@ -291,7 +297,7 @@ describe('limits', () => {
 
 describe('without a leader', () => {
   test.each([{ isLeaderDown: true }, { term: 9 }] as const)(
-    'accepts require-leader requests during a brief election: %j',
+    'requests with hasleader metadata are accepted during a brief election (status: %j)',
     async (change) => {
       await using harness = await staged()
       harness.node.changeStatus({ leader: null, ...change })
@@ -305,7 +311,7 @@ describe('without a leader', () => {
     },
   )
 
-  test('fails fast only for require-leader requests', async () => {
+  test('without a leader, only requests with hasleader metadata fail immediately', async () => {
     await using harness = await staged()
     harness.node.changeStatus({ leader: null })
     const options = { metadata: { hasleader: 'true' } }
@@ -322,7 +328,7 @@ describe('without a leader', () => {
 })
 
 describe('a stopped node', () => {
-  test('has no leader, and requests report that it stopped', async () => {
+  test('requests fail with "server stopped" after the Raft node fails', async () => {
     await using harness = await staged()
     const { node, client } = harness
     const stopped = new RaftError('STOPPED', 'the disk failed')
@@ -339,7 +345,7 @@ describe('a stopped node', () => {
 })
 
 describe('on a learner', () => {
-  test('only serializable ranges, status and health are served', async () => {
+  test('a learner serves only serializable reads, status and health checks', async () => {
     await using harness = await staged()
     const { node, client } = harness
     const { membership } = node.status()
@@ -361,7 +367,7 @@ describe('on a learner', () => {
 })
 
 describe('disposal', () => {
-  test('is a graceful shutdown: calls in progress complete, and new ones are rejected', async () => {
+  test('shutdown lets in-flight calls finish and rejects new calls', async () => {
     const harness = await staged()
     harness.node.hold()
     const answer = harness.client.call('KV/Put', put)

@@ -92,7 +92,7 @@ const from = (first: number, count: number): number[] =>
 
 // Regression tests for etcd issue #17529, in which a slow watch stream lost events.
 describe('a slow client', () => {
-  test('receives all events with bounded memory and does not delay other clients', async () => {
+  test('a slow watcher receives every event while the send queue stays bounded', async () => {
     await using harness = await startHarness()
     await using services = servicesOf(harness)
     const slow = open(services)
@@ -118,7 +118,7 @@ describe('a slow client', () => {
     await readUntil(slow, () => slow.revisions.length === 1_002)
   })
 
-  test('receives a compaction error if its pending events are compacted', async () => {
+  test('a slow watcher gets a compaction error if its undelivered events are compacted', async () => {
     await using harness = await startHarness()
     await using services = servicesOf(harness)
     const call = open(services)
@@ -135,7 +135,7 @@ describe('a slow client', () => {
     expect(call.take()).toBe(false)
   })
 
-  test('has its requests paused until it catches up', async () => {
+  test("the server stops reading a client's requests while its send queue is full", async () => {
     await using harness = await startHarness()
     await using services = servicesOf(harness)
     const call = open(services)
@@ -147,7 +147,7 @@ describe('a slow client', () => {
     expect(call.messages).toHaveLength(asked)
   })
 
-  test('eventually receives all events over a real connection without blocking other clients', async () => {
+  test('a slow gRPC client receives every event without blocking other clients', async () => {
     await using harness = await startHarness({ limits: { maxWatchQueueBytes: QUEUE_BYTES } })
     const slow = harness.client.duplex('Watch/Watch')
     const quick = harness.client.duplex('Watch/Watch')

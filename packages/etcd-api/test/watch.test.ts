@@ -79,7 +79,7 @@ function eventsOf(message: Message): JsonEvent[] {
 }
 
 describe('watch creation', () => {
-  test('responds in order with the current revision and sequential ids', async () => {
+  test('new watches are assigned sequential ids', async () => {
     await put('a')
     stream.send({ create_request: watchA })
     stream.send({ create_request: watchAll })
@@ -87,7 +87,7 @@ describe('watch creation', () => {
     expect(await stream.next()).toEqual({ header: header(2), watch_id: 1, created: true })
   })
 
-  test('acknowledges and then cancels a watch that starts at a compacted revision', async () => {
+  test('a watch that starts at a compacted revision is created and then cancelled', async () => {
     await put('a')
     await put('a')
     await put('a')
@@ -121,7 +121,7 @@ describe('watch creation', () => {
       { ...watchA, watch_id: 5 },
       'mvcc: duplicate watch ID provided on the WatchStream',
     ],
-  ])('rejects %s with watch id -1', async (_, request, reason) => {
+  ])('a create request with %s is rejected', async (_, request, reason) => {
     await create({ ...watchA, watch_id: 5 })
     expect(await create(request)).toEqual({
       header: header(1),
@@ -133,7 +133,7 @@ describe('watch creation', () => {
     expect(await create(watchA)).toEqual({ header: header(1), created: true })
   })
 
-  test('uses a requested id and skips it when generating ids', async () => {
+  test('generated watch ids skip the ids that the client chose', async () => {
     const large = { low: 3, high: 0x7000_0000 }
     expect(await create({ ...watchA, watch_id: large })).toMatchObject({
       watch_id: 0x7000_0000_0000_0003n,
@@ -151,7 +151,7 @@ describe('watch creation', () => {
     ])
   })
 
-  test('treats an empty key as the smallest key and a zero-byte end as unbounded', async () => {
+  test('a watch accepts an empty key and an unbounded range', async () => {
     await create({ key: text('') })
     await create({ key: text(''), range_end: text('\0') })
     await create({ key: text('b'), range_end: text('\0') })
@@ -166,7 +166,7 @@ describe('watch creation', () => {
     ])
   })
 
-  test('is rejected on a learner', async () => {
+  test('a learner rejects watch requests', async () => {
     const membership = harness.node.status().membership
     harness.node.changeStatus({ membership: { ...membership, learners: ['8e9e05c52164694d'] } })
     await harness.client.call('Maintenance/Status')
@@ -178,7 +178,7 @@ describe('watch creation', () => {
 })
 
 describe('events', () => {
-  test('are sent as one message per revision', async () => {
+  test('live events are sent as one message per revision', async () => {
     await create({ ...watchA, prev_kv: true })
     await put('a', '1')
     await put('a', '2')
@@ -196,7 +196,7 @@ describe('events', () => {
     })
   })
 
-  test('are sent in order in a single message per transaction', async () => {
+  test('the events of a transaction are sent in order in one message', async () => {
     await create(watchAll)
     const success = ['c', 'a', 'b'].map((key) => ({ request_put: { key: text(key) } }))
     await harness.client.call('KV/Txn', { success })
@@ -205,7 +205,7 @@ describe('events', () => {
     expect(message).toMatchObject({ header: { revision: 2 } })
   })
 
-  test('are batched during catch-up and followed by live events', async () => {
+  test('historical events are sent in a batch, followed by live events', async () => {
     for (let at = 0; at < 10; at++) await put('a', `${at}`)
     await create({ ...watchA, start_revision: 3 })
     const past = await stream.next()
@@ -215,7 +215,7 @@ describe('events', () => {
     expect(await stream.next()).toMatchObject({ header: { revision: 12 } })
   })
 
-  test('are not sent before a future start revision', async () => {
+  test('a watch with a future start revision skips earlier events', async () => {
     await create({ ...watchA, start_revision: 4 })
     await put('a', '2')
     await put('a', '3')
@@ -223,7 +223,7 @@ describe('events', () => {
     expect(eventsOf(await stream.next())).toMatchObject([{ kv: { value: '4' } }])
   })
 
-  test('are filtered when filters use packed encoding', async () => {
+  test('the NOPUT and NODELETE filters exclude events by type', async () => {
     await create({ ...watchA, filters: [0] })
     await create({ ...watchA, filters: [1] })
     await create({ ...watchA, filters: [0, 1] })
@@ -245,7 +245,7 @@ describe('a batch above the request size limit', () => {
   }
   beforeEach(() => restart({ limits: { maxRequestBytes: 2_000 } }))
 
-  test('is sent as one message by default', async () => {
+  test('a large watch response is not fragmented by default', async () => {
     await create({ ...watchAll, prev_kv: true })
     await putFour()
     await putFour()
@@ -253,7 +253,7 @@ describe('a batch above the request size limit', () => {
     expect(eventsOf(await stream.next())).toHaveLength(4)
   })
 
-  test('is fragmented on request, with the flag set on all but the last fragment', async () => {
+  test('a large watch response is fragmented if the client sets the fragment option', async () => {
     await create({ ...watchAll, prev_kv: true, fragment: true })
     await putFour()
     expect(eventsOf(await stream.next())).toHaveLength(4)
@@ -265,7 +265,7 @@ describe('a batch above the request size limit', () => {
     expect(await settled()).toEqual([])
   })
 
-  test('has at least one event per fragment', async () => {
+  test('every fragment contains at least one event', async () => {
     await restart({ limits: { maxRequestBytes: 600 } })
     await create({ ...watchA, fragment: true })
     for (let at = 0; at < 3; at++) await put('a', large)
@@ -280,7 +280,7 @@ describe('a batch above the request size limit', () => {
 })
 
 describe('watch cancellation', () => {
-  test('is acknowledged and stops further messages for that id', async () => {
+  test('a cancelled watch receives a confirmation and no more events', async () => {
     await create(watchA)
     await create(watchA)
     stream.send({ cancel_request: {} })
@@ -290,7 +290,7 @@ describe('watch cancellation', () => {
     expect(await create(watchA)).toMatchObject({ watch_id: 2 })
   })
 
-  test('a watcher canceled by a compaction keeps its id until the client cancels it', async () => {
+  test('the id of a watch that failed due to compaction cannot be reused until the client cancels it', async () => {
     for (let i = 0; i < 3; i++) await put('a')
     await compact(3)
     await create({ ...watchA, start_revision: 2, watch_id: 5 })
@@ -301,7 +301,7 @@ describe('watch cancellation', () => {
     expect(await create({ ...watchA, watch_id: 5 })).toMatchObject({ watch_id: 5, created: true })
   })
 
-  test('an unknown id gets no response', async () => {
+  test('a cancel request with an unknown watch id is ignored', async () => {
     stream.send({ cancel_request: { watch_id: 7 } })
     stream.send({})
     expect(await settled()).toEqual([])
@@ -311,7 +311,7 @@ describe('watch cancellation', () => {
 describe('progress', () => {
   const progress = { progress_request: {} }
 
-  test('is sent on request with id -1, after all preceding events', async () => {
+  test('the response to a progress request follows all earlier events', async () => {
     await create(watchA)
     await put('a')
     await put('b')
@@ -324,14 +324,14 @@ describe('progress', () => {
     expect(await stream.next()).toEqual({ header: header(3), watch_id: -1 })
   })
 
-  test('is not sent without watchers', async () => {
+  test('a progress request is ignored if the stream has no watchers', async () => {
     stream.send(progress)
     expect(await settled()).toEqual([])
   })
 
   // Regression test for etcd issue #15220, in which a progress notification overtook earlier
   // events.
-  test('is not sent while a watcher is catching up', async () => {
+  test('a progress request is ignored while a watcher is catching up', async () => {
     await put('a')
     const turns: (() => void)[] = []
     await restart({ environment: { ...time, schedule: (turn) => void turns.push(turn) } })
@@ -347,7 +347,7 @@ describe('progress', () => {
 
   // Regression test for etcd issue #20221, in which a progress notification reported a revision
   // below the start revision.
-  test('is not sent while a watcher waits for a future revision', async () => {
+  test('no progress notification is sent before a watcher reaches its start revision', async () => {
     await create({ ...watchA, start_revision: 3, progress_notify: true })
     stream.send(progress)
     await put('a')
@@ -359,7 +359,7 @@ describe('progress', () => {
     expect(await settled()).toMatchObject([{ watch_id: -1, header: { revision: 3 } }])
   })
 
-  test('is sent periodically to idle watchers that request it', async () => {
+  test('idle watchers with progress_notify receive periodic progress notifications', async () => {
     await create(watchA)
     await create({ ...watchA, progress_notify: true })
     await put('b')
@@ -372,7 +372,7 @@ describe('progress', () => {
     expect(await settled()).toEqual([{ header: header(3), watch_id: 1 }])
   })
 
-  test('is sent at the configured interval, with jitter', async () => {
+  test('progress notifications are sent at the configured interval plus jitter', async () => {
     await restart({ limits: { watchProgressIntervalMs: 1_000 } })
     await create({ ...watchA, progress_notify: true })
     time.advance(1_049)
@@ -388,7 +388,7 @@ describe('progress', () => {
 describe('a watch stream', () => {
   const ended = (code: number, details: string): object => ({ code, details })
 
-  test('stays open after a half-close', async () => {
+  test('a watch stream stays open after the client half-closes it', async () => {
     await create(watchA)
     stream.halfClose()
     await put('a')
@@ -397,14 +397,14 @@ describe('a watch stream', () => {
     expect(await stream.next()).toMatchObject({ header: { revision: 3 } })
   })
 
-  test('closes on server shutdown', async () => {
+  test('a watch stream closes when the server shuts down', async () => {
     await create(watchA)
     const stopped = harness.server[Symbol.asyncDispose]()
     await expect(stream.next()).rejects.toMatchObject(ended(14, 'etcdserver: server stopped'))
     await stopped
   })
 
-  test('closes on a malformed request without affecting other streams', async () => {
+  test('a malformed request closes only its own watch stream', async () => {
     const other = harness.client.duplex('Watch/Watch')
     await create(watchA, other)
     stream.sendBytes(Uint8Array.of(0x0a, 0x7f))
@@ -414,7 +414,7 @@ describe('a watch stream', () => {
     other[Symbol.dispose]()
   })
 
-  test('closes after three election timeouts without a leader, if the client requires one', async () => {
+  test('a watch stream with hasleader metadata closes after three election timeouts without a leader', async () => {
     using led = harness.client.duplex('Watch/Watch', { hasleader: 'true' })
     await create(watchA, led)
     await create(watchA)
@@ -451,7 +451,7 @@ describe('a watch stream', () => {
     await expect(led.next()).rejects.toMatchObject(ended(14, 'etcdserver: no leader'))
   })
 
-  test('is rejected immediately if it requires a leader and there is none', async () => {
+  test('a new watch stream with hasleader metadata is rejected when there is no leader', async () => {
     harness.node.changeStatus({ leader: null })
     await harness.client.call('Maintenance/Status')
     using led = harness.client.duplex('Watch/Watch', { hasleader: 'true' })

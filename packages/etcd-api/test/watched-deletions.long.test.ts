@@ -120,7 +120,7 @@ function keysOf(messages: readonly Message[]): string[] {
 const expected = Array.from({ length: KEYS }, (_, at) => `k${at}`).sort()
 
 test.each([1, 3])(
-  'encodes a large delete incrementally and sends one message to each of %i clients',
+  'the events of a large delete are encoded incrementally and only once (clients: %i)',
   async (count) => {
     const clients = Array.from({ length: count }, () => new Client({}))
     const before = pairsMade
@@ -138,7 +138,7 @@ test.each([1, 3])(
   },
 )
 
-test('fragments a large delete on request, including previous values', async () => {
+test('the events of a large delete can be sent as fragments', async () => {
   const client = new Client({ fragment: true, prev_kv: true })
   deleteAll()
   await takeTurns()
@@ -152,7 +152,7 @@ test('fragments a large delete on request, including previous values', async () 
   expect(messages.every(({ events }) => events?.every((event) => 'prev_kv' in event))).toBe(true)
 })
 
-test('sends a large delete once per watcher, before any later message', async () => {
+test('later responses do not overtake the events of a large delete', async () => {
   const client = new Client({}, {})
   deleteAll()
   expect(client.call.isPaused).toBe(true)
@@ -172,7 +172,7 @@ test('sends a large delete once per watcher, before any later message', async ()
   expect(keysOf(of(1))).toEqual([...expected, 'k'])
 })
 
-test('keeps fragments contiguous when writes complete synchronously', async () => {
+test('no other response is sent between the fragments of a watch response', async () => {
   const client = new Client(
     { fragment: true, prev_kv: true },
     { key: text('a'), range_end: text('b') },

@@ -58,7 +58,7 @@ describe('a stream', () => {
     }
   })
 
-  test('accepts requests that are split across or combined in messages', async () => {
+  test('requests do not have to align with WebSocket messages', async () => {
     using socket = await open('/v3/watch')
     const [first, rest] = halves(creating('a'))
     socket.send(first)
@@ -67,14 +67,14 @@ describe('a stream', () => {
     expect(await socket.next()).toMatchObject({ result: { created: true, watch_id: '1' } })
   })
 
-  test('closes after the last server-streaming response', async () => {
+  test('the WebSocket closes after the last response of a server stream', async () => {
     using socket = await open('/v3/maintenance/snapshot')
     socket.send('{}')
     expect(await socket.next()).toMatchObject({ result: { blob: expect.any(String) } })
     expect(await socket.closed).toBe(NORMAL_CLOSURE)
   })
 
-  test('ends when its client disconnects', async () => {
+  test('closing the WebSocket ends the watch stream', async () => {
     const socket = await open('/v3/watch')
     socket.send(creating('w'))
     await socket.next()
@@ -85,7 +85,7 @@ describe('a stream', () => {
 })
 
 describe('a unary call', () => {
-  test('returns a single response that matches HTTP', async () => {
+  test('a unary call returns the same response over a WebSocket as over HTTP', async () => {
     await put('one', '1')
     using socket = await open('/v3/kv/range')
     const request = JSON.stringify({ key: base64('one') })
@@ -124,7 +124,7 @@ describe('WebSocket errors', () => {
     expect(await socket.closed).toBe(NORMAL_CLOSURE)
   })
 
-  test('use the stream error format after the first message', async () => {
+  test('an error after the first response uses the streaming error format', async () => {
     using socket = await open('/v3/watch')
     socket.send(creating('w'))
     await socket.next()
@@ -160,7 +160,7 @@ describe('the client', () => {
     expect(await asked()).toMatchObject({ code: 3, message: 'etcdserver: user name is empty' })
   })
 
-  test('can be restricted to origins', async () => {
+  test('corsOrigins and hostWhitelist restrict WebSocket connections', async () => {
     await using strict = await startHarness({
       corsOrigins: ['https://a.example'],
       hostWhitelist: ['127.0.0.1'],
@@ -179,7 +179,7 @@ describe('the client', () => {
 })
 
 describe('per-client memory usage', () => {
-  test('is limited to one request of the maximum size', async () => {
+  test('a WebSocket request above the size limit is rejected', async () => {
     await using small = await startHarness({ limits: { maxRequestBytes: 1 } })
     const part = ' '.repeat(600_000)
     using whole = await webSocket(small.address, '/v3/watch')
@@ -195,7 +195,7 @@ describe('per-client memory usage', () => {
     expect(await pieces.closed).toBe(NORMAL_CLOSURE)
   })
 
-  test('is bounded if the client stops reading', async () => {
+  test('watch events are not buffered without limit if the client stops reading', async () => {
     await using small = await startHarness({ limits: { maxWatchQueueBytes: 10_000 } })
     using socket = await webSocket(small.address, '/v3/watch')
     socket.send(creating('w'))
@@ -210,7 +210,7 @@ describe('per-client memory usage', () => {
     await expect.poll(() => small.stateMachine.watchCounts().streams).toBe(0)
   })
 
-  test('is released by closing the socket on invalid UTF-8', async () => {
+  test('invalid UTF-8 closes the WebSocket', async () => {
     using socket = await open('/v3/watch')
     socket.sendAsText(Uint8Array.of(0x7b, 0xff, 0x7d))
     expect(await socket.closed).toBe(INVALID_TEXT)

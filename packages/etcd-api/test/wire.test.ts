@@ -29,7 +29,7 @@ describe('schema compatibility with etcd', () => {
     ])
   })
 
-  test("uses etcd's field numbers, including gaps", () => {
+  test("field numbers match etcd's schema", () => {
     expect(encode('Compare', { range_end: text('z') })).toBe('8204017a')
     expect(encode('WatchResponse', { events: [{ type: 1 }] })).toBe('5a020801')
     expect(encode('RangeRequest', { max_create_revision: 7 })).toBe('6807')
@@ -42,13 +42,13 @@ describe('schema compatibility with etcd', () => {
     expect(encode('RangeRequest', { key: text(''), serializable: false, sort_order: 0 })).toBe('')
   })
 
-  test('encodes a set oneof field even if it is zero', () => {
+  test('a oneof field is encoded even if its value is zero', () => {
     expect(encode('Compare', { target: 1, create_revision: 0 })).toBe('10012800')
     expect(encode('Compare', { target: 4, lease: 0 })).toBe('10044000')
     expect(encode('Compare', { target: 3, value: text('') })).toBe('10033a00')
   })
 
-  test('identifies the set oneof field regardless of its value', () => {
+  test('the decoder reports which oneof field is set, even if its value is zero', () => {
     const decode = (bytes: string): { target_union?: string } =>
       codecOf('etcdserverpb.Compare').decode(Buffer.from(bytes, 'hex'))
     expect(decode('10012800').target_union).toBe('create_revision')
@@ -105,14 +105,14 @@ describe('response encoding', () => {
     expect(await send('/etcdserverpb.KV/Put', '0a0161' + '120131')).toBe(`0a1a${ids}1802` + '2002')
   })
 
-  test('a range encodes its fields in ascending order', async () => {
+  test('a Range response encodes its fields in field number order', async () => {
     const pair = '0a0161' + '1002' + '1802' + '2001' + '2a0131'
     expect(await send('/etcdserverpb.KV/Range', '0a0161')).toBe(
       `0a1a${ids}18022002` + `120c${pair}` + '2001',
     )
   })
 
-  test('an empty range has no count', async () => {
+  test('an empty Range response omits the count field', async () => {
     expect(await send('/etcdserverpb.KV/Range', '0a017a')).toBe(`0a1a${ids}18022002`)
   })
 

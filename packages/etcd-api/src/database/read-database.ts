@@ -115,7 +115,8 @@ async function openDatabase(
 
 function requireBucket(buckets: Buckets, name: BucketName): BoltBucket {
   const bucket = buckets.get(name)
-  if (bucket === undefined) throw new RangeError(`not a database of etcd: no bucket "${name}"`)
+  if (bucket === undefined)
+    throw new RangeError(`not an etcd database: the bucket "${name}" is missing`)
   return bucket
 }
 

@@ -67,7 +67,8 @@ function writeNumber(bytes: Uint8Array, start: number, value: number): void {
 
 /** Decodes a big-endian u64. */
 export function decodeNumber(bytes: Uint8Array): number {
-  if (bytes.length !== 8) throw new RangeError(`a number of ${bytes.length} bytes instead of 8`)
+  if (bytes.length !== 8)
+    throw new RangeError(`expected an 8-byte number, but found ${bytes.length} bytes`)
   return readNumber(bytes, 0)
 }
 

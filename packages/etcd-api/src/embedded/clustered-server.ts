@@ -90,7 +90,8 @@ export async function startClusteredServer<Started extends StartedMember>(
   checkEmbedded(options)
   const { cluster, listen = [], parts, ...others } = options
   checkFunction('cluster', cluster)
-  if ('storage' in options) throw new TypeError('with cluster, storage is an option of startMember')
+  if ('storage' in options)
+    throw new TypeError('when cluster is set, pass storage to startMember instead')
   const { environment = systemEnvironment() } = options
   const metrics = parts?.metrics ?? etcdMetrics(others)
   const stateMachine = parts?.stateMachine ?? kvStateMachine({ stopAtUnknownCommand: true })

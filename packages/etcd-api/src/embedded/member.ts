@@ -53,7 +53,7 @@ export function checkEmbedded(options: EmbeddedOptions): void {
   checkAccessOptions(options)
   const { listen = [] } = options
   checkArray('listen', listen)
-  for (const address of listen) checkString('an address of listen', address)
+  for (const address of listen) checkString('each listen address', address)
 }
 
 /** Starts a Raft node and its etcd server. Does not wait for a leader to be elected. */

@@ -112,8 +112,8 @@ async function startAlone(options: StartServerOptions): Promise<EmbeddedServer> 
  * persisted.
  */
 const MISTAKEN = {
-  dataDir: 'storage, or startEmbedded of @coracle/embedded',
-  location: 'storage, or startEmbedded of @coracle/embedded',
+  dataDir: 'storage, or startEmbedded from @coracle/embedded',
+  location: 'storage, or startEmbedded from @coracle/embedded',
   port: 'listen',
   members: 'startCluster',
 }

@@ -31,7 +31,8 @@ export function clusterId(members: readonly EtcdId[]): EtcdId {
  */
 export function nodeIdOf(id: EtcdId): NodeId {
   checkId('a member id', id)
-  if (id <= 0n || id > MAX) throw new RangeError(`a member id is in (0, 2^64), not ${id}`)
+  if (id <= 0n || id > MAX)
+    throw new RangeError(`a member id must be between 1 and 2^64 - 1, not ${id}`)
   return id.toString(16)
 }
 

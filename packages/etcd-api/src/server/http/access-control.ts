@@ -55,8 +55,7 @@ export function checkAccessOptions(options: AccessOptions): void {
   for (const name of ['corsOrigins', 'browserHosts', 'hostWhitelist'] as const) {
     const entries = options[name] ?? []
     checkArray(name, entries)
-    if (name === 'browserHosts')
-      for (const host of entries) checkString(`an entry of ${name}`, host)
+    if (name === 'browserHosts') for (const host of entries) checkString(`each ${name} entry`, host)
   }
 }
 

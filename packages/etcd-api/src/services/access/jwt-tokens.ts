@@ -48,7 +48,7 @@ export function checkJwtKeys(options: JwtOptions): void {
 export function jwtTokens(options: JwtTokensOptions): Tokens {
   const { ttlMs = 300_000 } = options.jwt
   if (!Number.isSafeInteger(ttlMs) || ttlMs < 1_000)
-    throw new RangeError(`ttlMs must be a whole number of at least 1000, not ${ttlMs}`)
+    throw new RangeError(`ttlMs must be an integer of at least 1000, not ${ttlMs}`)
   return new JwtTokens(options, parseKeys(options.jwt), Math.round(ttlMs / 1_000))
 }
 

@@ -35,7 +35,10 @@ interface InspectionParts {
  * The error for an unreachable peer. The code is not UNAVAILABLE, because clients would then fail
  * over even though this member is healthy.
  */
-const UNREACHABLE = errors.refusal(Code.FAILED_PRECONDITION, 'coracle: the member does not answer')
+const UNREACHABLE = errors.refusal(
+  Code.FAILED_PRECONDITION,
+  'coracle: the member is not responding',
+)
 const MAX_LAGGING_WATCHERS = 10
 
 export function inspectionService(

@@ -22,7 +22,7 @@ export function withPairs<Result extends OperationResult>(
     (cause: unknown) => {
       // Throw a plain error rather than UNAVAILABLE. The write has already been applied, so the
       // client must not retry it.
-      const message = `the request was applied at revision ${result.revision}, but its pairs cannot be read`
+      const message = `the request was applied at revision ${result.revision}, but its results could not be read`
       throw new Error(`${message}: ${String(cause)}`, { cause })
     },
   )

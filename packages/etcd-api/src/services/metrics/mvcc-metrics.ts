@@ -28,7 +28,7 @@ export function mvccMetrics(registry: Registry, store: KvStateMachine, events: E
   counter(registry, compacted, () => counts.compactedChanges)
   const faults = {
     name: 'coracle_disk_faults_total',
-    help: 'Failed reads, writes and removals, corrupted data, and defects of background work.',
+    help: 'Disk faults by kind: I/O errors, corruption and internal errors in background tasks.',
     labels: ['kind'],
   }
   counters(registry, faults, () =>

@@ -26,9 +26,9 @@ export function resolveAuth(options: EtcdAuthOptions): Required<EtcdAuthOptions>
   const { clientCertificates = false, environment = systemAuthEnvironment() } = options
   checkOptional(options, { clientCertificates: 'boolean' })
   if (tokens !== 'simple' && typeof tokens !== 'object')
-    throw wrongType('auth.tokens', "'simple' or the options of JWT", tokens)
+    throw wrongType('auth.tokens', "'simple' or a JWT options object", tokens)
   checkWholeNumber('tokenTtlMs', tokenTtlMs, 1)
   if (!Number.isInteger(bcryptCost) || bcryptCost < 4 || bcryptCost > 31)
-    throw new RangeError(`bcryptCost must be a whole number from 4 to 31, not ${bcryptCost}`)
+    throw new RangeError(`bcryptCost must be an integer from 4 to 31, not ${bcryptCost}`)
   return { tokens, tokenTtlMs, bcryptCost, clientCertificates, environment }
 }

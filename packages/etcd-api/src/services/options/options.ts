@@ -165,7 +165,7 @@ function checkTypes(options: EtcdServicesOptions): void {
 
 function checkMaxLearners(value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
-  throw new RangeError(`cluster.maxLearners must be a whole number from 0, not ${value}`)
+  throw new RangeError(`cluster.maxLearners must be a non-negative integer, not ${value}`)
 }
 
 function urlsOfAddress({ address }: Peer): readonly string[] {

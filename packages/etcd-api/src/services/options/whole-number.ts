@@ -1,5 +1,5 @@
 /** Throws a RangeError unless the option is an integer of at least `minimum`. */
 export function checkWholeNumber(name: string, value: number, minimum: number): void {
   if (!Number.isSafeInteger(value) || value < minimum)
-    throw new RangeError(`${name} must be a whole number of at least ${minimum}, not ${value}`)
+    throw new RangeError(`${name} must be an integer of at least ${minimum}, not ${value}`)
 }
