@@ -29,5 +29,5 @@ export function checkAutoCompaction(policy: AutoCompaction): void {
 
 function checkRetention(name: string, value: number, minimum: number): void {
   if (!Number.isSafeInteger(value) || value < minimum)
-    throw new RangeError(`${name} must be a whole number of at least ${minimum}, not ${value}`)
+    throw new RangeError(`${name} must be an integer of at least ${minimum}, not ${value}`)
 }
