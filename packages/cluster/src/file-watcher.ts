@@ -7,16 +7,18 @@
 import { stat } from 'node:fs/promises'
 
 export interface ReloadOptions {
-  /** Reads and applies the files. After a failure, it is retried at every poll. */
+  /** Reloads the files. If the call fails, the watcher retries at every poll. */
   readonly reload: () => Promise<void>
   /** Called when a reload fails, at most once per change to the files. */
   readonly onError: (error: unknown) => void
-  /** Polling interval. Default 1,000. */
+  /** Polling interval in milliseconds. Default 1,000. */
   readonly intervalMs?: number
 }
 
 export interface FileWatcher {
-  /** Polls until the result is disposed. The timer does not keep the process alive. */
+  /**
+   * Starts polling. Dispose the returned object to stop. The timer does not keep the process alive.
+   */
   start(options: ReloadOptions): Disposable
 }
 
@@ -59,8 +61,9 @@ export async function fileWatcher(files: readonly string[]): Promise<FileWatcher
 }
 
 /**
- * Fingerprints the files. Read errors are left for the reload to report. Pipes, such as
- * `<(command)`, are ignored because they can be read only once.
+ * Returns a string that changes whenever one of the files changes. Does not throw if a file is
+ * unreadable, because `reload` reports that error. Pipes, such as `<(command)`, are ignored because
+ * they can be read only once.
  */
 async function versionOf(files: readonly string[]): Promise<string> {
   const versions = files.map((file) =>

@@ -22,8 +22,9 @@ export interface Health {
   /** Number of leader changes seen by this process. */
   readonly leaderChanges: number
   /**
-   * Number of additional voter failures the cluster can tolerate. Voters in the same `zone` count
-   * as one failure. 0 if there is no leader; null if the leader was not queried or did not respond.
+   * Number of additional voter failures that the cluster can tolerate. The loss of an entire `zone`
+   * counts as one failure. The value is 0 if there is no leader, and null if the leader was not
+   * queried or did not respond.
    */
   readonly tolerance: number | null
   readonly members: readonly MemberHealth[]
@@ -33,11 +34,11 @@ export interface Health {
 
 export interface MemberHealth extends Peer {
   readonly role: 'leader' | 'voter' | 'learner'
-  /** Replication lag in log entries. Null if the leader's report is unavailable. */
+  /** Replication lag in log entries. Null if the leader was not queried or did not respond. */
   readonly lag: number | null
   /**
-   * Milliseconds since the member last responded to a leader. Null if the leader's report is
-   * unavailable.
+   * Milliseconds since the member last responded to a leader. Null if the leader was not queried or
+   * did not respond.
    */
   readonly silentMs: number | null
   /** The member's `zone` option, if reported to the leader. */

@@ -1,17 +1,21 @@
 /**
- * Validators for JSON received from peers. Only declared fields are copied, which bounds depth and
- * size and ignores fields added by newer versions.
+ * Validators for JSON received from peers. They copy only the declared fields. This limits the
+ * depth and size of the result, and drops fields added by newer releases.
  */
 
 /**
- * Returns the validated value, or throws a TypeError that includes the path but never the value.
+ * Returns the validated value, or throws a TypeError. The error message names the field but does
+ * not include its value.
  */
 export type Shape<Value> = (value: unknown, path: string) => Value
 
 /** Maximum length of IDs, names and addresses. Transports encode the length in one byte. */
 const MAX_NAME_BYTES = 255
 
-/** UTF-8 cannot encode lone surrogates, so distinct IDs could collide in the log. */
+/**
+ * Strings with lone surrogates are rejected. UTF-8 cannot encode them, so two different IDs could
+ * become identical when written to the log.
+ */
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 export const text: Shape<string> = satisfying(

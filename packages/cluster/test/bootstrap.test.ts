@@ -1,6 +1,6 @@
 /**
- * Bootstrap races involving several disk losses or crashes during one request. The second member is
- * a stub.
+ * Tests race conditions during bootstrap. The second member is a stub, so that a test can simulate
+ * disk loss between any two requests.
  */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
@@ -26,15 +26,15 @@ function startFirstFounder(
   const reply = async (request: string) =>
     JSON.stringify({ state: 'empty', id: nextId(JSON.parse(request).type), founders })
   const port = network.attach({ ...peer, timeoutMs: 0, reply })
-  // Startup blocks on b's vote until the test aborts it.
+  // Startup never finishes, because the stub does not vote. Ignore the abort error at the end of
+  // the test.
   start({ ...options, network, address: 'a', founders }).catch(() => {})
   return async () =>
     JSON.parse(await port.request('a', JSON.stringify({ type: 'join', cluster: 'coracle', peer })))
 }
 
 test('bootstrap restarts if a member ID changes between rounds', async () => {
-  // Bootstrap takes two rounds of requests. Count only the second, because the first is repeated
-  // throughout the bootstrap delay.
+  // Counts the `found` requests, which member `a` sends as a final check before it bootstraps.
   let secondRounds = 0
   const ask = startFirstFounder((type) => {
     if (type === 'found' && ++secondRounds === 1) return 'second'

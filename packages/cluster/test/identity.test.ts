@@ -1,4 +1,7 @@
-/** Edge cases of address reuse. The operator simulation covers the common cases. */
+/**
+ * Tests edge cases in which an address is reused by another member or cluster. The simulator covers
+ * the common cases.
+ */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'

@@ -52,7 +52,7 @@ export class Machine {
   }
 }
 
-/** The default timeouts with a doubled tick length, to speed up the tests. */
+/** Uses the default timeouts with half as many ticks, which makes the tests faster. */
 const TIMING = { tickMs: 200, electionTicks: 5, requestTimeoutTicks: 35 }
 
 type Five = readonly [Machine, Machine, Machine, Machine, Machine]

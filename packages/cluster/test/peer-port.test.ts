@@ -6,7 +6,10 @@ import type { ClusterOptions } from '../src/index.ts'
 import { parseReply } from '../src/protocol/messages.ts'
 import { COMMAND, startInRealTime, waitsFor } from './support.ts'
 
-/** A request allocates under 1 MB. Trusting a forged `length` property would allocate 100 MB. */
+/**
+ * Memory limit per request. A normal request allocates under 1 MB. A parser that trusted the test
+ * input `{ length: 1e8 }` would allocate 100 MB.
+ */
 const MAX_ALLOCATED_BYTES = 5_000_000
 const JOIN = { type: 'join', cluster: 'coracle', peer: { id: 'b', address: '127.0.0.1:1' } }
 
@@ -20,7 +23,8 @@ async function send(address: string, headers: string, body: string): Promise<str
   const socket = connect(Number(address.split(':')[1]), '127.0.0.1')
   let received = ''
   socket.on('data', (chunk) => (received += chunk.toString()))
-  // Ignore resets: the member closes the connection without reading a rejected body.
+  // Ignore connection resets. They occur when the member rejects a request without reading its
+  // body.
   socket.on('error', () => {})
   socket.write(`POST /coracle/cluster/v1 HTTP/1.1\r\nhost: member\r\n${headers}\r\n\r\n${body}`)
   await new Promise((closed) => socket.on('close', closed))

@@ -4,7 +4,7 @@ import { raiseRevision } from '../src/data/raise.ts'
 
 const restore = (date: string, last = 1, bump?: number) =>
   raiseRevision(last, bump, { ...systemEnvironment(), timeOfDay: () => Date.parse(date) })
-/** The revision after a restore with release 0.4. */
+/** Returns the revision that release 0.4 assigns to a cluster restored on `date`. */
 const released = (date: string) => (Date.parse(date) - Date.parse('2025')) * 1_000
 
 test('repeated restores produce increasing revisions that stay below 10^14 until 2061', () => {

@@ -65,7 +65,10 @@ function startOwned(options: Options): Promise<RunningMember<number>> {
   return starting
 }
 
-/** Starts a member that is expected to block, and resolves when it logs a matching reason. */
+/**
+ * Starts a member whose startup is expected to block. Resolves when the member logs a `waiting`
+ * event that matches `reason`.
+ */
 export function waitsFor(
   reason: RegExp,
   options: ClusterOptions,

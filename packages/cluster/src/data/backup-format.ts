@@ -14,7 +14,7 @@ export interface BackupInfo {
   /** The `name` of the cluster. */
   readonly name: string
   readonly clusterId: ClusterId
-  /** Index of the last log entry included in the backup. `term` is that entry's term. */
+  /** Index of the last log entry included in the backup. */
   readonly index: LogIndex
   readonly term: Term
 }
@@ -107,7 +107,8 @@ export class BackupReader implements AsyncDisposable {
     this.#peeked = await this.#takeFrame()
     const found = findStateKind(this.#peeked)
     if (found === kind) return
-    // Verify the checksum first, so that corruption is not reported as a type mismatch.
+    // An unknown state machine type may just be corrupt data. Verify the checksum first, so that
+    // corruption is reported correctly.
     if (found === 'other') for await (const _ of this.readSnapshot());
     throw wrongKind(found)
   }

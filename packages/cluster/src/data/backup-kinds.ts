@@ -35,7 +35,7 @@ const FORMATS: readonly Signature<Format>[] = [
 
 const STATES: readonly Signature<StateKind>[] = [
   { name: 'keys', at: 0, magic: toHex('CKVS') },
-  // Matches the first key of a CBOR map.
+  // A replica snapshot is a CBOR map whose first key is `format`.
   { name: 'replica', at: 1, magic: `66${toHex('format')}` },
 ]
 

@@ -8,8 +8,8 @@ import { findPacking, HEAD_BYTES } from './backup-kinds.ts'
 export type BackupSource = Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
 /**
- * Maximum number of nested gzip layers. Backup jobs may compress a file twice, but a crafted file
- * could decompress to itself forever.
+ * Maximum number of nested gzip layers. More than one is allowed because backup jobs sometimes
+ * compress a file twice. The limit guards against a crafted file that decompresses to itself.
  */
 const MAX_LAYERS = 3
 

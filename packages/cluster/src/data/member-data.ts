@@ -25,9 +25,12 @@ type Machine<Result> = StateMachine<Result> | DurableStateMachine<Result>
  * `NodeStatus` does not expose.
  */
 export class MemberData {
-  /** True if the member has never voted and has no log entries. */
+  /** True if the storage has no term, log entries or snapshot. */
   readonly isEmpty: boolean
-  /** Storage wrapper for the node. Its `load` returns the already loaded state. */
+  /**
+   * The storage to pass to the node. Its `load` method returns cached state instead of reading the
+   * disk again.
+   */
   readonly storage: Storage
   /** Position of the last log entry. */
   last: Position
@@ -66,8 +69,9 @@ export class MemberData {
   }
 
   /**
-   * Returns the member ID, generating a random ID for empty storage. A member that loses its disk
-   * thus rejoins as a new member, not as a voter with missing votes and entries (thesis 3.8).
+   * Returns the stored member ID, or generates a random ID if the storage is empty. A member that
+   * loses its disk therefore rejoins under a new ID. Reusing the old ID would be unsafe, because
+   * the member has lost its vote and its log (thesis 3.8).
    */
   async identify(environment: Environment): Promise<NodeId> {
     if (this.#owner !== null) return this.#owner.node
@@ -78,15 +82,21 @@ export class MemberData {
     return owner.node
   }
 
-  /** Returns the cluster ID, which is final once the second log entry is committed. */
+  /**
+   * Returns the cluster ID, or undefined if the log entry that sets it (index 2) is not yet
+   * committed.
+   */
   findClusterId(commitIndex: LogIndex): ClusterId | undefined {
     return commitIndex < 2 ? undefined : (this.#owner?.cluster ?? undefined)
   }
 
   /**
-   * Loads a durable state machine's snapshot, which may hold the only copy of the membership.
-   * Returns a wrapper that gives the node the cached result. Rejects with `WRONG_STORAGE` if the
-   * storage was restored from a backup but the state machine is not empty.
+   * Loads the snapshot of a durable state machine before the node starts, because the snapshot may
+   * contain the only copy of the membership. Returns a wrapper around the state machine whose
+   * `loadSnapshot` returns the cached result.
+   *
+   * Rejects with `WRONG_STORAGE` if the state machine and the storage belong to different clusters,
+   * for example if the state machine was not cleared after a restore.
    */
   async loadSnapshot<Result>(
     machine: Machine<Result>,
@@ -130,9 +140,9 @@ export class MemberData {
   }
 
   /**
-   * The last log position before a forced recovery, or null if the current membership does not come
-   * from a recovery. A recovery is recognised by a term that starts with a membership entry,
-   * whereas an elected leader starts with a no-op entry (§8).
+   * The position of the last log entry before `recoverMember` ran, or null if the current
+   * membership was not written by `recoverMember`. A recovery can be detected because its term
+   * starts with a membership entry. A normal term starts with a no-op entry (§8).
    */
   get recoveredAt(): Position | null {
     const { termRuns, compacted } = this.#stored

@@ -23,8 +23,8 @@ import { checkBumps, raise } from './raise.ts'
 export interface DataOptions {
   readonly location?: string
   /**
-   * Custom storage. The operation loads it, so reopen it before starting a member. The caller must
-   * dispose it.
+   * Custom storage to use instead of `location`. The caller must dispose it after the operation,
+   * and open a new instance to start the member.
    */
   readonly storage?: Storage
   /** Provides the clock and the randomness for new IDs. Defaults to the system environment. */
@@ -33,14 +33,18 @@ export interface DataOptions {
 
 export interface RestoreOptions extends DataOptions {
   /**
-   * Amount to add to the backup's term; 0 leaves it unchanged. By default the term is derived from
-   * the wall clock, so it exceeds every term used since the backup, including by earlier restores.
+   * Amount to add to the Raft term in the backup. Pass 0 to keep the term. By default, the new term
+   * is derived from the wall clock, so that it is higher than any term used since the backup was
+   * taken.
    */
   readonly bumpTerm?: number
 }
 
 export interface RecoverOptions extends DataOptions {
-  /** The surviving member's durable state machine, if any. Reopen it before starting the member. */
+  /**
+   * The surviving member's durable state machine, if it has one. After the recovery, open a new
+   * instance to start the member.
+   */
   readonly stateMachine?: DurableStateMachine
 }
 
@@ -154,8 +158,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const loaded =
       stateMachine && (await data.loadSnapshot(stateMachine, new AbortController().signal))
     const { membership, membershipIndex } = data.atStart
-    // Do not recover twice. That would overwrite the original log position, which is needed to
-    // detect peers with newer logs.
+    // The member is already recovered. A second recovery would change `recoveredAt`, which the
+    // startup checks need in order to detect peers with newer logs.
     if (data.recoveredAt !== null && membershipIndex === data.last.index)
       return {
         membership,
@@ -190,8 +194,8 @@ function notEmpty(): RaftError {
 }
 
 /**
- * The snapshot records no address for the member. At startup, it is therefore treated like a
- * standalone member that is forming a cluster, and waits for its configured peers.
+ * Builds snapshot metadata for a single member without an address. The missing address marks the
+ * member as forming a new cluster, so at startup it waits for its configured peers.
  */
 function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
   const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])

@@ -1,8 +1,9 @@
 /**
- * Terms and revisions are fencing tokens, so a restore must not reuse values issued after the
- * backup. The highest issued value is unknown, because the same backup may have been restored and
- * used before. New values are therefore derived from the wall clock, scaled to advance faster than
- * any cluster.
+ * Chooses the first term and revision after a restore.
+ *
+ * Applications use terms and revisions as fencing tokens, so a restored cluster must not reuse a
+ * value. The backup does not show which values were issued after it was taken. New values are
+ * therefore derived from the wall clock, at a rate higher than any cluster's write rate.
  */
 import type { Environment } from '@coracle/raft-core'
 import { checkInteger } from '@coracle/raft-core/checks'
@@ -10,22 +11,23 @@ import { checkInteger } from '@coracle/raft-core/checks'
 /** 2025-01-01T00:00:00Z. */
 const EPOCH_MS = 1_735_689_600_000
 /**
- * Clock-derived terms and revisions grow by one million per second, and stay below 2^53 until 2310.
+ * Values derived from the clock grow by 1,000 per millisecond. At this rate they stay below 2^53
+ * until the year 2310.
  */
 const COUNTS_PER_MS = 1_000
 /** Fallback increment if the clock is unavailable or behind. */
 const STEP = 1_000_000_000
 /**
- * From this date (1 July 2027), clock-derived revisions grow more slowly, because Lua clients lose
- * precision at 10^14. Until then the rate matches earlier releases, which gives users time to
- * upgrade.
+ * The date (1 July 2027) on which revisions switch to `SLOW_COUNTS_PER_MS`. The slower rate keeps
+ * revisions below 10^14, where Lua clients lose precision. The switch is delayed so that users have
+ * time to upgrade from releases that only use the faster rate.
  */
 const SLOWDOWN_MS = 1_814_400_000_000
 /** At 20,000 per second, clock-derived revisions stay below 10^14 until 2061. */
 const SLOW_COUNTS_PER_MS = 20
 /**
- * A revision that exceeds the clock-derived value by this much must have been computed at the old,
- * faster rate. Repeated `STEP` increments would not add up to this.
+ * Threshold for detecting a restore by an older release. If a revision is this far ahead of the
+ * value for the current time, it is assumed to come from the older release's faster rate.
  */
 const MAX_LEAD = 100 * STEP
 
@@ -40,9 +42,11 @@ export function raise(last: number, bump: number | undefined, environment: Envir
 }
 
 /**
- * Like {@link raise}, but for a revision. Earlier releases keep using the faster rate after
- * `SLOWDOWN_MS`. If such a release restored this cluster, the faster rate is used again so that no
- * revision is reused.
+ * Returns the first revision of a restored cluster, as {@link raise} does for the term.
+ *
+ * Older releases do not switch to the slower rate at `SLOWDOWN_MS`. If an older release has
+ * restored this cluster since that date, this function also uses the faster rate, to avoid reusing
+ * revisions.
  *
  * @internal
  */
@@ -69,7 +73,7 @@ function raiseTo(byClock: number, last: number, bump: number | undefined): numbe
 }
 
 /**
- * Throws unless every bump is undefined or a non-negative integer.
+ * Validates options such as `bumpTerm`. Each value must be undefined or a non-negative integer.
  *
  * @internal
  */

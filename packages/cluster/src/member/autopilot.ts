@@ -16,7 +16,10 @@ import { FailureDetector } from './failure-detector.ts'
 import type { OutgoingRequest } from './contacts.ts'
 import { type MemberContext, succeeds } from './context.ts'
 
-/** Tracks each member's advertised state and, on the leader, makes automatic membership changes. */
+/**
+ * Promotes, demotes and removes members automatically while this node is the leader. Also records
+ * the state that each member reports.
+ */
 export class Autopilot {
   readonly failureDetector: FailureDetector
   readonly #node: RaftNode
@@ -48,20 +51,21 @@ export class Autopilot {
     const { self, settings, links } = this.#context
     const { id, address, process, phase } = sender
     if (id === self.id && process !== this.#context.presence.process) return
-    // Use the peer's reported address only in its `starting` phase. Before that phase, the peer
-    // could be running on a copied data directory. After it, the membership has the correct
-    // address.
+    // A starting peer may have a new address that is not in the membership yet, so temporarily use
+    // the address that it reports. This is unsafe in earlier phases, when the peer has not yet
+    // verified that its data directory is not a copy.
     if (phase === 'starting') links.detour(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
     const { peers } = this.#node.status().membership
     if (!peers.some((peer) => peer.id === id && peer.address === address)) return
     const known = this.#statements.get(id)
     const isSameProcess = known?.sender?.process === process
-    // `closing` is a terminal phase, so any other phase from the same process is stale.
+    // Skip the update if the phase is unchanged or already `closing`. A process never leaves
+    // `closing`, so a message with a different phase is stale.
     if (isSameProcess && [phase, 'closing'].includes(known.sender.phase)) return
     this.#statements.set(id, { sender, sinceMs: settings.environment.now() })
   }
 
-  /** Marks the members at this address as probed, even if they reported no state. */
+  /** Records that the members at this address have been probed, even if the probe failed. */
   noteAsked(address: string): void {
     const sinceMs = this.#context.settings.environment.now()
     for (const peer of this.#node.status().membership.peers)
@@ -76,8 +80,8 @@ export class Autopilot {
   }
 
   /**
-   * Clears cached state after an election. It may be stale, because members report changes only to
-   * the leader.
+   * Clears the cached member states when this node becomes leader. The cache may be stale, because
+   * members send state changes only to the leader.
    */
   beginTerm(): void {
     this.failureDetector.beginTerm()
@@ -107,7 +111,7 @@ export class Autopilot {
     this.#context.settings.log({ level: 'info', type: 'membership-changed', message, fields })
   }
 
-  /** Returns the replication report, or undefined if this node is not the leader. */
+  /** Returns each member's replication progress, or undefined if this node is not the leader. */
   report(to?: NodeId): Report | undefined {
     const status = this.#node.status()
     if (status.role !== 'leader') return undefined
@@ -128,8 +132,8 @@ export class Autopilot {
   }
 
   /**
-   * Probes learners before promotion in case they are shutting down. Returns true if all of them
-   * reply.
+   * Probes the learners that are about to be promoted, to find out whether any is shutting down.
+   * Returns true if all of them reply.
    */
   async #consult(ids: readonly NodeId[]): Promise<boolean> {
     const { contacts } = this.#context
@@ -140,7 +144,8 @@ export class Autopilot {
       const reply = await contacts.send(address, this.probe)
       this.#consulted.delete(id)
       this.note(reply.from)
-      // Check the ID, because the address may have been reused. Release 0.2 does not send its ID.
+      // Check the ID, because a different member may now have this address. Members running release
+      // 0.2 do not send an ID.
       return reply.state === 'member' && (reply.from?.id ?? id) === id
     }
     return (await Promise.all(learners.map(ask))).every(Boolean)
@@ -172,8 +177,8 @@ export class Autopilot {
 }
 
 /**
- * True while the membership is uncommitted or joint, or a demoted leader is still transferring
- * leadership.
+ * Whether a membership change is in progress. A change is complete once it is committed, joint
+ * consensus has ended, and a demoted leader has stepped down.
  */
 export function isChanging(status: NodeStatus): boolean {
   const { id, role, membership, membershipIndex, commitIndex } = status

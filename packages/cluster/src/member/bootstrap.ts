@@ -32,18 +32,22 @@ import { WaitingLog } from './waiting-log.ts'
 /**
  * Bootstraps or joins a cluster for a member with empty storage, before its node starts.
  *
- * Bootstrap must tolerate stale replies. Suppose A bootstraps, replies to B and loses its disk.
- * While that reply is in flight, B and C still appear empty. If A bootstrapped again and B then
- * accepted the old reply, their logs would start with different entries. Bootstrap therefore needs
- * two rounds with identical IDs, proving that all initial members were empty at the same time. The
- * second round also makes each member discard replies to its earlier requests.
+ * A delayed reply could otherwise cause this race:
+ * 1. A bootstraps, sends the initial membership to B, and then loses its disk.
+ * 2. B has not received the reply yet, so all members look empty and A bootstraps again.
+ * 3. B accepts the delayed reply. A and B now have different first log entries.
+ *
+ * To prevent it, bootstrap uses two rounds of requests. Both must return the same member IDs, which
+ * proves that all initial members were empty at the same time. A member that receives a
+ * second-round request also discards the replies to its own in-flight requests.
  */
 export class Bootstrap {
   readonly #context: MemberContext
   readonly #foundsFromMs: number
   /**
-   * Peers that contacted this member, and when each entry expires. This member does not bootstrap
-   * while any of them may belong to its cluster.
+   * Maps the address of each peer that contacted this member to an expiry time. Such a peer may
+   * belong to the cluster that this member should join, so bootstrap is blocked until the peer is
+   * checked or the entry expires.
    */
   readonly #callers = new Map<string, number>()
   readonly #strangers = new Set<string>()
@@ -55,7 +59,10 @@ export class Bootstrap {
    */
   readonly #survivors = new Set<string>()
   #isAdmitted = false
-  /** If true, in-flight replies are stale and must be discarded. */
+  /**
+   * Set when another member is about to bootstrap. Replies to in-flight requests may then be stale,
+   * and are discarded.
+   */
   #isFenced = false
 
   constructor(context: MemberContext) {
@@ -121,8 +128,8 @@ export class Bootstrap {
   }
 
   /**
-   * Sends join requests to known cluster members and `question` to other contacts. Omits replies
-   * from unrelated clusters.
+   * Sends a request to every known address. If the address belongs to a known cluster member, a
+   * probe is replaced by a join request. Replies from unrelated clusters are filtered out.
    */
   async #ask(question: OutgoingRequest): Promise<Replies> {
     const { self, contacts } = this.#context
@@ -156,7 +163,7 @@ export class Bootstrap {
       (this.#callers.has(address) && isDeployedWith(options, reply)) ||
       (this.#cluster !== undefined && isSameCluster(this.#cluster, reply))
     const intended = new Map([...replies].filter(isIntended))
-    // Configured contacts take precedence over discovered peers.
+    // Prefer the cluster of the peers in `founders` and `join` to that of any other peer.
     const chosen = membersAmong(new Map([...intended].filter(([at]) => named.includes(at))))
     const cluster = chooseCluster(chosen.length > 0 ? chosen : membersAmong(intended))
     for (const [address, reply] of replies) {
@@ -175,7 +182,10 @@ export class Bootstrap {
     return intended
   }
 
-  /** Lists addresses where this member's cluster may still exist. */
+  /**
+   * Lists the addresses of peers that may belong to an existing cluster. Bootstrap is blocked until
+   * the list is empty.
+   */
   #listAwaited(): readonly string[] {
     const nowMs = this.#context.settings.environment.now()
     for (const [address, untilMs] of this.#callers) {
@@ -196,8 +206,9 @@ export class Bootstrap {
   }
 
   /**
-   * Whether the address registered for this member's ID has been probed. Another process could be
-   * running there with the same ID, because even a data directory with no log can be copied.
+   * Whether the check for a duplicate member ID is complete. If the membership lists this member at
+   * a different address, that address must be probed first. A process may be running there from a
+   * copy of the same data directory.
    */
   #hasAskedAt(listed: string | undefined, replies: Replies): boolean {
     return listed === undefined || listed === this.#context.self.address || replies.has(listed)

@@ -2,13 +2,14 @@ import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
 import type { MemberContext } from './context.ts'
 
 /**
- * How long a conflict is remembered. Longer than a process manager's restart backoff, which can
- * reach five minutes.
+ * How long a conflict is reported after the peer's last request. The peer may be in a crash loop,
+ * so this must exceed a process manager's restart backoff (up to five minutes).
  */
 const REMEMBERED_MS = 600_000
 
 /**
- * A recovery or restore raises the term by at least this much, far more than normal elections do.
+ * A term this high indicates that the cluster was recovered or restored. Elections alone do not
+ * reach it in practice.
  */
 const RAISED_TERM = 1_000_000
 
@@ -19,9 +20,9 @@ interface Conflict {
 }
 
 /**
- * Tracks peers that are configured to join this member but have a different cluster ID. Those peers
- * cannot start. They may still hold the real data, if this cluster was bootstrapped while they were
- * down.
+ * Tracks peers that list this member in `founders` or `join` but have a different cluster ID. Such
+ * a peer cannot start. The operator is warned, because this cluster may have been bootstrapped by
+ * accident while the peer with the real data was down.
  */
 export class ClusterIdConflicts {
   readonly #context: MemberContext
@@ -36,8 +37,8 @@ export class ClusterIdConflicts {
   }
 
   /**
-   * True if this cluster was bootstrapped empty and a conflicting member has recovered or restored
-   * data.
+   * Whether a conflicting peer probably has the data that the operator wants to keep. This is
+   * assumed if the peer was recovered or restored, and this cluster was not.
    */
   get isOutweighed(): boolean {
     return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)
@@ -54,8 +55,8 @@ export class ClusterIdConflicts {
     const { settings, data } = this.#context
     const known = this.#current.get(address)
     if (known === undefined && this.#byAddress.size >= MAX_CALLERS) return
-    // A restored member with a shorter log does not take precedence, because it may hold an old
-    // backup of this cluster.
+    // Prefer a restored peer's data only if its log is longer than the local log. Otherwise the
+    // peer may just have an old backup of this cluster.
     const isBetter =
       origin === 'recovered' || (origin === 'restored' && lastIndex > data.last.index)
     const isOutweighing = isBetter && data.last.term < RAISED_TERM

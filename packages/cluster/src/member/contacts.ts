@@ -38,14 +38,18 @@ export class Contacts {
   }
 
   async resolve(): Promise<void> {
-    // Keep an unresolvable name, so that the request to it reports the DNS error.
+    // If the DNS lookup fails, use the name as the address. The request then fails with the DNS
+    // error, which gets logged.
     const resolve = async (name: string): Promise<readonly string[]> =>
       (await this.#port.resolve?.(name).catch(() => null)) ?? [name]
     const found = await this.#lifetime.wait(() => Promise.all(this.#settings.join.map(resolve)))
     this.#resolved = found.flat()
   }
 
-  /** Resolves when all requests have settled, or as soon as `isEnough` returns true. */
+  /**
+   * Sends a request to each address in parallel. Resolves with the replies when all requests have
+   * settled, or as soon as `isEnough` returns true.
+   */
   broadcast(
     addresses: readonly string[],
     ask: (address: string) => OutgoingRequest,
@@ -85,8 +89,9 @@ export class Contacts {
   }
 
   /**
-   * Whether the address may differ from the peer's advertised address. That is allowed for joining,
-   * but not between initial members, because `founders` determines the initial voters.
+   * Whether the peer may be reached through an alias, such as a DNS name, instead of its advertised
+   * address. A joining member may use aliases. Initial members may not use them for each other,
+   * because the addresses in `founders` become the initial membership.
    */
   #mayBeAlias(address: string): boolean {
     const { founders, address: own } = this.#settings

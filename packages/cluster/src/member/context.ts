@@ -20,8 +20,8 @@ export interface MemberContext {
 }
 
 /**
- * Returns false if the request fails with a `RaftError`. Fatal errors are reported through
- * `stopped`.
+ * Returns true if the request succeeds, and false if it fails with a `RaftError`. The error is safe
+ * to discard, because the node's `stopped` promise also reports fatal errors.
  */
 export async function succeeds(request: Promise<unknown>): Promise<boolean> {
   try {

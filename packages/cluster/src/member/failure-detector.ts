@@ -6,7 +6,7 @@ import type { MemberContext } from './context.ts'
 /** Maximum interval between a leader's probes of each member, in election timeouts. */
 export const IDLE_TIMEOUTS = 30
 
-/** The highest log index replicated to a member, and how long that index has not advanced. */
+/** A member's last observed replication progress, and the time since it last changed. */
 interface Mark {
   readonly matchIndex: LogIndex
   readonly sentBytes: number
@@ -14,9 +14,9 @@ interface Mark {
 }
 
 /**
- * Tracks failures that `NodeStatus` does not show: stalled replication, and downtime from before
- * the current term. Every member caches the leader's downtime list so that it survives a leader
- * change.
+ * Tracks two things that `NodeStatus` does not report: whether replication to a member has stalled,
+ * and how long a member was down before the current term. The leader sends the downtimes to the
+ * other members, so that the next leader can continue counting.
  */
 export class FailureDetector {
   /** When the set of unresponsive members last changed. */
@@ -38,8 +38,8 @@ export class FailureDetector {
   }
 
   /**
-   * Adds the time since the previous leader's last report to each member's downtime. The added time
-   * is capped, so that a long period without a leader does not count.
+   * Takes over the downtimes reported by the previous leader, and adds the time since that report.
+   * The added time is capped, so that a cluster-wide outage does not count as member downtime.
    */
   beginTerm(): void {
     const { environment, electionMs } = this.#context.settings
@@ -51,8 +51,8 @@ export class FailureDetector {
   }
 
   /**
-   * Measures stalls in polling rounds, not elapsed time, so that a leader pause does not count
-   * against followers.
+   * Updates each follower's stall time and downtime. The stall time grows by a fixed `roundMs` per
+   * call, so that followers do not appear stalled after the leader process was paused.
    */
   observe(status: NodeStatus, roundMs: number): void {
     if (status.role !== 'leader') return
@@ -100,8 +100,8 @@ export class FailureDetector {
   }
 
   /**
-   * Returns the member's last recorded replication position if it is lagging and has not advanced
-   * since.
+   * Returns the member's previous progress sample if replication has stalled. Returns undefined if
+   * the member is up to date or has made progress.
    */
   #findUnpassedMark(id: NodeId, { peers, lastIndex }: NodeStatus): Mark | undefined {
     const mark = this.#marks.get(id)

@@ -6,9 +6,9 @@ type Destination = NodeJS.WritableStream & { destroy?(error: Error): void }
 const dropped = new FinalizationRegistry<AbortController>((ended) => ended.abort())
 
 /**
- * A `Readable` that does no work until it is first read, for use with web frameworks. The signal
- * passed to `open` aborts when the consumer goes away. The generator must then throw rather than
- * return.
+ * A `Readable` that does no work until it is first read, for use with web frameworks. When the
+ * stream is destroyed or garbage-collected, the signal passed to `open` aborts. The generator must
+ * then throw, so that truncated output does not look complete.
  */
 export class LazyStream extends Readable {
   readonly #ended = new AbortController()
@@ -22,14 +22,17 @@ export class LazyStream extends Readable {
   }
 
   /**
-   * Iterates over the generator directly if possible. `Readable` would read ahead, and its
-   * scheduling is not controlled by the simulated clock in tests.
+   * Bypasses the `Readable` buffer unless it is already in use. This avoids read-ahead, whose
+   * timing the simulated clock in tests cannot control.
    */
   override async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void> {
     yield* this.#hasReadAhead ? this.iterator() : this.#chunks
   }
 
-  /** The built-in `pipe` ignores client disconnects and leaves source errors unhandled. */
+  /**
+   * Like `Readable.pipe`, but destroys this stream when the destination closes, and forwards
+   * unhandled errors to the destination.
+   */
   override pipe<To extends NodeJS.WritableStream>(to: To, options?: { end?: boolean }): To {
     const unwatch = finished(to, { readable: false }, () => this.destroy())
     this.once('end', unwatch).on('error', (error) => {

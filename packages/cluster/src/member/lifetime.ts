@@ -2,7 +2,10 @@ import { type Environment, RaftError } from '@coracle/raft-core'
 
 /** Owns a member's resources and background tasks. */
 export class Lifetime {
-  /** Resolves after all resources are disposed, with the error that stopped the member or null. */
+  /**
+   * Resolves after all resources are disposed. The value is the error that stopped the member, or
+   * null after a normal shutdown.
+   */
   readonly stopped: Promise<Error | null>
   readonly #environment: Environment
   readonly #ended = new AbortController()
@@ -21,13 +24,16 @@ export class Lifetime {
     return this.#ended.signal
   }
 
-  /** Resources are disposed in reverse order. */
+  /**
+   * Registers a resource to dispose at shutdown. Resources are disposed in reverse order of
+   * registration.
+   */
   own<Resource extends AsyncDisposable>(resource: Resource): Resource {
     this.#resources.unshift(resource)
     return resource
   }
 
-  /** Registers a resource and returns a handle that disposes it early. */
+  /** Like `own`, but returns a handle for disposing the resource before shutdown. */
   lend(resource: AsyncDisposable): AsyncDisposable {
     this.own(resource)
     return {
@@ -73,8 +79,8 @@ export class Lifetime {
   }
 
   /**
-   * Rejects pending and future waits. Does not dispose resources, because startup may still be
-   * acquiring them.
+   * Makes all pending and future `wait` calls reject. Resources are not disposed yet, because
+   * startup may still be opening more of them.
    */
   interrupt(reason: unknown): void {
     this.#ended.abort(reason)

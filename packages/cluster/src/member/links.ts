@@ -1,8 +1,10 @@
 import type { Environment, Membership, NodeId, Peer, Transport } from '@coracle/raft-core'
 
 /**
- * Transport wrapper that records each peer's last contact time, overrides the addresses of moved
- * peers, and avoids unnecessary connections between learners.
+ * Wraps the transport to:
+ * - record when each peer last sent a message;
+ * - reach peers whose address has changed;
+ * - avoid unnecessary connections between learners.
  */
 export class Links {
   /** The wrapped transport to pass to the node. */
@@ -34,7 +36,8 @@ export class Links {
         this.#connect()
       },
       send: (message) => {
-        // Connect on demand: the peer may have been promoted while this learner was offline.
+        // Learners do not normally connect to each other. Connect now, because the recipient may
+        // have become a voter while this node was offline.
         if (this.#spared.delete(message.to)) this.#connect()
         inner.send(message)
       },
@@ -57,8 +60,9 @@ export class Links {
   }
 
   /**
-   * Temporarily overrides a peer's address. Only a leader can update the membership, and without
-   * overrides no leader could be elected after all addresses change.
+   * Temporarily uses a different address for a peer than the membership lists. This lets members
+   * elect a leader after all their addresses have changed. The leader then records the new
+   * addresses in the membership.
    */
   detour({ id, address }: Peer, forMs: number): void {
     const listed = this.#peers.find((peer) => peer.id === id)?.address

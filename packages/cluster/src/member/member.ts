@@ -15,8 +15,9 @@ export interface Member<Result = unknown> extends AsyncDisposable {
 
   /**
    * Permanently removes a member, for example after a machine failure. Can be called on any member.
-   * Rejects with a `RaftError`: `MEMBERSHIP_CHANGE_REFUSED` for an unknown ID or the last member,
-   * or `OUTCOME_UNKNOWN` on timeout, which is safe to retry.
+   *
+   * Rejects with `MEMBERSHIP_CHANGE_REFUSED` if the ID is unknown or belongs to the only remaining
+   * member. Rejects with `OUTCOME_UNKNOWN` on timeout; the call can then be retried safely.
    */
   remove(id: NodeId, options?: Waiting): Promise<void>
 
@@ -43,8 +44,8 @@ export interface Operations {
   health(): Health
 
   /**
-   * Returns cluster health including the leader's replication report. Falls back to the local view
-   * if the leader is unresponsive for an election timeout.
+   * Queries the leader and returns cluster health, including each member's replication lag. Falls
+   * back to `health()` if the leader is unresponsive for an election timeout.
    */
   fetchHealth(options?: Waiting): Promise<Health>
 

@@ -8,7 +8,8 @@ import type { Lifetime } from './lifetime.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * Cancels disk space waits on shutdown, because disposing the node blocks on its pending writes.
+ * Sets up the handler that makes writes wait while the disk is full. Shutdown cancels those waits,
+ * because the node cannot close while a write is pending.
  */
 export function openSpace(
   options: Pick<MemberOptions<unknown>, 'space'>,
@@ -34,8 +35,8 @@ export async function openData(
   const { address, environment, lockTimeoutMs } = settings
   const deadline = environment.now() + lockTimeoutMs
   const waiting = new WaitingLog({ id: location, address }, settings)
-  // Resolve once, because the working directory may change between retries. The storage rejects
-  // invalid paths.
+  // Make the path absolute now, because the working directory may change between retries. An
+  // invalid value is passed on unchanged for `fileStorage` to reject.
   const path = typeof location === 'string' && location !== '' ? resolve(location) : location
   const onError = ({ message }: Error): void =>
     settings.log({ level: 'warn', type: 'disk-fault', message })

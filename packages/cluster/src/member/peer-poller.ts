@@ -12,25 +12,29 @@ import { IDLE_TIMEOUTS } from './failure-detector.ts'
 import type { MemberContext } from './context.ts'
 import type { Autopilot } from './autopilot.ts'
 
-/** Polling intervals, in election timeouts. */
+/** The shortest polling interval, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
 /**
- * Polling interval for peers that may be overloaded, in election timeouts. It is longer because
- * each request needs a handshake, but must stay below the bootstrap delay.
+ * Polling interval for peers that may be overloaded, in election timeouts. These peers are polled
+ * less often, because every request costs them a handshake. The interval must be shorter than the
+ * time that a new member waits before bootstrapping.
  */
 const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
 
 /**
- * Maximum concurrent requests per address. A request to a down host hangs until it times out, so a
- * second request is needed to notice quickly when a new host takes the address.
+ * Maximum concurrent requests per address. A request to a host that is down hangs until it times
+ * out. Allowing a second request lets the poller detect a replacement host sooner.
  */
 const MAX_PENDING = 2
 
 /**
- * Polls all members and contacts while this member is the leader or has no leader. Polling detects
- * removal, cloned data directories and address changes. It also prevents initial members that lost
- * their disks from bootstrapping a second cluster.
+ * Polls the other members and the configured peers while this member is the leader or has no
+ * leader. The replies reveal whether this member was removed, a data directory was copied, or an
+ * address changed.
+ *
+ * The requests also notify peers that the cluster exists. Initial members that lost their disks
+ * would otherwise bootstrap a second cluster.
  */
 export class PeerPoller {
   /** The latest reply from each polled address. */
@@ -55,13 +59,16 @@ export class PeerPoller {
     }
   }
 
-  /** Configured contacts that belong to a different cluster. */
+  /** The addresses in `founders` and `join` that belong to a different cluster. */
   get strangers(): readonly string[] {
     const { contacts } = this.#context
     return contacts.named.filter((address) => this.#isStranger(this.replies.get(address)))
   }
 
-  /** Returns the leader's ID if it is this member or was in contact within an election timeout. */
+  /**
+   * Returns the leader's ID, or null if the leader is unknown or has sent no message for an
+   * election timeout.
+   */
   findLeader({ id, leader }: NodeStatus): string | null {
     const { links, settings } = this.#context
     const { electionMs, node } = settings
@@ -71,8 +78,8 @@ export class PeerPoller {
   }
 
   /**
-   * Sends all due requests without waiting for replies, since a request may block until it times
-   * out.
+   * Polls every peer whose polling interval has elapsed. Does not wait for the replies, so an
+   * unreachable peer causes no delay.
    */
   pollDuePeers(): void {
     const { self, settings, contacts, lifetime, presence } = this.#context
@@ -100,8 +107,8 @@ export class PeerPoller {
       this.#resolvedAtMs = nowMs
       lifetime.spawn(contacts.resolve())
     }
-    // Announce the new address only after probing the old one. If a process with the same ID were
-    // running there, the probe would have stopped this member.
+    // Before announcing a new address, probe the old address to verify that no other process is
+    // running there with this member's ID.
     const mayMove = isMoving && this.replies.has(listed)
     for (const address of addresses) {
       const timeouts = isMoving ? URGENT_TIMEOUTS : this.#chooseInterval(address, status)
@@ -124,14 +131,14 @@ export class PeerPoller {
     )
     const reply = this.replies.get(address)
     if (!hasData(reply) && reply?.state !== 'self') {
-      // An initial member that lost its disk waits only briefly before bootstrapping a new cluster.
-      // Poll often enough to reach it first.
+      // This peer may be an initial member that lost its disk. Poll it frequently, so that it
+      // discovers this cluster before it bootstraps a new one.
       const mayFound =
         contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
       return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
     }
-    // The peer may be restored from a backup, and must then be reached during its short startup
-    // delay.
+    // An operator may be restoring this peer from a backup. A restored member waits only briefly
+    // for an existing cluster to contact it, so keep polling.
     if (isSilent || this.#isStranger(reply)) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#autopilot.findPhase(id))
@@ -152,8 +159,8 @@ export class PeerPoller {
     this.replies.set(address, reply)
     const latest = new Map([[address, reply]])
     throwIfRemoved(self, latest)
-    // Ignore a duplicate of this member that is still in the `checking` phase. It will detect the
-    // conflict and stop by itself.
+    // Check for a duplicate member ID only if the peer's node is running. A duplicate that is still
+    // in its startup checks detects the conflict itself and stops.
     if (reply.state === 'member')
       throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
     this.#autopilot.note(reply.from)
@@ -172,8 +179,8 @@ export class PeerPoller {
   }
 
   /**
-   * Whether the reply comes from another cluster. This includes a copy of a member that became
-   * leader on its own, because its history has diverged although the cluster ID matches.
+   * Whether the reply comes from another cluster. A leader that has this member's ID also counts as
+   * another cluster: it runs from a copied data directory, and its log has diverged.
    */
   #isStranger(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false

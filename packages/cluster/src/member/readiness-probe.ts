@@ -6,20 +6,26 @@ const COMMITS_STALLED =
   'writes are not being committed: a majority of voters cannot persist entries'
 const READS_STALLED = 'this member answers no reads: it is too far behind, or its leader is cut off'
 
-/** An index that lags behind the last log index, and when it last advanced. */
+/**
+ * The durable or commit index while it is behind the end of the log, and the time at which it
+ * reached that value.
+ */
 interface Stall {
   readonly index: LogIndex
   readonly sinceMs: number
 }
 
 /**
- * Checks that reads and writes make progress. Heartbeats are insufficient, because they involve no
- * disk I/O.
+ * Checks that reads and writes make progress. Heartbeats cannot show this, because they continue
+ * even if a disk hangs.
  */
 export class ReadinessProbe {
   readonly #node: RaftNode
   readonly #context: MemberContext
-  /** Start time of the pending or failing probe read. Null after a successful read. */
+  /**
+   * The time since which health-check reads have been pending or failing. Null after a successful
+   * read.
+   */
   #readingSinceMs: number | null = null
   #durable: Stall | null = null
   #committed: Stall | null = null
@@ -31,7 +37,7 @@ export class ReadinessProbe {
     context.lifetime.spawn(this.#watchWrites())
   }
 
-  /** Returns the reason why requests would fail despite a known leader, or null. */
+  /** Returns a warning if disk writes, commits or reads have stalled, otherwise null. */
   findTrouble(status: NodeStatus): string | null {
     if (this.#isStalled(this.#durable, status.durableIndex)) return DISK_STALLED
     if (this.#isStalled(this.#committed, status.commitIndex)) return COMMITS_STALLED
@@ -39,8 +45,8 @@ export class ReadinessProbe {
   }
 
   /**
-   * A linearizable read exercises everything except the disks: the leader, its quorum and the apply
-   * loop.
+   * Performs a linearizable read periodically. Success shows that the leader is reachable and has a
+   * quorum, and that this node is applying entries.
    */
   async #tryReads(): Promise<never> {
     const { settings, lifetime } = this.#context

@@ -17,11 +17,14 @@ import type { MemberContext } from './context.ts'
 import { URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** Validates a restarting member's data against its contacts and peers before the node starts. */
+/**
+ * Queries the peers of a restarting member to verify that it can safely start with its existing
+ * data.
+ */
 export class RejoinCheck {
   readonly #context: MemberContext
   readonly #sinceMs: number
-  /** Addresses of peers that have data and contacted this member, but are not in its membership. */
+  /** Addresses of non-members that contacted this member and have data of their own. */
   readonly #callers = new Set<string>()
 
   constructor(context: MemberContext) {
@@ -55,8 +58,8 @@ export class RejoinCheck {
       else if ([...this.#callers].every((address) => asked.includes(address))) break
       await lifetime.sleep(waiting.backoffMs)
     }
-    // Change the phase in the same tick as the check, so that a conflicting member that probes
-    // later sees it and does not start.
+    // Set the phase synchronously after the last check. A conflicting member that probes this
+    // member from now on sees it as running, so the two cannot both start.
     presence.phase = 'starting'
     return replies
   }
@@ -67,8 +70,9 @@ export class RejoinCheck {
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // Resend periodically instead of waiting for a timeout. Otherwise a peer that comes back with
-    // an empty disk could bootstrap a new cluster before it is contacted.
+    // A recovered or restored member keeps probing its peers while earlier requests are pending.
+    // Otherwise a peer that starts with an empty disk could bootstrap a new cluster before the
+    // pending request times out.
     const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
       if (claim.origin === undefined) return
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))

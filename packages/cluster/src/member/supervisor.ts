@@ -34,7 +34,7 @@ export class Supervisor {
   readonly conflicts: ClusterIdConflicts
   readonly #node: RaftNode
   readonly #context: MemberContext
-  /** What startup is waiting for, apart from a leader election. Null after startup. */
+  /** The reason why startup has not finished, for log messages. Null after startup. */
   #awaited: string | null = 'its log to catch up with the leader'
 
   constructor(node: RaftNode, context: MemberContext, checked: Replies) {
@@ -64,8 +64,8 @@ export class Supervisor {
   }
 
   /**
-   * Announces shutdown to the leader, so that it replaces this member as a voter and does not
-   * promote it.
+   * Notifies the leader that this member is shutting down. The leader then tries to replace the
+   * member if it is a voter, and does not promote it if it is a learner.
    */
   async resign(): Promise<void> {
     const { settings, presence } = this.#context
@@ -74,8 +74,8 @@ export class Supervisor {
   }
 
   /**
-   * Fetches the leader's report. Returns undefined if the leader is unknown, unresponsive or
-   * running release 0.2.
+   * Fetches each member's replication progress from the leader. Returns undefined if the leader is
+   * unknown, unresponsive or running release 0.2.
    */
   async askLeader(): Promise<Report | undefined> {
     const reply = await this.#sendToLeader()
@@ -133,15 +133,16 @@ export class Supervisor {
     if (isChanging(status)) return 'the end of a membership change'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    // Report to the leader even if this member is already a voter. The leader may still have it
-    // marked as `closing` from before the restart, and would demote it.
+    // Always send the current phase to the leader. The leader may still have this member's
+    // `closing` phase from before the restart, and would then demote the member.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
     if (!hasData(reply)) return 'a reply of the leader'
     if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
     if (reply.from !== undefined)
       return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
-    // A leader running release 0.2 sends no replication report and promotes one learner at a time.
+    // The leader runs release 0.2, which does not report whether it will promote this member.
+    // Predict that from the membership.
     const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
     return isBesideVoter || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
       ? 'its promotion'
@@ -161,7 +162,8 @@ export class Supervisor {
       peer: self,
     }
     const reply = leader === self ? this.reply(own) : contacts.send(leader.address, PROBE)
-    // Including handshakes, a request to a distant leader can take longer than an election timeout.
+    // Keep waiting as long as the leader is unchanged. On a high-latency link, the handshake and
+    // request together can take longer than an election timeout.
     for (;;) {
       const received = await lifetime.within(settings.electionMs, reply)
       if (received !== undefined || leader === self) return received

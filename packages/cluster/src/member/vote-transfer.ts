@@ -7,21 +7,21 @@ import type { MemberContext } from './context.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * How long a closing voter waits for its replacement to make progress, in election timeouts. Long
- * enough for an election.
+ * A voter that is shutting down stops waiting for a replacement after this many election timeouts
+ * without progress. The value leaves time for a leader election.
  */
 const PATIENT_TIMEOUTS = 4
 /**
- * Maximum total wait, in election timeouts. The replacement voter may keep making progress without
- * ever catching up.
+ * Upper limit on the wait for a replacement voter, in election timeouts. The limit is needed
+ * because a slow learner can make progress without ever catching up.
  */
 const MAX_TIMEOUTS = 60
 
 const LEADER = 'a leader to respond'
 
 /**
- * Waits for a learner to replace this closing member as a voter, if possible. Logs a warning on
- * timeout.
+ * During shutdown, waits for a learner to replace this member as a voter, if a learner is
+ * available. Logs a warning on timeout.
  */
 export async function handVoteOver(
   node: RaftNode,
@@ -43,8 +43,8 @@ export async function handVoteOver(
     }
     if (awaited === SUCCESSOR) waiting.report(awaited)
     await lifetime.sleep(settings.node.tickMs)
-    // Count at most one election timeout per iteration. Other shutdown work may have blocked the
-    // event loop, which should not use up the timeout.
+    // Count at most one election timeout per iteration, so that the wait does not expire just
+    // because other shutdown work blocked the event loop.
     const timeouts = Math.min(1, (environment.now() - roundAtMs) / electionMs)
     const previous = membershipIndex
     membershipIndex = node.status().membershipIndex

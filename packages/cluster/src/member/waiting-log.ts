@@ -7,8 +7,8 @@ const NORMAL_TIMEOUTS = 4
 const REPEAT_MS = 30_000
 
 /**
- * Logs why a member is waiting: when the reason changes, when the wait becomes slow, and
- * periodically after that.
+ * Logs why a member is waiting. A message is logged when the reason changes, when the wait is long
+ * enough to become a warning, and otherwise every 30 seconds.
  */
 export class WaitingLog {
   readonly #self: Peer

@@ -1,4 +1,7 @@
-/** Peer requests over HTTP/1, sharing the transport's port and TLS. */
+/**
+ * Sends and serves cluster management requests over HTTP/1. They use the same port and TLS settings
+ * as the Raft transport.
+ */
 import { once } from 'node:events'
 import {
   type ClientRequest,
@@ -13,9 +16,12 @@ import type { Endpoint } from './network.ts'
 
 const PATH = '/coracle/cluster/v1'
 
-/** Large enough for a few names even if JSON escapes every byte. */
+/**
+ * Request size limit. It leaves space for the IDs and addresses in a request even if JSON escapes
+ * every byte.
+ */
 const MAX_REQUEST_BYTES = 16 << 10
-/** Large enough for a membership with up to 1024 removed members. */
+/** Reply size limit. It leaves space for a membership that lists 1024 removed members. */
 const MAX_REPLY_BYTES = 1 << 20
 
 /**
@@ -78,7 +84,7 @@ export class HttpClient {
         ? plainRequest(options)
         : secureRequest({ ...options, rejectUnauthorized: true, ...tls, ...tls.whenCalling })
     request.on('timeout', () => request.destroy(new Error('timed out')))
-    // Errors after the response headers surface when the body is read.
+    // Prevent an unhandled `error` event. The awaited calls below report the error.
     request.on('error', () => {})
     this.#open.add(request)
     try {

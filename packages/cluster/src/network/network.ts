@@ -1,8 +1,8 @@
 import type { NodeId, Transport } from '@coracle/raft-core'
 
 /**
- * Connects members. In addition to the Raft transport, which routes by ID, a network routes
- * requests by address, because a new member has no peer IDs yet.
+ * The network that connects members. It provides the Raft transport, which identifies peers by ID.
+ * It also sends requests by address, because a new member does not have its peers' IDs yet.
  */
 export interface Network {
   attach(endpoint: Endpoint): Port

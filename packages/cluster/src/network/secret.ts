@@ -29,7 +29,10 @@ const ED25519 = '1.3.101.112'
 /** PKCS #8 header that precedes a 32-byte Ed25519 private key (RFC 8410, section 7). */
 const PKCS8_PREFIX = '302e020100300506032b657004220420'
 
-/** Authenticates with the first secret, and accepts peers with any of them. */
+/**
+ * Derives TLS options from the secrets. The member authenticates with the first secret, and accepts
+ * peers that use any secret in the list.
+ */
 export function tlsFromSecrets(secrets: readonly Secret[]): TlsMaterial {
   const identities = secrets.map(deriveIdentity)
   if (identities.length === 0) throw new RangeError('secret must not be an empty list')
@@ -37,10 +40,11 @@ export function tlsFromSecrets(secrets: readonly Secret[]): TlsMaterial {
     ...identities[0],
     ca: identities.map(({ cert }) => cert),
     minVersion: 'TLSv1.3',
-    // The certificate has no host name. Skipping the check is safe, because `ca` trusts only
-    // secret-derived certificates.
+    // Skip host name verification, because the certificate has no host name. This is safe because
+    // only certificates derived from the secrets are trusted.
     checkServerIdentity: () => undefined,
-    // gRPC defaults to the host for SNI, which does not allow IP addresses (RFC 6066).
+    // Use a placeholder server name. gRPC would otherwise send the peer's IP address, which SNI
+    // does not allow (RFC 6066).
     servername: 'coracle.invalid',
   }
 }
@@ -69,7 +73,10 @@ function deriveIdentity(secret: Secret): { readonly key: string; readonly cert: 
   }
 }
 
-/** Peers compare certificates byte for byte, so nothing here may ever change. */
+/**
+ * Builds the unsigned certificate. The output must be identical in every release, because peers
+ * compare certificates byte for byte.
+ */
 function unsigned(publicKey: Uint8Array): x509.TBSCertificate {
   // OpenSSL looks up trusted certificates by subject, so each secret needs a unique subject.
   const utf8String = createHash('sha256').update(publicKey).digest('hex')

@@ -1,4 +1,4 @@
-/** Mutual TLS from PEM files that are renewed while the member runs. */
+/** Loads mutual TLS certificates from PEM files, and reloads them when the files change. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
@@ -18,7 +18,9 @@ export interface TlsFiles {
 
 export interface TlsSource {
   readonly initial: TlsMaterial | undefined
-  /** Calls `apply` with renewed certificates, until the result is disposed. */
+  /**
+   * Calls `apply` whenever the certificates change. Dispose the returned object to stop watching.
+   */
   readonly watch?: (apply: (tls: TlsMaterial) => void) => Disposable
 }
 
@@ -34,7 +36,8 @@ export async function openTlsFiles(
   checkObject('tlsFiles', files)
   const pathOf = (name: keyof TlsFiles): string => {
     checkString(`tlsFiles.${name}`, files[name])
-    // Reject PEM content early, because a file-not-found error would leak the private key.
+    // Detect PEM content passed in place of a path. The file-not-found error would otherwise
+    // include the private key.
     if (files[name].includes('-----BEGIN'))
       throw new TypeError(`tlsFiles.${name} must be the path of a PEM file, not its content`)
     if (base[name] !== undefined) throw new TypeError(`tls.${name} conflicts with tlsFiles`)
@@ -78,7 +81,10 @@ async function read(paths: TlsFiles, base: TlsMaterial): Promise<TlsMaterial> {
   return { ...base, cert, key, ca: await load('ca', parseCertificates) }
 }
 
-/** Node ignores a truncated CA certificate, and trusts the public CAs if `ca` is empty. */
+/**
+ * Parses the certificates, and throws if there are none or any is invalid. Node.js does not check
+ * this: it ignores a truncated CA certificate, and trusts the public CAs if `ca` is empty.
+ */
 function parseCertificates(pem: string): X509Certificate[] {
   const starts = [...pem.matchAll(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/g)]
   if (starts.length === 0) throw new Error('the file contains no certificate')

@@ -30,8 +30,10 @@ export function awaitedByMember(
 }
 
 /**
- * Describes both ways to resolve a cluster conflict, since only the operator can decide which data
- * to keep. The discarded cluster must be stopped completely, or wiped members would rejoin it.
+ * Returns instructions for the operator when this member and its peers belong to different
+ * clusters. Only the operator can decide which data to keep, so both options are described. All
+ * members of the discarded cluster must stop before any is wiped, or the wiped members would rejoin
+ * it.
  */
 export function describeChoice(self: Peer, others: Replies): string {
   const members = [...others.values()]

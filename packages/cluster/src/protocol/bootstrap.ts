@@ -11,18 +11,22 @@ export type Admission = { readonly membership: Membership } | { readonly contact
 /** Log index of the initial membership. */
 const FOUNDING_INDEX = 1
 
-/** A running member probes an unresponsive initial member within this many election timeouts. */
+/**
+ * Time within which a running cluster contacts a restarted initial member, in election timeouts.
+ */
 const CALLED_TIMEOUTS = 2
 /**
- * A cluster elects a leader and probes every unresponsive member within this many election
+ * Time within which a cluster elects a leader and contacts every restarted member, in election
  * timeouts.
  */
 export const ANNOUNCED_TIMEOUTS = 4
 
 /**
- * Returns how long to wait before bootstrapping. If all initial members lost their disks, the delay
- * gives surviving members time to contact them. It is longer if the initial members are a minority
- * of the voters, because the survivors may not have their addresses configured.
+ * Returns how long to wait before bootstrapping. The initial members may be empty because they lost
+ * their disks, and the delay gives the rest of their cluster time to contact them.
+ *
+ * The delay is longer if the initial members are a minority of the voters, because the other voters
+ * may not list them in `founders` or `join`.
  */
 export function foundingDelayMs(settings: Settings): number {
   const { address, founders, voters = DEFAULT_VOTERS, electionMs } = settings
@@ -31,9 +35,9 @@ export function foundingDelayMs(settings: Settings): number {
 }
 
 /**
- * Returns the initial membership if `self` may bootstrap, otherwise null. Only the first initial
- * member bootstraps, and only if all of them report empty storage. An unreachable member could hold
- * the last copy of the data.
+ * Returns the initial membership if this member may bootstrap the cluster, otherwise null. Only the
+ * first member in `founders` may bootstrap. Every other initial member must have reported empty
+ * storage, because an unreachable member could have the last copy of the data.
  */
 export function foundingMembership(
   self: Peer,
@@ -46,8 +50,8 @@ export function foundingMembership(
   for (const address of founders.slice(1)) {
     const reply = replies.get(address)
     if (reply?.state !== 'empty' || !isSameList(reply.founders, founders)) return null
-    // Two addresses may lead to the same member. Release 0.2 replies on both, so check for
-    // duplicate IDs.
+    // Check for duplicate IDs. Two addresses may refer to the same member, and a member running
+    // release 0.2 does not reject requests sent to an alias.
     if (peers.some(({ id }) => id === reply.id)) return null
     peers.push({ id: reply.id, address })
   }
@@ -67,8 +71,8 @@ export function chooseCluster(members: readonly MemberReply[]): MemberReply | un
 export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   for (const { membership, membershipIndex, isCommitted } of membersAmong(replies)) {
     if (!membership.peers.some((peer) => peer.id === id)) continue
-    // Write the initial entry locally, so that this member can be elected if the bootstrapping
-    // member fails.
+    // The cluster still has its initial membership. Write that entry to the local log, so that this
+    // member can become leader if the member that bootstrapped the cluster fails.
     if (membershipIndex === FOUNDING_INDEX) return { membership }
     // A learner waits until the membership entry is committed, because the entry could still be
     // truncated. A voter starts immediately, because it may be needed to commit the entry.

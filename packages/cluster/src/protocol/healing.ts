@@ -35,17 +35,20 @@ export type Changes = readonly MembershipChange[]
 interface Move {
   readonly holder: MemberStatus
   readonly spare: MemberStatus
-  /** How much the swap would reduce the number of voters that share a zone. */
+  /**
+   * Positive if the swap would spread the voters more evenly across zones, and negative if less
+   * evenly.
+   */
   readonly spread: number
 }
 
 /**
- * If a learner is waiting to finish startup, an unresponsive voter is replaced after this many
- * election timeouts.
+ * How long a voter may be unresponsive before it is replaced during a rolling update, in election
+ * timeouts. Applies while a caught-up learner is waiting to finish startup.
  */
 const ROLLOUT_TIMEOUTS = 2
 
-/** Repair rules, in priority order. */
+/** Rules for automatic membership changes. The first rule that returns a change is used. */
 const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
   replaceLostDisk,
   replaceAbsentVoter,
@@ -61,8 +64,8 @@ const REPAIRS: readonly ((roster: Roster, policy: Policy) => Changes)[] = [
 ]
 
 /**
- * Returns the next automatic membership change. An unresponsive voter is never dropped without a
- * replacement, because network partitions would then reduce the replication factor.
+ * Returns the next automatic membership change. An unresponsive voter is demoted only if a learner
+ * can replace it. Otherwise every network partition would reduce the number of voters.
  */
 export function nextRepair(roster: Roster, policy: Policy): Changes {
   for (const repair of REPAIRS) {
@@ -78,7 +81,8 @@ export function requestedChange({ type, peer }: Request, roster: Roster): Change
   if (known === undefined)
     return type === 'join' && roster.length < MAX_MEMBERS ? [{ type: 'add-learner', peer }] : []
   if (type === 'remove') return removal(known, roster)
-  // Safe because a member probes its old address before announcing a new one.
+  // The new address can be trusted, because the member has already checked that no process with its
+  // ID runs at the old address.
   return type === 'announce' && known.address !== peer.address ? [{ type: 'move', peer }] : []
 }
 
@@ -91,7 +95,10 @@ function replaceLostDisk(roster: Roster, { electionMs }: Policy): Changes {
   return []
 }
 
-/** Demotes a failed voter instead of removing it, so that it can rejoin with its data. */
+/**
+ * Replaces a failed voter with a learner. The voter is demoted rather than removed, so that it can
+ * rejoin with its data.
+ */
 function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
   const spares = listSpares(roster)
   const rolloutMs = spares.some(({ phase }) => phase === 'starting')
@@ -108,9 +115,11 @@ function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Replaces a voter that is shutting down. A non-preferred learner replaces a preferred voter only
- * if the rest of the cluster keeps running. After a full shutdown, the operator might restart only
- * the preferred members.
+ * Replaces a voter that is shutting down with a learner.
+ *
+ * If the voter has the `preferred` option and the learner does not, first waits to see whether the
+ * entire cluster is shutting down. After a full shutdown the operator may restart only the
+ * preferred members, so they must remain voters.
  */
 function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
   for (const voter of listVoters(roster).filter(isClosing)) {
@@ -123,8 +132,9 @@ function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Preserves the quorum during a scale-down, in which stopped voters still count towards the cluster
- * size. Demotes them if one more shutdown would lose the quorum and no learner can be promoted.
+ * Preserves the quorum during a scale-down. Stopped voters still count towards the quorum size, so
+ * stopping three of five voters would make the cluster unavailable. If no learner can replace them,
+ * this rule demotes the first two before the third stops.
  */
 function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
@@ -140,8 +150,9 @@ function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Grows from one voter directly to three, because a two-voter cluster loses its quorum if either
- * voter fails.
+ * Promotes learners until the cluster has the desired number of voters. A single-voter cluster
+ * normally grows directly to three, because a two-voter cluster loses its quorum if either voter
+ * fails.
  */
 function grow(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
@@ -158,8 +169,8 @@ function shrink(roster: Roster): Changes {
 }
 
 /**
- * Demotes one of two voters to a learner. The cluster then tolerates the loss of that learner, or a
- * graceful restart of either member.
+ * Reduces a two-voter cluster to one voter and one learner. Two voters tolerate no failure. With
+ * one voter, the learner can fail, and either member can restart gracefully.
  */
 function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
   const [surplus, other, ...more] = sortByExpendability(listVoters(roster))
@@ -169,14 +180,14 @@ function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
   return isQuiet ? [demote(surplus)] : []
 }
 
-/** Minimises the number of voters lost in a zone outage. */
+/** Spreads the voters across zones, so that a zone outage affects as few voters as possible. */
 function spreadOverZones(roster: Roster, policy: Policy): Changes {
   return moveVote(roster, policy, ({ spread }) => spread > 0)
 }
 
 /**
- * Promotes preferred members in place of other voters, because a scale-down stops the other members
- * first.
+ * Swaps a learner that has the `preferred` option with a voter that does not. Preferred members
+ * make better voters, because a scale-down stops them last.
  */
 function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
   return moveVote(
@@ -188,11 +199,13 @@ function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Promotes the learner with the highest leader priority so that it can be elected. Zone placement
- * and `preferred` take precedence, because they protect the quorum.
+ * Promotes a learner whose `leaderPriority` is higher than that of every voter, so that it can
+ * become leader. The swap is skipped if it would leave fewer preferred voters or a less even spread
+ * across zones, because both protect the quorum.
  */
 function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
-  // Older releases do not report their priority, so assume the highest.
+  // A voter running an older release does not report its priority. Assume that it outranks every
+  // learner.
   const highest = Math.max(
     ...listVoters(roster).map(({ sender }) => sender?.leaderPriority ?? Infinity),
   )
@@ -204,7 +217,7 @@ function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
   )
 }
 
-/** Swaps a healthy voter with a learner if that improves placement. */
+/** Returns the first swap of a healthy voter and a learner that `isBetter` accepts. */
 function moveVote(roster: Roster, policy: Policy, isBetter: (move: Move) => boolean): Changes {
   if (roster.some(isUnheard)) return []
   const voters = listVoters(roster)
@@ -230,8 +243,8 @@ function removeAbsentLearner(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Removes a voter only if a majority of the remaining voters is responsive and can commit the
- * change.
+ * Returns the changes that remove a member. A voter is removed only if a majority of the remaining
+ * voters is responsive, because they must commit the change.
  */
 function removal(member: MemberStatus, roster: Roster): Changes {
   const { id } = member
@@ -244,8 +257,9 @@ function removal(member: MemberStatus, roster: Roster): Changes {
 }
 
 /**
- * Clamps the current voter count to the range configured on the running members, so that mixed
- * settings during a rollout have no effect.
+ * Returns the desired number of voters. Members may have different `voters` options during a
+ * rolling update. For example, if some specify 3 and others 5, any current count from 3 to 5 is
+ * kept.
  */
 function wantedVoters(roster: Roster): number {
   const { length } = listVoters(roster)
@@ -258,8 +272,9 @@ function wantedVoters(roster: Roster): number {
 }
 
 /**
- * Whether the cluster may stay at two voters: either that count is configured, or a member runs
- * release 0.2 and must be promoted to finish starting.
+ * Whether a cluster with exactly two voters is acceptable. It is if the options specify two voters.
+ * It is also accepted if a member runs release 0.2, which cannot finish startup until it is
+ * promoted.
  */
 function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
   return (
@@ -271,9 +286,9 @@ function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
 }
 
 /**
- * Whether only this member is shutting down, rather than the whole cluster. The other members get
- * one election timeout to report their own shutdown, because signals arrive at slightly different
- * times.
+ * Whether the member has been shutting down for long enough to rule out a shutdown of the entire
+ * cluster. Members receive their stop signals at slightly different times, so the others get one
+ * election timeout to report that they are stopping too.
  */
 function closesAlone({ phaseMs }: MemberStatus, { electionMs }: Policy): boolean {
   return phaseMs >= electionMs

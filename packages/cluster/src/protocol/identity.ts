@@ -11,7 +11,10 @@ export function isSameCluster(a: MemberReply, b: MemberReply): boolean {
   return mayBeSameCluster(a.membership, b.membership)
 }
 
-/** Member IDs are random and never reused, so a shared ID implies the same cluster. */
+/**
+ * Returns true if the memberships have a member ID in common, or if either is empty. Member IDs are
+ * random and never reused, so different clusters never share one.
+ */
 export function mayBeSameCluster(a: Membership, b: Membership): boolean {
   const ids = new Set(everyMember(a).map(({ id }) => id))
   const others = everyMember(b)
@@ -19,8 +22,9 @@ export function mayBeSameCluster(a: Membership, b: Membership): boolean {
 }
 
 /**
- * Whether `other` belongs to the same deployment, judging by the configured contacts. An unrelated
- * cluster may also probe this address if it previously had a member here.
+ * Whether `other` is part of the same deployment as this member, based on the addresses in
+ * `founders` and `join`. Receiving a request from `other` does not prove this, because an unrelated
+ * cluster may once have had a member at this address.
  */
 export function isDeployedWith(contacts: readonly string[], other: MemberReply): boolean {
   const { contacts: theirs = [], membership } = other
@@ -49,8 +53,9 @@ function everyMember({ peers, removed }: Membership): readonly Peer[] {
 }
 
 /**
- * Throws if another process has this member's ID, because duplicate IDs would allow double voting
- * (§5.2). The process at the ID's registered address is exempt.
+ * Throws if another process has this member's ID, because the two could vote twice in one term
+ * (§5.2). The process whose address is in the membership is treated as the original, and does not
+ * throw.
  */
 export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
   if (listedAddress === self.address) return
@@ -76,7 +81,8 @@ export function throwIfRemoved({ id }: Peer, replies: Replies): void {
 function repliesAs(id: NodeId, address: string, reply: Reply): boolean {
   if (reply.from !== undefined) return reply.from.id === id
   if (!hasData(reply)) return false
-  // Release 0.2 does not send its ID, so look it up by address in its membership.
+  // A member running release 0.2 does not send its ID. Find the ID by looking up its address in the
+  // membership that it sent.
   const listed = reply.membership.peers.filter((peer) => peer.address === address)
   return listed.length === 1 && listed[0]?.id === id
 }

@@ -1,4 +1,4 @@
-/** Roster predicates shared by the repair and rollout rules. */
+/** Helpers for filtering and testing member status, used by `healing.ts` and `rollout.ts`. */
 import type { Settings } from '../options.ts'
 import type { Roster, MemberStatus } from './roster.ts'
 
@@ -9,8 +9,8 @@ export function listVoters(roster: Roster): Roster {
 }
 
 /**
- * Lists learners eligible for promotion. A learner that shares a voter's address is excluded,
- * because it must replace that voter.
+ * Lists learners eligible for promotion. A learner with the same address as a voter is excluded,
+ * because it is reserved as that voter's replacement.
  */
 export function listCandidates(roster: Roster): Roster {
   return roster.filter(
@@ -42,8 +42,9 @@ export function isGone(member: MemberStatus, ms: number, roster: Roster, timing:
 }
 
 /**
- * Whether the voter has responded since the other member entered its current lifecycle phase.
- * `isResponsive` is not enough, because it stays true briefly after a voter exits.
+ * Whether `voter` has responded to the leader since the second member last changed phase, for
+ * example since it began shutting down. This is stricter than `isResponsive`, which stays true
+ * briefly after a voter exits.
  */
 export function hasOutlasted(
   voter: MemberStatus,

@@ -21,7 +21,10 @@ export type Phase = 'empty' | 'checking' | 'starting' | 'serving' | 'closing'
 
 /** Identity and state of a message's sender. Not sent by release 0.2. */
 export interface Sender extends Peer {
-  /** Random per-start ID that distinguishes a member from a clone of its data directory. */
+  /**
+   * A random ID generated at each start. It distinguishes two processes that have the same member
+   * ID because a data directory was copied.
+   */
   readonly process: string
   /** Undefined until the first leader commits the cluster ID. */
   readonly clusterId: ClusterId | undefined
@@ -29,32 +32,40 @@ export interface Sender extends Peer {
   /** The sender's `voters` option. */
   readonly voters: number | undefined
   readonly isPreferred: boolean
-  /** Not sent by release 0.4 or earlier. */
+  /** The sender's `leaderPriority` option. Not sent by release 0.4 or earlier. */
   readonly leaderPriority?: number | undefined
   readonly zone?: string | undefined
 }
 
 export interface Request {
   /**
-   * - `probe`: requests the receiver's state, and shows an empty receiver that a cluster exists.
-   * - `join`: requests that the leader add the empty peer as a learner.
-   * - `found`: confirms that all initial members are still empty before the peer bootstraps.
-   * - `announce`: requests that the leader update the peer's address.
-   * - `remove`: requests that the leader remove the peer.
+   * The request type.
+   *
+   * - `probe`: fetches the receiver's state. It also notifies a new member that a cluster exists.
+   * - `join`: requests that the leader add `peer` as a learner.
+   * - `found`: checks that the receiver still has no data, just before the sender bootstraps.
+   * - `announce`: requests that the leader update the address of `peer`.
+   * - `remove`: requests that the leader remove `peer`.
    */
   readonly type: 'probe' | 'join' | 'found' | 'announce' | 'remove'
   /** The cluster name. */
   readonly cluster: string
-  /** The target cluster. Other clusters reply but do not act on the request. */
+  /**
+   * ID of the target cluster. A member of a different cluster replies with its state, but does not
+   * execute the request.
+   */
   readonly clusterId?: ClusterId | undefined
   /**
-   * The address that the receiver must have. Omitted for host names from the `join` option, which
-   * may resolve to any member.
+   * The expected address of the receiver, which rejects the request on a mismatch. Omitted for
+   * addresses from the `join` option, which may resolve to any member.
    */
   readonly to?: string | undefined
   readonly from?: Sender | undefined
   readonly peer: Peer
-  /** Sent by the leader so that downtime tracking survives a leader change. */
+  /**
+   * How long each unresponsive member has been down. The leader sends this so that the next leader
+   * can continue counting.
+   */
   readonly absences?: readonly Absence[] | undefined
   /** A summary of the sender's data. Sent to its configured peers during the startup checks. */
   readonly claim?: Claim | undefined
@@ -66,7 +77,10 @@ export interface Absence {
   readonly ms: number
 }
 
-/** Summary of a member's data, used to assess a conflict with a newly bootstrapped cluster. */
+/**
+ * A summary of the sender's data. A receiver with a different cluster ID uses it to decide which of
+ * the two probably has the data to keep.
+ */
 export interface Claim {
   readonly lastIndex: LogIndex
   /** Set if an operator recovered or restored this data. */
@@ -75,12 +89,12 @@ export interface Claim {
 
 export type Reply =
   | EmptyReply
-  /** The member was admitted, but its membership is not yet durable. */
+  /** The member has joined a cluster, but has not yet written the membership to disk. */
   | { readonly state: 'starting'; readonly from?: Sender | undefined }
   | MemberReply
   /** The address resolves to the requesting process. */
   | { readonly state: 'self'; readonly from?: undefined }
-  /** Local placeholder for a failed request. */
+  /** The request failed. This value is created locally and never sent. */
   | { readonly state: 'unreachable'; readonly why: string; readonly from?: undefined }
 
 interface EmptyReply {
@@ -90,7 +104,7 @@ interface EmptyReply {
   readonly founders: readonly string[]
   /** True if the member has discovered a cluster and is waiting to join it. */
   readonly isJoining?: boolean | undefined
-  /** Addresses at which the member discovered a cluster. */
+  /** Addresses of peers that may belong to the cluster that this member is waiting to join. */
   readonly callers?: readonly string[] | undefined
 }
 
@@ -136,16 +150,21 @@ export interface Progress {
   readonly zone?: string | undefined
 }
 
-/** The replies to one request, by address. */
+/** The replies to a broadcast request, keyed by peer address. */
 export type Replies = ReadonlyMap<string, Reply>
 
-/** Maximum cluster size. Each member requires a connection. */
+/**
+ * Maximum number of members. The size is limited because the leader keeps a connection to each
+ * member.
+ */
 export const MAX_MEMBERS = 1_024
 
 /** Maximum number of tracked peers from outside the cluster. */
 export const MAX_CALLERS = 16
 
-/** Maximum downtime records per request. The longest downtimes are kept. */
+/**
+ * Maximum length of `Request.absences`. The members that have been down longest are included first.
+ */
 export const MAX_ABSENCES = 200
 
 const PEER = record<Peer>({ id: name, address: text })
@@ -227,9 +246,9 @@ const REPLIES = {
 const STATE = record({ state: oneOf('empty', 'starting', 'checking', 'member') })
 
 /**
- * Serialises a request. Release 0.2 rejects the `probe` type, so a probe is sent as an `announce`
- * with the process ID in place of a member ID. No member has that ID, so the request changes
- * nothing.
+ * Serialises a request. For compatibility with release 0.2, which has no `probe` type, a probe is
+ * encoded as an `announce` request for a member that does not exist. The sender's random `process`
+ * value serves as that member's ID.
  */
 export function formatRequest(request: Request & { readonly from: Sender }): string {
   if (request.type !== 'probe') return JSON.stringify(request)

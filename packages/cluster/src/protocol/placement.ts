@@ -8,7 +8,10 @@ export function listSpares(roster: Roster): Roster {
   return listCandidates(roster).filter(isReady)
 }
 
-/** Greedily selects learners from the zones with the fewest voters. Preferred members win ties. */
+/**
+ * Selects up to `count` learners to promote, each from the zone that has the fewest voters. Ties
+ * are broken by `preferred`, then by `leaderPriority`.
+ */
 export function chooseSpares(count: number, spares: Roster, voters: Roster): Roster {
   const cost = (spare: MemberStatus): number =>
     2 * countNeighbours(spare, voters) - Number(isPreferred(spare))
@@ -20,13 +23,14 @@ export function chooseSpares(count: number, spares: Roster, voters: Roster): Ros
 }
 
 /**
- * Sorts voters in demotion order: first unresponsive voters, then voters in over-represented zones,
- * then non-preferred voters. In a tie, the leader comes last.
+ * Sorts voters so that the best candidate for demotion comes first. The criteria, in order, are:
+ * unresponsive or shutting down, in the zone with the most voters, not `preferred`, lowest
+ * priority, and not the leader.
  */
 export function sortByExpendability(voters: Roster): Roster {
   const isStaying = (voter: MemberStatus): number => Number(voter.isResponsive && !isClosing(voter))
-  // Do not demote a member first just because its leader priority is 0. Such members often exist
-  // only to vote.
+  // Treat priority 0 like the default of 1. A member with priority 0 is often deployed as a
+  // tie-breaking voter, so it should not be demoted first.
   const priority = (voter: MemberStatus): number => Math.max(1, priorityOf(voter))
   return voters.toSorted(
     (a, b) =>

@@ -19,19 +19,22 @@ export interface RejoinState {
   readonly self: Peer
   /** The member's locally persisted state. */
   readonly own: MemberReply
-  /** Last log position before recovery, or null if the membership was not written by a recovery. */
+  /**
+   * Position of the last log entry before `recoverMember` ran. Null if `recoverMember` did not
+   * write the current membership.
+   */
   readonly recoveredAt: Position | null
   readonly founders: readonly string[]
   /** The other initial members and the resolved `join` addresses. */
   readonly contacts: readonly string[]
   readonly replies: Replies
-  /** How long the member has been listening, in election timeouts. */
+  /** Time since the member started accepting peer requests, in election timeouts. */
   readonly listenedTimeouts: number
 }
 
 /**
- * Maximum number of removed members to probe after a recovery. Any others are discovered when they
- * contact this member.
+ * Maximum number of removed members to probe after a forced recovery. Removed members beyond this
+ * limit are detected only if they contact this member.
  */
 const MAX_OUSTED = 32
 
@@ -90,8 +93,8 @@ export function listAsked({
 }
 
 export function toClaim({ self, own, recoveredAt }: RejoinState): Claim {
-  // Neither a restored nor a standalone member has a recorded address. Only the standalone member
-  // has its membership entry at index 1.
+  // A member without a recorded address was either restored or ran standalone. The membership index
+  // distinguishes the two: it is always 1 for a standalone member.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
   const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
   return { lastIndex: own.last?.index ?? 0, origin }
@@ -105,8 +108,8 @@ function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): re
 }
 
 /**
- * Checks that this member belongs to the same cluster as its configured peers. A majority of them
- * is enough, so one stale address is tolerated.
+ * Checks that this member belongs to the same cluster as the peers in `founders` and `join`. Only a
+ * majority has to match, so that one outdated address does not block startup.
  */
 function awaitedAmongStrangers({
   self,
@@ -128,8 +131,9 @@ function awaitedAmongStrangers({
 }
 
 /**
- * Prevents split brain within a deployment, for example after a partial restore. A running cluster
- * continues, but a stopped cluster cannot start while a member of another cluster is running.
+ * Blocks startup while another cluster is running in the same deployment, to prevent split brain.
+ * This can happen if a backup is restored while some old members are still running. The check is
+ * skipped if this member's own cluster is already running.
  */
 function awaitedBesideRivals(situation: RejoinState): string | null {
   const { self, own, replies } = situation
@@ -148,8 +152,8 @@ function awaitedBesideRivals(situation: RejoinState): string | null {
 }
 
 /**
- * A member that was restored or ran standalone is about to form a new cluster, so it waits for its
- * peers as it would during bootstrap.
+ * Blocks startup of a restored or previously standalone member until its configured peers are
+ * reachable. The member is about to form a new cluster, so it needs the same check as a bootstrap.
  */
 function awaitedAfterRunningAlone(situation: RejoinState): string | null {
   const { self, own, founders, contacts, replies } = situation
@@ -164,8 +168,8 @@ function awaitedAfterRunningAlone(situation: RejoinState): string | null {
 }
 
 /**
- * A member may change its address only if no process with the same ID is reachable at the old
- * address, either from this member or from its peers.
+ * If the member's address has changed, checks that the old process has stopped. Startup is blocked
+ * until the old address has been probed and no peer is receiving messages with this member's ID.
  */
 function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   const former = listFormerAddresses(self, own, replies)
@@ -184,8 +188,9 @@ function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
 }
 
 /**
- * A forced recovery removes all other members. If those members still have a quorum or a newer log,
- * this check blocks startup so that their writes are not lost.
+ * Guards against a mistaken call to `recoverMember`, which removes all other members. Startup is
+ * blocked if the removed members still have a quorum or a newer log, because their writes would be
+ * lost.
  */
 function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState): string | null {
   const ousted = listOusted(own, replies)
@@ -214,8 +219,8 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState):
 }
 
 /**
- * Gives the previous cluster time to contact this member, because it may still be running at
- * unknown addresses.
+ * Delays startup of a member that is about to form a new cluster. The old cluster may still be
+ * running at addresses unknown to this member, and the delay gives it time to make contact.
  */
 function awaitedByListener(situation: RejoinState): string | null {
   const { self, recoveredAt, contacts, replies, listenedTimeouts } = situation
@@ -227,7 +232,10 @@ function awaitedByListener(situation: RejoinState): string | null {
   return listenedTimeouts < ANNOUNCED_TIMEOUTS ? 'any member of an earlier cluster' : null
 }
 
-/** True for a recovered, restored or standalone member, which forms a quorum by itself. */
+/**
+ * Whether the member is about to form a new cluster as its only voter. This applies after a
+ * recovery, a restore or standalone operation.
+ */
 function isBeginning({ self, own, recoveredAt }: RejoinState): boolean {
   return recoveredAt !== null || findAddress(self.id, own) === NO_ADDRESS
 }
@@ -240,19 +248,19 @@ function isRunning(own: MemberReply, replies: Replies): boolean {
   )
 }
 
-/** Raft's up-to-date log comparison (§5.4.1). */
+/** Whether a log ending at `a` is more up to date than a log ending at `b` (§5.4.1). */
 function isAhead(a: Position, b: Position): boolean {
   return a.term === b.term ? a.index > b.index : a.term > b.term
 }
 
-/** Lists the member addresses reported by peers that have no data yet. */
+/** Lists the addresses of cluster members that joining peers have discovered. */
 function listReportedPeers(replies: Replies): readonly string[] {
   return [...replies.values()].flatMap((reply) =>
     reply.state === 'empty' ? (reply.callers ?? []) : [],
   )
 }
 
-/** Lists responding members that the local membership marks as removed. */
+/** Returns the replies from peers that were removed according to the local membership. */
 function listOusted(own: MemberReply, replies: Replies): readonly MemberReply[] {
   return repliesOfCluster(own, replies).filter(({ from }) =>
     own.membership.removed.some(({ id }) => id === from?.id),

@@ -1,6 +1,6 @@
 /**
- * Conditions that block a member's startup or shutdown. They pause a rolling restart while fault
- * tolerance is reduced.
+ * Decides when a member may finish starting or shutting down. Delaying these steps keeps a rolling
+ * restart from moving on to the next member while fault tolerance is reduced.
  */
 import type { NodeId } from '@coracle/raft-core'
 import { DEFAULT_VOTERS } from '../options.ts'
@@ -29,8 +29,8 @@ function awaitedByClose(member: MemberStatus, roster: Roster, policy: Policy): s
   if (!member.isVoter) return undefined
   if (listCandidates(roster).length > 0 || isNext('demote-voter', roster, policy)) return SUCCESSOR
   const voters = listVoters(roster)
-  // Liveness is uncertain just after an election, or when the leader has no quorum and may itself
-  // be partitioned.
+  // An unresponsive member may still be running. It may not have had time to respond to a new
+  // leader, or the leader itself may be partitioned from the majority.
   const mayRun = (each: MemberStatus): boolean =>
     !each.isResponsive && (each.silentMs < policy.electionMs || !hasMajority(voters))
   if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))

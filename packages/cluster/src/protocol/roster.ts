@@ -4,7 +4,7 @@ import type { Settings } from '../options.ts'
 import type { Phase, Progress, Sender } from './messages.ts'
 
 /**
- * The state that a member last reported. `sender` is null if the reply did not include it, as in
+ * The state that a member last reported. `sender` is null if the probe failed or the member runs
  * release 0.2.
  */
 export interface AdvertisedState {
@@ -13,7 +13,7 @@ export interface AdvertisedState {
   readonly sinceMs: number
 }
 
-/** Failure detector state that supplements `NodeStatus`. */
+/** A member's downtime and replication stall time, as measured by `FailureDetector`. */
 export interface History {
   /** Downtime before this leader's election. Reset to 0 when the member responds. */
   readonly earlierSilentMs: number
@@ -25,8 +25,8 @@ export interface MemberStatus extends Peer, Omit<Progress, 'isStalled'> {
   readonly isLeader: boolean
   readonly isVoter: boolean
   /**
-   * True if recent heartbeats were acknowledged. Stricter than `isResponsive`, which can be an
-   * election timeout out of date.
+   * True if the member has missed at most two heartbeats. This detects a failure sooner than
+   * `isResponsive`, which takes an election timeout.
    */
   readonly isPrompt: boolean
   /** True if the replication lag is small enough for promotion (thesis 4.2.1). */
@@ -36,7 +36,7 @@ export interface MemberStatus extends Peer, Omit<Progress, 'isStalled'> {
    * How long replication has been stalled, for example by a hung or full disk. 0 if not stalled.
    */
   readonly stalledMs: number
-  /** Undefined until the member has been probed. */
+  /** The state that the member reported. Undefined until the member has been probed. */
   readonly sender: Sender | null | undefined
   readonly phase: Phase | undefined
   readonly phaseMs: number
@@ -47,8 +47,8 @@ export type Roster = readonly MemberStatus[]
 
 const MAX_MISSED_HEARTBEATS = 2
 /**
- * A new leader waits this many election timeouts before counting downtime reported by the previous
- * leader, because the member may have just restarted.
+ * A new leader ignores a member's downtime from earlier terms for this many election timeouts. This
+ * gives a member that has just restarted time to respond.
  */
 const CONFIRMING_TIMEOUTS = 4
 
@@ -70,7 +70,8 @@ export function toRoster(
     const isConfirmed = ownSilentMs >= CONFIRMING_TIMEOUTS * electionMs
     const silentMs = Math.round(ownSilentMs + (isConfirmed ? history.earlierSilentMs : 0))
     const stalledMs = history.stalledMs >= stallMs ? history.stalledMs : 0
-    // `silentTicks` resets at an election, so also require an acknowledged entry.
+    // An election resets `silentTicks`, even for members that are down. `matchIndex > 0` proves
+    // that the member has responded to this leader.
     const isResponsive = matchIndex > 0 && silentMs < electionMs && stalledMs === 0
     return {
       id,

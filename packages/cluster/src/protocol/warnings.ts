@@ -1,4 +1,4 @@
-/** Derives operator warnings from the leader's report. */
+/** Builds health warnings about unresponsive voters, stalled members and zone placement. */
 import type { Membership } from '@coracle/raft-core'
 import type { Settings } from '../options.ts'
 import { describePeer } from './describe.ts'

@@ -27,7 +27,10 @@ export function countTolerance(
   return Math.min(...tolerances)
 }
 
-/** Assumes the worst case, in which the zone with the most voters fails first. */
+/**
+ * Counts how many zones can fail before the quorum is lost, assuming that the zones with the most
+ * voters fail first.
+ */
 function countLosses(voters: readonly Placed[], majority: number): number {
   const [lost] = voters.toSorted((a, b) => countNeighbours(b, voters) - countNeighbours(a, voters))
   const left = voters.filter(
