@@ -16,7 +16,7 @@ async function startThree(options: Partial<MemberOptions<number>> = {}) {
   return { leader, follower: members.find((member) => member !== leader)! }
 }
 
-test('log and lead callbacks run in the async context that registered them', async () => {
+test('the log and lead() callbacks run in the async context in which they were registered', async () => {
   const seen = new Set<unknown>()
   const { leader, follower } = await startThree({ log: () => seen.add(user.getStore()) })
   await user.run('ada', () => leader.lead(() => expect(user.getStore()).toBe('ada')))
@@ -24,7 +24,7 @@ test('log and lead callbacks run in the async context that registered them', asy
   expect([...seen]).toEqual(['service'])
 })
 
-test('a shared fetchHealth request does not inherit the async context of a caller', async () => {
+test("fetchHealth() does not leak the caller's async context into its network request", async () => {
   const seen = new Set<unknown>()
   const wrapNetwork = (network: Network): Network => ({
     attach(endpoint) {

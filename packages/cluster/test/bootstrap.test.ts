@@ -33,7 +33,7 @@ function startFirstFounder(
     JSON.parse(await port.request('a', JSON.stringify({ type: 'join', cluster: 'coracle', peer })))
 }
 
-test('bootstrap restarts if a member ID changes between rounds', async () => {
+test("bootstrap starts over if a peer's ID changes during bootstrap", async () => {
   // Counts the `found` requests, which member `a` sends as a final check before it bootstraps.
   let secondRounds = 0
   const ask = startFirstFounder((type) => {
@@ -44,7 +44,7 @@ test('bootstrap restarts if a member ID changes between rounds', async () => {
   expect(await ask()).toMatchObject({ membership: { voters: expect.arrayContaining(['third']) } })
 })
 
-test('the initial membership is advertised only after it is durable', async () => {
+test('a member sends the initial membership to peers only after writing it to disk', async () => {
   const states: string[] = []
   let isAsked = false
   const sync = async (): Promise<void> => {
@@ -66,13 +66,13 @@ const [a, b] = [
 const EMPTY: Reply = { state: 'empty', id: 'b', founders }
 const byAddress = (replies: Record<string, Reply>) => new Map(Object.entries(replies))
 
-test('does not bootstrap if the founders lists differ', () => {
+test('does not bootstrap if the initial members have different founders options', () => {
   expect(foundingMembership(a, founders, byAddress({ b: EMPTY }))).not.toBeNull()
   const other = { ...EMPTY, founders: ['b', 'c'] }
   expect(foundingMembership(a, founders, byAddress({ b: other }))).toBeNull()
 })
 
-test('does not bootstrap if another contact already belongs to a cluster', () => {
+test('does not bootstrap if a peer already belongs to a cluster', () => {
   const replies = byAddress({ b: EMPTY, c: { state: 'starting' } })
   expect(foundingMembership(a, founders, replies)).toBeNull()
 })

@@ -31,7 +31,7 @@ async function startFive() {
   return { a, b, c, d, e, network }
 }
 
-test('a cluster that was bootstrapped again detects a member that starts later with recovered data', async () => {
+test('a newly bootstrapped cluster becomes unready when a member with recovered data contacts it', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -48,7 +48,7 @@ test('a cluster that was bootstrapped again detects a member that starts later w
   expect(await count(a)).toBe(21)
 })
 
-test('an initial member that is given the recovered data can start after the other members', async () => {
+test('members with empty disks wait for the initial member that has the recovered data', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   await recoverMember({ storage: d.open() })
@@ -60,7 +60,7 @@ test('an initial member that is given the recovered data can start after the oth
   expect(await count(d)).toBe(21)
 })
 
-test('initial members that start later join the recovered member', async () => {
+test('initial members with empty disks join a recovered member instead of bootstrapping', async () => {
   const { a, b, c, d, e, network } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -71,7 +71,7 @@ test('initial members that start later join the recovered member', async () => {
   expect(await count(a)).toBe(21)
 })
 
-test('a restored cluster stays ready when contacted by a recovered member with older data', async () => {
+test('a cluster restored from a backup stays ready when a member of the old cluster contacts it', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (let calls = 0; calls < 20; calls += 1) await count(a)
@@ -88,7 +88,7 @@ test('a restored cluster stays ready when contacted by a recovered member with o
   expect(b.member.health().warnings).toEqual([])
 })
 
-test('a restored member reports peers that still run the original cluster', async () => {
+test('a restored member does not start until the original cluster has stopped', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (const founder of [a, b, c]) {
@@ -106,7 +106,7 @@ test('a restored member reports peers that still run the original cluster', asyn
   expect(await count(b)).toBe(21)
 })
 
-test('two members that were restored separately detect the conflict, even if neither is in founders', async () => {
+test('two members restored from the same backup both report a cluster conflict', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   await closeAll([a, b, c, d, e])
@@ -117,7 +117,7 @@ test('two members that were restored separately detect the conflict, even if nei
   expect([d, e].map(({ member }) => member.health().isReady)).toEqual([false, false])
 })
 
-test('a recovered member reports a peer with a longer log', async () => {
+test('a recovered member does not start while a peer with a longer log is running', async () => {
   const { a, b, c, d, e } = await startFive()
   await e.member.close()
   await count(a)

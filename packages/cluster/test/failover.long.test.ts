@@ -10,7 +10,7 @@ test.each([
   ['TCP', tcpTransport],
   ['gRPC', grpcTransport],
 ])(
-  'proposals survive a leader failure without waiting for an election timeout (%s)',
+  'pending proposals commit after a leader failure, before the election timeout (%s)',
   async (_, open) => {
     const founders = await freeAddresses(3)
     const transports = new Map<string, Transport>()

@@ -79,7 +79,7 @@ test('a learner replaces a failed voter, which can rejoin at a new address', asy
   expect(node.status().membership.peers).toContainEqual({ id: c.node.id, address: 'e' })
 })
 
-test('remove and leave are permanent, and are rejected for the last member', async () => {
+test('a removed member cannot rejoin, and the last member cannot leave', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders()
   await c.close()
   await eventually(() => b.remove(c.node.id))
@@ -123,7 +123,7 @@ test('a standalone member can be expanded into a cluster', async () => {
   await expect(start({ network, address: 'a' })).rejects.toThrow('requires founders or join')
 })
 
-test('a sole initial member rejoins its cluster after disk loss', async () => {
+test('the only initial member rejoins the existing cluster after losing its disk', async () => {
   const shared = { network: virtualNetwork(), founders: ['a'] }
   const [a, b, c] = await Promise.all(founders.map((address) => start({ ...shared, address })))
   await a!.close()

@@ -25,7 +25,7 @@ async function startWithout(code: string) {
 test.each([
   ['ENOSPC', 'the disk is full'],
   ['EMFILE', 'the process has run out of file descriptors'],
-])('a member logs the file system error %s and resumes when it clears', async (code, warning) => {
+])('a member logs an %s error and resumes once the file system recovers', async (code, warning) => {
   const { member, events, snapshot } = await startWithout(code)
   expect(member.health().warnings).toEqual([warning])
   expect(member.health().isReady).toBe(code === 'EMFILE')

@@ -37,7 +37,7 @@ const repair = (roster: MemberStatus[], more: Partial<Policy> = {}) =>
 const asking = (ids: string, ...voters: (number | undefined)[]) =>
   ids.split('').map((id, at) => member(id, {}, voters[at]))
 
-test('a learner that shares an address with a voter is promoted only as its replacement', () => {
+test('a learner with the same address as a voter is promoted only to replace that voter', () => {
   const beside = member('C', { address: 'b' })
   expect(repair(asking('abC'))).toEqual(['promote-learner C'])
   expect(repair([member('a'), member('b'), beside])).toEqual([])
@@ -47,7 +47,7 @@ test('a learner that shares an address with a voter is promoted only as its repl
   ])
 })
 
-test('the voter count changes only when it is outside the configured range', () => {
+test('the number of voters changes only if all members configure more, or all configure fewer', () => {
   expect(repair(asking('abcDE', 5, 5, 3, 5, 5))).toEqual([])
   expect(repair(asking('abcDE', 5, 5, 5))).toEqual(['promote-learner D', 'promote-learner E'])
   expect(repair(asking('abcde', 3, 3, 3, 3, 5))).toEqual([])
@@ -57,7 +57,7 @@ test('the voter count changes only when it is outside the configured range', () 
   expect(repair([...asking('abcd', 3, 3, 3, 3), member('e', { sender: undefined })])).toEqual([])
 })
 
-test('a preferred learner does not replace a healthy voter while another voter may be down', () => {
+test('a healthy voter is swapped with a preferred learner only if all voters are responding', () => {
   const preferred = { sender: { isPreferred: true } as Sender }
   const newcomer = member('D', { ...preferred, phase: 'starting', phaseMs: 150 })
   const roster = (silentMs: number) => [
@@ -70,7 +70,7 @@ test('a preferred learner does not replace a healthy voter while another voter m
   expect(repair(roster(0))).toEqual(['promote-learner D', 'demote-voter c'])
 })
 
-test('avoids a two-voter membership unless it is configured', () => {
+test('a cluster avoids having exactly two voters unless configured to', () => {
   const rested = { twoVotersMs: policy.replaceAfterMs }
   expect(repair(asking('aB'))).toEqual([])
   expect(repair(asking('aBC'))).toEqual(['promote-learner B', 'promote-learner C'])
@@ -80,7 +80,7 @@ test('avoids a two-voter membership unless it is configured', () => {
   expect(repair(asking('aB', 2, 2))).toEqual(['promote-learner B'])
 })
 
-test('a closing voter waits until a quorum of the other voters has responded', () => {
+test('a voter delays its shutdown until enough other voters respond to form a quorum', () => {
   const closing = member('a', { phase: 'closing', phaseMs: 200 })
   const awaited = (more: Partial<MemberStatus>) =>
     awaitedInRollout('a', [closing, ...asking('bc'), member('d', more), member('e', more)], policy)
@@ -88,21 +88,21 @@ test('a closing voter waits until a quorum of the other voters has responded', (
   expect(awaited({ silentMs: 150 })).toBe('a majority of the other voters to answer')
 })
 
-test('closing voters are not demoted while a learner is catching up', () => {
+test('voters that are shutting down are not demoted while a learner is catching up', () => {
   const closing = ['a', 'b', 'c'].map((id) => member(id, { phase: 'closing', phaseMs: 1_000 }))
   const voters = [...closing, ...asking('de')]
   expect(repair(voters)).toEqual(['demote-voter b', 'demote-voter c'])
   expect(repair([...voters, member('F', { isCaughtUp: false })])).toEqual([])
 })
 
-test('promotes a second member running release 0.2 so that it can finish starting', () => {
+test('a single-voter cluster promotes a learner that runs release 0.2', () => {
   expect(repair([member('a'), member('B', { sender: null })])).toEqual(['promote-learner B'])
 })
 
 const placed = (id: string, zone: string, leaderPriority = 1, isPreferred = false) =>
   member(id, { zone, phaseMs: 1_000, sender: { leaderPriority, isPreferred } as Sender })
 
-test('zone placement keeps and promotes the members with the highest priority', () => {
+test('rebalancing voters across zones favours members with a higher leaderPriority', () => {
   const voters = [placed('a', 'x'), placed('b', 'x', 5), placed('c', 'y')]
   expect(repair([...voters, placed('D', 'z'), placed('E', 'z', 2)])).toEqual([
     'promote-learner E',
@@ -110,7 +110,7 @@ test('zone placement keeps and promotes the members with the highest priority', 
   ])
 })
 
-test('the highest-priority learner replaces a non-preferred voter in its zone', () => {
+test('the learner with the highest leaderPriority replaces a voter in the same zone', () => {
   const others = [placed('a', 'x'), placed('b', 'y'), placed('D', 'z', 5)]
   expect(repair([...others, placed('c', 'z')])).toEqual(['promote-learner D', 'demote-voter c'])
   expect(repair([...others, placed('c', 'z', 5)])).toEqual([])

@@ -48,7 +48,7 @@ test('a member with a new address waits until it can reach a peer', () => {
   expect(awaited('x', { a: DOWN, b: replyOf('b', 1), c: DOWN })).toBeNull()
 })
 
-test('rejects a clone of a member running release 0.2', () => {
+test('detects a copied data directory when the original member runs release 0.2', () => {
   expect(() => awaited('x', { a: { ...replyOf('a', 1), from: undefined } })).toThrow('is a copy')
 })
 
@@ -65,7 +65,7 @@ test('ignores a join request with a different cluster ID', async () => {
   expect(await join(health().clusterId)).toEqual(['b'])
 })
 
-test('does not bootstrap after a discovered cluster member becomes unreachable', async () => {
+test('a member that has discovered a cluster does not bootstrap when that cluster becomes unreachable', async () => {
   const network = virtualNetwork()
   const peer = { id: 'c1', address: 'c' }
   let isSeen = false
@@ -83,7 +83,7 @@ test('does not bootstrap after a discovered cluster member becomes unreachable',
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
 
-test('a member logs the conflict and does not join if its configured peers belong to different clusters', async () => {
+test('a member does not join if its configured peers belong to different clusters', async () => {
   const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)

@@ -2,7 +2,7 @@ import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test, vi } from 'vitest'
 import { startListening } from '../src/member/listening.ts'
 
-test('a transport that starts before its node may reorder bulk messages', async () => {
+test('startListening() allows the transport to reorder messages', async () => {
   await using transport = memoryNetwork().transport('a')
   const start = vi.spyOn(transport, 'start')
   await startListening(transport)

@@ -68,7 +68,7 @@ function durableCounter(disk: { meta?: SnapshotMeta; count: number }): DurableSt
   }
 }
 
-test('every member reports a failed voter, and elections are logged with structured fields', async () => {
+test('fetchHealth() reports a failed voter on every running member', async () => {
   const events: LogEvent[] = []
   const { members } = await startThree({ log: (event) => events.push(event) })
   const [a, b, c] = members as [RunningMember, RunningMember, RunningMember]
@@ -92,7 +92,7 @@ test('every member reports a failed voter, and elections are logged with structu
   await eventually(() => expect(a.health()).toMatchObject({ isReady: false, leader: null }))
 })
 
-test('the lead callback runs on each new leader and aborts on leadership loss or close', async () => {
+test('the lead() callback is aborted on the old leader and started on the new leader', async () => {
   const { members, transports } = await startThree()
   const runs: { member: RunningMember<number>; term: number; signal: AbortSignal }[] = []
   const leading = members.map((member) =>
@@ -187,7 +187,7 @@ test('a backup stream fails if the member closes', async () => {
   await expect(chunks.next()).rejects.toMatchObject({ code: 'STOPPED' })
 })
 
-test('a restore derives its term from the clock unless the clock is behind or bumpTerm is set', async () => {
+test('a restore derives the new term from the clock by default', async () => {
   const backup = await buffer((await start({})).backup())
   const { term } = await readBackup(backup)
   const restoreAt = async (time: string, options = {}): Promise<number> => {
@@ -204,7 +204,7 @@ test('a restore derives its term from the clock unless the clock is behind or bu
   await expect(restoreAt('2030-01-01', { bumpTerm: -1 })).rejects.toThrow('bumpTerm')
 })
 
-test('iterating a backup stream includes already buffered chunks', async () => {
+test('iterating over a backup stream does not skip chunks that are already buffered', async () => {
   const backup = (await startInRealTime({})).backup() as Readable
   await once(backup, 'readable')
   expect(await readBackup(backup)).toMatchObject({ name: 'coracle' })
@@ -253,7 +253,7 @@ test('a durable state machine is backed up, restored and recovered', async () =>
 })
 
 test.each([0, 1])(
-  'a restored member rejects durable state from the original cluster (%i later snapshots)',
+  "a restored member rejects the original cluster's state machine (%i snapshots since the backup)",
   async (later) => {
     const state = { count: 0 }
     const original = await startInRealTime({ stateMachine: durableCounter(state) })

@@ -75,7 +75,7 @@ test('a malformed request gets a short 400 response and appends no entry', async
   expect((await member.node.propose(COMMAND)).result).toBe(1)
 })
 
-test('rejects oversized and browser requests without reading the body', async () => {
+test('rejects oversized requests and requests from browsers', async () => {
   const { address } = await startAlone({ insecure: true })
   expect(await send(address, 'content-length: 20000', '')).toMatch(/^HTTP\/1.1 413/)
   expect(await send(address, 'content-length: 9\r\norigin: null', '')).toMatch(/^HTTP\/1.1 403/)

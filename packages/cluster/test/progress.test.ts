@@ -49,7 +49,7 @@ test('a member that gets heartbeats but no entries is not ready', async () => {
   await until('it is ready', () => d.member.health().isReady)
 })
 
-test('learner downtime accumulates across leader changes', async () => {
+test('an unresponsive learner is removed after removeAfterMs even if the leader changes', async () => {
   const [a, b, c, d] = (await startFleet({ removeAfterMs: 45_000 })).machines
   await (await d.start()).close()
   const listed = () => a.member.health().members.length
@@ -62,7 +62,7 @@ test('learner downtime accumulates across leader changes', async () => {
   }
 })
 
-test('voters are spread across zones, and fault tolerance is reported in zones', async () => {
+test('voters are spread across zones so that the cluster tolerates a zone failure', async () => {
   const [a, b, c, d, e] = (await startFleet({ zone: 'north' })).machines
   const healthOf = async ({ member }: Machine) => await member.fetchHealth()
   const warnings = [expect.stringContaining('the loss of the zone north would stop')]

@@ -59,7 +59,7 @@ describe.each([
   })
 })
 
-test('a new member can join through an alias of an initial member', async () => {
+test('a new member can join using an alternative host name for an initial member', async () => {
   const [founder = '', address = ''] = await freeAddresses(2)
   const { node } = await startInRealTime({ address: founder, founders: [founder], secret: OLD })
   await startInRealTime({

@@ -56,7 +56,7 @@ test.each([
   },
 )
 
-test('invalid files are logged, and the previous certificates stay in use', async () => {
+test('a member keeps its current certificates if the new files are invalid', async () => {
   const [first = '', second = ''] = await freeAddresses(2)
   const tlsFiles = createFiles()
   const events: string[] = []
@@ -88,7 +88,7 @@ test.each<[string, () => ClusterOptions]>([
   )
 })
 
-test('a failed certificate reload is reported once and retried even if the files do not change', async () => {
+test('a failed certificate reload is retried, and the error is reported only once', async () => {
   const { cert } = createFiles()
   const watcher = await fileWatcher([cert])
   writeFileSync(cert, 'renewed')

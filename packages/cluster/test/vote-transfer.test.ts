@@ -15,7 +15,7 @@ test('new members replace all voters when the voters shut down concurrently', as
 })
 
 test.for(['leader', 'follower'])(
-  'a %s that shuts down is replaced as a voter despite a brief partition',
+  'a learner replaces a %s that shuts down just after a network partition',
   async (role) => {
     const { machines, transports } = await startFleet()
     const [a, b, c, d] = machines
