@@ -16,7 +16,10 @@ import {
   listVoters,
 } from './member-status.ts'
 
-/** The wait reason reported while a replacement voter is catching up or about to be promoted. */
+/**
+ * The reason given to a voter that is shutting down while its replacement catches up. Do not change
+ * this string: the leader sends it to members on other releases, which compare it.
+ */
 export const SUCCESSOR = 'another member to take its vote'
 
 export function awaitedInRollout(id: NodeId, roster: Roster, policy: Policy): string | undefined {
