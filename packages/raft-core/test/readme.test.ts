@@ -42,7 +42,8 @@ test('architecture.md lists every file in the protocol, node and transport direc
   }).map((path) => path.split('/').at(-1))
   expect(files.length).toBeGreaterThan(40)
   for (const file of files) expect(page).toContain(`\`${file}\``)
-  // Skip links to other packages' files, which the documentation link test covers.
+  // Ignore file names inside links. They refer to other packages, and the documentation link test
+  // checks them.
   const unlinked = page.replaceAll(/\[`[^`]+`\]\([^)]+\)/g, '')
   const named = [...unlinked.matchAll(/`([a-z-]+\.ts)`/g)].map(([, file]) => file)
   expect(named.filter((file) => !files.includes(file))).toEqual([])

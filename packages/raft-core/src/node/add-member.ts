@@ -1,7 +1,7 @@
 /**
- * Adds and replaces members. A new node joins as a learner, so that it does not delay commits while
- * catching up (thesis 4.2.1). A failed operation is not rolled back, and a retry continues after
- * the last completed step.
+ * Adds and replaces members. A new node first joins as a learner, so that it does not delay commits
+ * while it catches up (thesis 4.2.1). If an operation fails, its completed steps are not rolled
+ * back. Retrying the operation performs the remaining steps.
  */
 import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
@@ -12,9 +12,9 @@ import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**
- * The maximum number of catch-up rounds. A learner on a slow link might never finish a round within
- * an election timeout. After this many rounds, the learner is promoted as soon as it is within
- * `maxPromotionLag` entries of the leader.
+ * The maximum number of replication rounds before a learner is promoted (see `trackCatchUp`). On a
+ * slow link, no round may ever be fast enough. After this many rounds, the learner only has to be
+ * within `maxPromotionLag` entries of the leader.
  */
 const MAX_ROUNDS = 10
 
@@ -48,7 +48,8 @@ export async function addMember(
       'MEMBERSHIP_CHANGE_REFUSED',
       `${id} is already a member at ${existing.address}: move it, or use another id`,
     )
-  // An uncommitted promotion can still be lost, so it must not be reported as a success.
+  // Check this before returning early for an existing voter. The entry that made the node a voter
+  // may be uncommitted, and could still be lost.
   if (membershipIndex > commitIndex || membership.outgoing.length > 0)
     throw new RaftError('MEMBERSHIP_CHANGE_PENDING', 'another membership change is in progress', {
       leader,
@@ -80,7 +81,8 @@ export async function replaceMember(
 }
 
 /**
- * Adds `peer` as a learner if necessary, waits for it to catch up, then makes the planned change.
+ * Adds `peer` as a learner if it is not a member, and waits for it to catch up. Then applies the
+ * membership changes that `plan` returns.
  */
 async function changeAfterCatchUp(
   peer: Peer,
@@ -97,7 +99,8 @@ async function changeAfterCatchUp(
     try {
       return await change(changes)
     } catch (error) {
-      // Under load, the learner can fall behind again before the promotion is appended.
+      // Retry if the promotion was rejected. Under load, the learner can fall behind again just
+      // before it is promoted.
       const isRejected = error instanceof RaftError && error.code === 'MEMBERSHIP_CHANGE_REFUSED'
       const isPromotion = changes.some(({ type }) => type === 'promote-learner')
       if (!isRejected || !isPromotion || !raft.membership.learners.includes(peer.id)) throw error
@@ -106,12 +109,12 @@ async function changeAfterCatchUp(
 }
 
 /**
- * Returns a polling function that returns true once the member has caught up, and null until then.
- * There is no overall timeout, but the member must keep responding.
+ * Returns a function for polling a learner's progress. The function returns true once the learner
+ * has caught up, and null before that. It throws if the learner stops responding.
  *
- * Catch-up is measured in replication rounds rather than entries, because a few entries can hold
- * gigabytes. Each round replicates the log as of the start of that round. The member has caught up
- * when a round takes less than an election timeout.
+ * Progress is measured in rounds. A round ends when the learner has all entries that the leader had
+ * when the round began. The learner has caught up when a round takes less than an election timeout.
+ * Counting the missing entries would not be enough, because a few entries can contain gigabytes.
  */
 function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () => true | null {
   const { term } = raft
@@ -129,7 +132,8 @@ function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () =>
       if (isFast || round.number === MAX_ROUNDS) return true
       round = { number: round.number + 1, startTick: ticker.now, target: raft.lastIndex }
     }
-    // Count only the time since this call started, so that a retry gets the full timeout.
+    // The learner may have been unresponsive before this call started. Ignore that time, so that a
+    // retried call gets the full timeout.
     if (Math.min(progress.silentTicks, ticker.now - startTick) < options.requestTimeoutTicks)
       return null
     throw unknown(

@@ -4,14 +4,14 @@ import type { Raft } from '../protocol/raft.ts'
 import type { NodeId, Peer } from '../types.ts'
 
 /**
- * Maximum number of addresses learned from messages, well above any realistic cluster size. The
- * oldest address is evicted first.
+ * Maximum number of peer addresses to cache from incoming messages. It is well above any realistic
+ * cluster size. The oldest address is evicted first.
  */
 const MAX_LEARNED = 64
 
 /**
- * A fallback address for a member. `since` is the tick of the last switch between the member's
- * addresses.
+ * A fallback address for a member. `since` is the tick at which this node last switched addresses
+ * for the member.
  */
 interface Alternative {
   readonly address: string
@@ -27,18 +27,17 @@ export function hasAddress(message: Message): message is AddressMessage {
 }
 
 /**
- * Tracks peer addresses, which normally come from the membership. A node that was down while others
- * joined may not have the leader's address in its log, so it could never reply or catch up. Leaders
- * and candidates therefore advertise their address in their messages.
+ * Tracks peer addresses. They normally come from the membership in the log, but a node that was
+ * down when the current leader joined has no address to reply to. Leaders and candidates therefore
+ * include their address in their messages.
  *
- * An advertised address can differ from the membership if the member restarted at a new address, or
- * missed an address change while it was down. In that case, the node switches between the two
- * addresses whenever delivery fails.
+ * The address in a message can differ from the address in the membership, and either may be
+ * outdated. The node then alternates between the two whenever delivery fails.
  */
 export class Addresses {
   readonly #transport: Transport
   #known: readonly Peer[]
-  /** Addresses learned from messages, used instead of those in `#known`. */
+  /** Addresses taken from incoming messages. They override the addresses in `#known`. */
   readonly #learned = new Map<NodeId, string>()
   /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
@@ -49,7 +48,8 @@ export class Addresses {
   }
 
   /**
-   * Updates the peer list from the protocol. An empty list leaves the initial contacts in place.
+   * Updates the addresses after a membership change. A joining node has no membership yet, so it
+   * keeps using its `contacts` option while `peers` is empty.
    */
   follow(peers: readonly Peer[]): void {
     for (const { id, address } of peers)
@@ -62,8 +62,8 @@ export class Addresses {
   }
 
   /**
-   * Records the address that a sender advertises. The leader's address is used immediately, because
-   * the leader has the latest membership. For other known members, the advertised address is only a
+   * Records the sender address in a message. The address is used immediately if the sender is
+   * unknown, or is the leader and therefore has the latest membership. Otherwise it is kept as a
    * fallback.
    */
   learn({ from, address }: AddressMessage, { leader, membership }: Raft): void {

@@ -7,14 +7,15 @@ interface Sample {
 }
 
 /**
- * How many size samples to take for every `keepBytes` of log. More samples make compaction more
- * precise.
+ * Number of times that the log size is sampled while the log grows by `keepBytes`. With more
+ * samples, the size after compaction is closer to `keepBytes`.
  */
 const SAMPLES_PER_LIMIT = 64
 
 /**
- * Tracks the byte size of the most recently applied entries. Applied entries are evicted from
- * memory, so this class keeps periodic samples of their cumulative size instead.
+ * Finds the index at which to compact the log so that at most `keepBytes` remain. The sizes of
+ * individual entries are unavailable, because applied entries are evicted from memory. This class
+ * therefore samples the running total at intervals.
  */
 export class AppliedSizes {
   readonly #samples: Sample[]
@@ -35,8 +36,7 @@ export class AppliedSizes {
     if (bytes === newest.bytes || bytes - newest.bytes < keepBytes / SAMPLES_PER_LIMIT) return
     this.#samples.push({ index, bytes })
     const isKept = this.#samples.findIndex((sample) => bytes - sample.bytes <= keepBytes)
-    // Keep one sample from beyond the `keepBytes` limit, so that `cut` can tell that the log is too
-    // large.
+    // Discard the samples that are more than `keepBytes` behind, except for the newest of them.
     this.#samples.splice(0, isKept - 1)
   }
 

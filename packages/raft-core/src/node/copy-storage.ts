@@ -7,15 +7,16 @@ import { untilAborted } from './snapshots/snapshot-stream.ts'
 
 const BATCH_BYTES = 4 << 20
 /**
- * Maximum entries per batch. `maxBytes` counts only payloads, so it does not limit a batch of tiny
- * entries.
+ * Maximum number of entries to copy at a time. The byte limit counts only payloads, so without this
+ * limit a batch could contain millions of tiny entries.
  */
 const BATCH_ENTRIES = 4_096
 
 /**
- * Copies a stopped node's owner ids, hard state, snapshot and log to an empty storage, which may be
- * a different implementation. Memory use is bounded, and the source is not modified. The files of a
- * durable state machine are not copied; keep using the existing files.
+ * Copies a stopped node's data to an empty storage, which may be a different implementation. The
+ * copy includes the node and cluster ids, term, vote, snapshot and log. Memory use is bounded, and
+ * the source is not modified. The files of a durable state machine are not copied; keep using the
+ * existing files.
  *
  * Afterwards, close the source and the target, then reopen the target to start the node. Once the
  * node has run on the target, never use the source again, because the node could vote twice in a
@@ -23,8 +24,8 @@ const BATCH_ENTRIES = 4_096
  *
  * Rejects without writing anything in these cases:
  *
- * - With `WRONG_STORAGE` if the source is empty, the target is not empty or cannot store owner ids,
- *   or either storage is an incomplete copy.
+ * - With `WRONG_STORAGE` if the source is empty, the target is not empty, the target cannot store
+ *   the node and cluster ids, or either storage is an incomplete copy.
  * - With the storage's own error if loading fails, for example because the storage is in use.
  *
  * If the copy is interrupted by an error, abort or crash, delete the target and copy again. The

@@ -21,23 +21,24 @@ type Options = Pick<NodeOptions, 'maxCommandBytes' | 'electionTicks'>
 const MAX_BATCH_BYTES = 1 << 20
 
 /**
- * Forwards a follower's proposals to the leader (§8). The leader replies with their log position,
- * and the follower resolves them once it has applied them locally.
+ * Forwards a follower's proposals to the leader in batches (§8). The leader replies with the log
+ * position of each batch. The follower resolves the proposals when it applies those entries.
  *
- * A follower may forward a batch again if the original term ended without committing it. The
- * follower can detect this because a leader appends a batch only in the term in which it was sent,
- * and replicates a receipt along with its entries. For retries within a term, see
- * retransmission.ts.
+ * After a leader change, the follower must find out whether a batch was committed before it can
+ * retry. For this purpose, the leader replicates a deduplication record (receipt) with each batch.
+ * If the term ends and no committed entry has the batch's record, retrying is safe. For retries
+ * within a term, see retransmission.ts.
  *
- * The following invariants guarantee at-most-once execution, and are enforced by assertions:
+ * Assertions enforce these invariants, which guarantee at-most-once execution:
  *
  * 1. A pending proposal is in exactly one stage, and only queued proposals are sent (proposal.ts).
  * 2. No batch is forwarded while a proposal from an earlier term is unresolved (proposals.ts).
- * 3. A requeued proposal still has its command, and the quotas drain to zero (proposals.ts).
- * 4. A batch is sent only in its own term, and is resent only to a leader that deduplicates
- *    batches.
- * 5. A leader appends a batch only in the batch's term.
- * 6. A leader records a receipt for every batch that it appends, in log order (receipts.ts).
+ * 3. A requeued proposal still has its command, and the size counters are zero when nothing is
+ *    pending (proposals.ts).
+ * 4. A batch is sent only in the term in which it was created. It is resent only to a leader that
+ *    supports deduplication.
+ * 5. A leader rejects batches from other terms.
+ * 6. A leader stores a deduplication record for every batch, in log order (receipts.ts).
  */
 export class Forwarding<Result> {
   readonly #raft: Raft
@@ -47,8 +48,9 @@ export class Forwarding<Result> {
   readonly #receipts: ReceiptTracker
   readonly #appended: AppendedBatches
   /**
-   * The latest term in which the leader was seen to report the log positions of forwarded batches.
-   * Leaders on older releases do not report positions, and may accept a batch from another term.
+   * The latest term whose leader is known to replicate deduplication records. A leader running an
+   * older release does not, so proposals forwarded to it cannot be retried safely after a leader
+   * change.
    */
   #termWithReceipts: Term | null = null
   /** The latest term in which the leader advertised that it deduplicates resent batches. */
@@ -88,8 +90,9 @@ export class Forwarding<Result> {
   }
 
   /**
-   * Resends lost batches, and probes the leader to find out whether overdue batches were lost.
-   * Skips a batch if the leader has changed or no caller is waiting for it.
+   * Handles forwarded batches that the leader has not acknowledged. Lost batches are resent. If a
+   * batch is only overdue and resending would be expensive, the leader is probed first. Batches
+   * from earlier terms and cancelled batches are skipped.
    */
   resendOverdue(now: number): void {
     const { leader, term } = this.#raft
@@ -148,13 +151,14 @@ export class Forwarding<Result> {
     const { term, appliedIndex } = this.#raft
     proposals.place(batch.slice(0, accepted), first)
     proposals.refused(batch.slice(accepted), term)
-    // The reply arrived after the entries were applied, so their results are no longer available.
+    // If this node applied the entries before the reply arrived, it has discarded their results.
+    // Fail those proposals with `OUTCOME_UNKNOWN`.
     if (accepted > 0 && first.index <= appliedIndex) proposals.skipped(appliedIndex)
   }
 
   /**
-   * Reads the log positions of forwarded batches from a leader's message. Call this after the
-   * protocol has handled the message, but before applying the entries.
+   * Processes the deduplication records in a leader's message, which show where forwarded proposals
+   * were appended. Must be called after `raft.step(message)` and before the entries are applied.
    */
   readReceipts(message: AppendEntries | Heartbeat): void {
     const { id, term, leader } = this.#raft
@@ -172,7 +176,10 @@ export class Forwarding<Result> {
 
   // Methods that run on the leader.
 
-  /** Appends as many commands as the limits allow, and replies with their position. */
+  /**
+   * Handles proposals forwarded by a follower. Appends as many as the limits allow, and replies
+   * with their log position.
+   */
   handlePropose(message: Propose): void {
     const { id, from: node } = message
     const { accepted, first } = this.#appendOnce(message)
@@ -182,7 +189,8 @@ export class Forwarding<Result> {
 
   #appendOnce(message: Propose): Placement {
     const raft = this.#raft
-    // Reject batches from another term, because the sender may already have forwarded them again.
+    // Reject a batch from a different term. After a term change the follower retries the commands
+    // in a new batch, so accepting this batch could apply them twice.
     if (message.term !== raft.term) return raft.propose([])
     const earlier = this.#appended.find(message)
     if (earlier === 'unknown') return raft.propose([])
@@ -195,8 +203,9 @@ export class Forwarding<Result> {
   }
 
   /**
-   * Appends the batch up to the first oversized command. The reply signals a size error only if the
-   * oversized command is the first in the batch.
+   * Appends the commands in a batch, stopping before any command that exceeds `maxCommandBytes`. If
+   * the first command is too large, returns index 0, which the follower reports as
+   * `PROPOSAL_TOO_LARGE`.
    */
   #append({ commands }: Propose): Placement {
     const raft = this.#raft
@@ -205,9 +214,7 @@ export class Forwarding<Result> {
     return raft.propose(tooLarge < 0 ? commands : commands.slice(0, tooLarge))
   }
 
-  /**
-   * Adds the log positions of forwarded batches to an outgoing AppendEntries or heartbeat message.
-   */
+  /** Attaches deduplication records to an outgoing AppendEntries or heartbeat message. */
   addReceipts(message: Message): Message {
     if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message
     const { completeFrom, batches } = this.#receipts.select(message)

@@ -12,10 +12,11 @@ interface NodeContext {
 }
 
 /**
- * Transfers leadership before shutdown (thesis 3.10). Resolves when another node becomes leader, or
- * when no other voter is responsive. Gives up after an election timeout, because the transfer then
- * saves no time over a normal election. This node keeps running during the transfer, so that it can
- * vote for its successor.
+ * Transfers leadership before shutdown (thesis 3.10). This node keeps running during the transfer,
+ * so that it can vote for the new leader.
+ *
+ * Resolves when another node becomes leader, or when no other voter is responsive. Waits at most
+ * one election timeout, because a normal election would take no longer.
  */
 export async function handOver({ raft, scheduler, ticker, options }: NodeContext): Promise<void> {
   const deadline = ticker.now + options.electionTicks

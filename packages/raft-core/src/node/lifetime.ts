@@ -5,9 +5,9 @@ interface Failure {
 }
 
 /**
- * Manages node shutdown after disposal, removal or failure. A failed node stops immediately
- * (fail-stop), because its disk or state can no longer be trusted. The storage and transport must
- * stay open until background work completes.
+ * Stops the node when it is disposed, is removed from the cluster or hits a fatal error. After an
+ * error the node stops immediately, because its state can no longer be trusted. Also tracks
+ * background tasks, which must finish before the storage and transport are closed.
  */
 export class Lifetime {
   /** Resolves with the cause when the node stops, or with null if it was disposed. */

@@ -18,8 +18,8 @@ export class Operations {
   readonly #raft: Raft
   readonly #scheduler: Scheduler
   /**
-   * Options shared by all node components. Mutated in place, so that changes apply everywhere
-   * immediately.
+   * The options object that all components of the node share. `reconfigure` mutates it, so that
+   * every component sees changes immediately.
    */
   readonly #options: NodeOptions
   readonly #ticker: Ticker
@@ -89,8 +89,8 @@ export class Operations {
   }
 
   /**
-   * Polls a leadership transfer after this node stepped down. The transfer succeeds if the intended
-   * node is elected.
+   * Checks the result of a leadership transfer after this node has stepped down. Returns true if
+   * the target was elected, or null if there is no leader yet. Throws if the transfer failed.
    */
   #afterLeadership(to: NodeId | null, deadline: number): true | null {
     const { leader, id } = this.#raft
@@ -165,8 +165,8 @@ export class Operations {
   }
 
   /**
-   * Builds an error hint listing members that belong to another cluster, a likely cause of the
-   * timeout.
+   * Returns a suffix for the timeout error that lists any members with a different cluster id. Such
+   * members are a likely cause of the timeout.
    */
   #foreignMembersHint(): string {
     const { foreignMembers } = this.#raft

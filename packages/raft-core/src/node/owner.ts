@@ -3,9 +3,9 @@ import { RaftError } from '../errors.ts'
 import type { LogIndex, NodeId } from '../types.ts'
 
 /**
- * A sentinel commit index that marks the target of `copyStorage` as incomplete. The commit index is
- * used because every storage implementation persists it. Older releases also reject the sentinel at
- * startup, because it is past the end of the log.
+ * The commit index that `copyStorage` writes to its target until the copy is complete. Storing the
+ * marker in this field works with every storage implementation. It also stops older releases from
+ * using an incomplete copy, because they reject a commit index beyond the end of the log.
  */
 export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
 
@@ -20,9 +20,9 @@ export function checkComplete({ hardState }: Stored, name: string): void {
 }
 
 /**
- * Throws `WRONG_STORAGE` if the storage is an incomplete copy or belongs to another node. Using
- * another node's state could cause two votes in one term (§5.2). A storage with no recorded owner
- * passes the ownership check.
+ * Throws `WRONG_STORAGE` if the storage is an incomplete copy or belongs to another node. A node
+ * that used another node's storage could vote twice in one term (§5.2). The node id is checked only
+ * if the storage has recorded one.
  */
 export function checkOwner(stored: Stored, id: NodeId): void {
   checkComplete(stored, 'the storage')

@@ -4,11 +4,14 @@ import type { Applied } from './requests.ts'
 
 type Stage = 'queued' | 'forwarded' | 'placed'
 
-/** A pending command, which is settled exactly once. */
+/** The state of a pending `propose` call. */
 export interface Proposal<Result> {
-  /** The command, or `NO_COMMAND` once the proposal can no longer be retried. */
+  /**
+   * The command to replicate. Replaced by `NO_COMMAND` to free memory, after which the proposal
+   * cannot be retried.
+   */
   command: Uint8Array
-  /** Per-node sequence number, which preserves proposal order across retries. */
+  /** Sequence number, used to restore the original order when proposals are requeued. */
   readonly serial: number
   /** The tick at which the proposal times out. */
   readonly deadline: number
@@ -30,8 +33,8 @@ export interface Proposal<Result> {
 export const NO_COMMAND: Uint8Array = new Uint8Array(0)
 
 /**
- * Moves a proposal into `stage`. The proposal must have left its previous stage, otherwise its
- * command could be appended twice.
+ * Sets the proposal's stage. Asserts that `leaveStage` was called first, because a proposal in two
+ * stages could be appended twice.
  */
 export function enterStage<Result>(proposal: Proposal<Result>, stage: Stage): void {
   assert(proposal.stage === null, 'a proposal is in one stage at a time')
@@ -46,8 +49,9 @@ export function leaveStage<Result>(proposal: Proposal<Result>, stage: Stage): vo
 export function fulfill<Result>(proposal: Proposal<Result>, applied: Applied<Result>): void {
   if (!proposal.settled) proposal.resolve(applied)
   proposal.settled = true
-  // Release references to the caller's request. V8 retains a Map's old hash tables after a resize,
-  // which keeps deleted proposals alive until the next full garbage collection.
+  // Clear these fields so that the caller's data can be garbage-collected early. The proposal
+  // object itself can survive until the next full collection, because V8 keeps references to
+  // deleted Map entries after a rehash.
   proposal.command = NO_COMMAND
   proposal.isWanted = undefined
   proposal.resolve = ignore
@@ -61,8 +65,8 @@ export function isAwaited<Result>(proposal: Proposal<Result>): boolean {
 }
 
 /**
- * Returns whether the proposal should still be forwarded or appended. Rejects cancelled proposals
- * as a side effect.
+ * Returns false if the proposal is already settled or was cancelled. Also rejects the promise of a
+ * cancelled proposal.
  */
 export function isStillWanted<Result>(proposal: Proposal<Result>): boolean {
   if (!proposal.settled && proposal.isWanted?.() === false)
@@ -85,8 +89,8 @@ export function fail<Result>(proposal: Proposal<Result>, reason: unknown): void 
 }
 
 /**
- * Rejects the caller's promise when the signal aborts. The command itself is cancelled only if it
- * is still queued.
+ * Returns a proposal that rejects when the signal aborts. A command that was already forwarded or
+ * appended may still be applied.
  */
 export function withSignal<Result>(
   proposal: Proposal<Result>,

@@ -23,9 +23,8 @@ export interface Batch<Result> {
   /** The tick at which the batch times out. */
   deadline: number
   /**
-   * True if this node can determine whether the batch committed, even after a leader change.
-   * Requires a leader that rejects batches from other terms and replicates each batch's log
-   * position.
+   * True if this node can find out after a leader change whether the batch was committed. Only then
+   * is a retry safe. This requires deduplication records from the leader (see receipts.ts).
    */
   isTraceable: boolean
   /**
@@ -41,9 +40,10 @@ type Limits = Pick<
 >
 
 /**
- * Tracks a node's pending proposals by stage. The stage determines the error on timeout: a queued
- * proposal did not take effect, whereas a forwarded or appended proposal may have. Proposals that
- * can no longer commit are requeued.
+ * Tracks a node's pending proposals. Each is queued, forwarded to the leader, or appended to the
+ * log. On timeout, a queued proposal fails with `PROPOSAL_DROPPED`. The others fail with
+ * `OUTCOME_UNKNOWN`, because they may still commit. Proposals known to be lost in a leader change
+ * are requeued.
  */
 export class Proposals<Result> {
   readonly #options: Limits
@@ -58,19 +58,17 @@ export class Proposals<Result> {
    * entries.
    */
   readonly #placed = new Map<LogIndex, Proposal<Result>>()
-  /** Total size of the appended commands that are retained for retries. */
+  /** Total size of the commands in `#placed`. They stay in memory in case they must be retried. */
   #placedBytes = 0
-  /**
-   * Proposals whose log index was taken by a different entry. Cleared after each batch of entries
-   * is applied.
-   */
+  /** Proposals that were lost in a leader change. `appliedTerm` requeues or rejects them. */
   readonly #overwritten: Proposal<Result>[] = []
   /** The term in which proposals were last forwarded or appended. */
   #sentTerm: Term = 0
   #appliedTerm: Term = 0
   #serial = 0
   /**
-   * Set when the leader rejects proposals, to pause sending until the next tick or leader change.
+   * True if the leader has just rejected proposals. Sending is then paused until the next tick or
+   * leader change.
    */
   #isRefused = false
   #batchId: number
@@ -136,8 +134,9 @@ export class Proposals<Result> {
   }
 
   /**
-   * Returns an error if the command is too large or the queue is full (backpressure), otherwise
-   * null. An empty queue always has capacity for one command.
+   * Returns an error if the command is too large or too many proposals are pending, otherwise null.
+   * The limit on pending bytes does not apply to the first command, so that a large command is not
+   * rejected forever.
    */
   #refusal({ length: size }: Uint8Array): RaftError | null {
     const { maxCommandBytes, maxPendingProposals, maxPendingProposalBytes } = this.#options
@@ -160,7 +159,10 @@ export class Proposals<Result> {
     return null
   }
 
-  /** Drains the queue. The caller must `requeue` any proposals that it does not use. */
+  /**
+   * Removes and returns all queued proposals. The caller must `requeue` any that it does not
+   * forward or append.
+   */
   takeQueue(): readonly Proposal<Result>[] {
     const queue = this.#queue.filter(isStillWanted)
     for (const proposal of queue) leaveStage(proposal, 'queued')
@@ -179,7 +181,10 @@ export class Proposals<Result> {
     this.#queuedBytes += bytesOf(proposals)
   }
 
-  /** Rejects a command that is within this node's size limit but exceeds the leader's. */
+  /**
+   * Rejects a proposal that exceeds the leader's `maxCommandBytes`, which may be lower than this
+   * node's limit.
+   */
   refusedAsTooLarge(proposal: Proposal<Result>): void {
     const size = proposal.command.length
     fail(
@@ -192,8 +197,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Requeues proposals that the leader rejected. Sending pauses briefly, unless a new term has
-   * started.
+   * Requeues proposals that the leader rejected. If the term is unchanged, waits until the next
+   * tick before sending them again.
    */
   refused(proposals: readonly Proposal<Result>[], term: Term): void {
     if (proposals[0]?.term === term) this.#isRefused = true
@@ -222,8 +227,9 @@ export class Proposals<Result> {
   }
 
   /**
-   * Registers the proposal at `index`. Any earlier proposal at that index fails with
-   * `OUTCOME_UNKNOWN`, because its entry may survive on another node and still commit.
+   * Records that the proposal was appended at `index`. If an older proposal had the same index, it
+   * fails with `OUTCOME_UNKNOWN`: its entry was overwritten here, but may still exist on another
+   * node and commit later.
    */
   #replace(index: LogIndex, proposal: Proposal<Result>): void {
     const earlier = this.#placed.get(index)
@@ -274,8 +280,9 @@ export class Proposals<Result> {
   }
 
   /**
-   * Marks batches forwarded in these terms as unsafe to retry. Called when entries arrive without
-   * deduplication records, because those entries might already contain the batches.
+   * Disables retries for the batches forwarded in these terms. Called when log entries arrive
+   * without deduplication records. Those entries may be the forwarded commands, so a retry could
+   * apply them twice.
    */
   markUntraceable(terms: ReadonlySet<Term>): void {
     for (const batch of this.#forwarded.values())
@@ -283,8 +290,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Shortens the timeout of batches forwarded in `term` to `deadline`. Batches that can be resent
-   * keep their timeout.
+   * Makes the batches forwarded in `term` time out by `deadline` at the latest. Does not affect
+   * batches that can be resent safely.
    */
   expectReplies(term: Term, deadline: number): void {
     for (const batch of this.#forwarded.values())
@@ -293,8 +300,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Resolves the proposal at `index` if the applied entry has the same term. Otherwise the proposal
-   * was overwritten.
+   * Handles an applied entry. If the proposal at `index` has the entry's term, resolves it with
+   * `result`. A different term means that another leader overwrote the proposal.
    */
   applied(index: LogIndex, term: Term, result: Result | undefined): void {
     const proposal = this.#placed.get(index)
@@ -305,8 +312,9 @@ export class Proposals<Result> {
   }
 
   /**
-   * Requeues lost proposals after entries up to `term` were applied. Terms never decrease along the
-   * log (§5.3), so an unapplied proposal from an earlier term can no longer commit.
+   * Requeues the proposals that were lost in a leader change. `term` is the term of the last
+   * applied entry. All later entries have at least that term (§5.3), so a pending proposal from an
+   * earlier term can never commit.
    */
   appliedTerm(term: Term): void {
     if (term > this.#appliedTerm) this.#endTermsBefore(term)
@@ -349,8 +357,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Fails pending proposals up to `index` with an unknown outcome, because their results are
-   * unavailable.
+   * Rejects the proposals at or before `index` with `OUTCOME_UNKNOWN`. Used when this node has no
+   * results for those entries, for example after installing a snapshot.
    */
   skipped(index: LogIndex): void {
     for (const [at, proposal] of this.#placed) {

@@ -18,8 +18,8 @@ interface Request {
 }
 
 /**
- * Reads that can be served once `index` is applied. That index includes every write acknowledged
- * before `requestedAtMs`.
+ * Reads that are waiting for this node to apply `index`. Every write acknowledged before
+ * `requestedAtMs` is at or before that index.
  */
 interface ConfirmedReads {
   readonly index: LogIndex
@@ -27,7 +27,7 @@ interface ConfirmedReads {
   readonly reads: readonly Read[]
 }
 
-/** The latest request is resent after this many ticks without a response. */
+/** Number of ticks to wait for the leader's response before resending a read index request. */
 const RETRY_TICKS = 5
 
 /**
@@ -35,31 +35,29 @@ const RETRY_TICKS = 5
  * waits until this node has applied that index. Reads from the same run loop iteration share one
  * request.
  *
- * A read index is valid for every read that started before the index was requested. A response
- * therefore also satisfies all earlier requests, so only the latest request needs retrying. New
- * reads are never added to a request that was already sent.
+ * A read may use the response to any request that was sent after the read started. For example, the
+ * response to request 5 also serves the reads of requests 3 and 4. Only the latest request
+ * therefore needs to be retried.
  */
 export class Reads {
   readonly #options: Pick<NodeOptions, 'maxPendingReads'>
-  /** New reads, which will request a read index in the next iteration. */
+  /** Reads for which no read index has been requested yet. */
   #fresh: Read[] = []
   /**
-   * Requests awaiting the leader's response, oldest first. Ids are never reused, so a late response
-   * cannot confirm a later read.
+   * Requests awaiting the leader's response, oldest first. Request ids are never reused, so a
+   * delayed response cannot be mistaken for the response to a newer request.
    */
   #requests: Request[] = []
   #retryAtTick = 0
   #isRetryDue = false
   /** Reads waiting for their index to be applied, in ascending index order. */
   #confirmedReads: ConfirmedReads[] = []
-  /**
-   * The number of reads in the lists above, including aborted reads that have not been removed yet.
-   */
+  /** The number of pending reads. An aborted read is counted until the next tick removes it. */
   #count = 0
   #requestId: number
-  /** The latest read index. It covers every write acknowledged before `requestedAtMs`. */
+  /** The latest read index received from the leader, and the time at which it was requested. */
   #confirmed = { index: 0, requestedAtMs: Number.NEGATIVE_INFINITY }
-  /** This node has applied everything acknowledged before this time. */
+  /** Every write that the cluster acknowledged before this time has been applied on this node. */
   #currentAsOfMs = Number.NEGATIVE_INFINITY
 
   constructor(options: Pick<NodeOptions, 'maxPendingReads'>, firstId: number) {
@@ -141,7 +139,8 @@ export class Reads {
     // Ignore responses to requests sent before this node restarted.
     if (id > this.#requestId) return
     if (index < 0) {
-      // Retry instead of failing the reads, because an earlier attempt may still succeed.
+      // The request was rejected. Keep the reads pending and retry on the next tick. A response to
+      // an earlier attempt may also still arrive.
       if (id === this.#requestId) this.#retryAtTick = 0
       return
     }
@@ -213,7 +212,7 @@ export class Reads {
     this.#count = 0
   }
 
-  /** Removes reads that are settled. */
+  /** Returns the reads that are still pending, and subtracts the others from `#count`. */
   #keep(reads: readonly Read[]): Read[] {
     const kept = reads.filter((read) => !read.settled)
     this.#count -= reads.length - kept.length

@@ -4,8 +4,8 @@ import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Position } from '../types.ts'
 
 /**
- * The number of deduplication records kept after pruning, which runs when the list doubles in size.
- * The value is large enough that lagging followers rarely need a pruned record.
+ * The number of deduplication records to keep. Old records are evicted when there are twice this
+ * many. The value is large enough that a lagging follower rarely needs an evicted record.
  */
 const KEPT_RECEIPTS = 2_048
 
@@ -14,14 +14,16 @@ const NO_RECEIPTS: readonly Receipt[] = Object.freeze([])
 type LogView = Pick<Raft, 'firstIndex' | 'lastIndex' | 'termAt'>
 
 /**
- * Keeps deduplication records (receipts), which map recent log entries to the follower that
- * forwarded them.
+ * Stores deduplication records (receipts). Each record identifies the log entries of one batch of
+ * proposals that a follower forwarded.
  *
- * Suppose follower B forwards a command to leader A, which replicates the command to C and crashes
- * before replying. C is then elected and commits the command. B cannot recognize its entry by
- * content, because C may have proposed an identical command. The records are therefore replicated
- * along with the entries. They are kept only in memory, so each node also advertises the first
- * index that its records fully cover.
+ * Suppose follower B forwards a command to leader A, which replicates it to C and crashes before
+ * replying. C is elected and commits the command. B cannot recognise its entry by content, because
+ * another node may have proposed an identical command. The records are therefore replicated with
+ * the entries.
+ *
+ * Records are kept only in memory, so they may be missing for older entries. `completeFrom` is the
+ * index from which none are missing.
  */
 export class ReceiptTracker {
   readonly #log: LogView
@@ -47,8 +49,9 @@ export class ReceiptTracker {
   }
 
   /**
-   * Stores the deduplication records from an AppendEntries message that the protocol has already
-   * handled. Returns the appended entries for which records may be missing.
+   * Stores the deduplication records from an AppendEntries message. Must be called after the
+   * message's entries were appended to the log. Returns the entries for which the leader may have
+   * had no record.
    */
   copyFrom({ entries, receipts }: AppendEntries): readonly Entry[] {
     const [first] = entries
@@ -63,8 +66,9 @@ export class ReceiptTracker {
   }
 
   /**
-   * Finds where a forwarded batch was appended, searching after index `after`. Returns null if the
-   * batch is not in the log.
+   * Looks up the deduplication record of a forwarded batch among the entries that follow index
+   * `after`. Returns null if the batch was not appended, or `unknown` if its record may have been
+   * evicted.
    */
   find({ node, id }: Pick<Receipt, 'node' | 'id'>, after: LogIndex): Receipt | 'unknown' | null {
     const found = this.#receipts.findLast(
@@ -89,7 +93,8 @@ export class ReceiptTracker {
   }
 
   #add(receipt: Receipt): void {
-    // Skip duplicates: a batch can span several messages, and messages can be resent.
+    // Skip a record that is already stored. This happens if a message is resent, or a batch is
+    // split across several messages.
     if (receipt.first.index <= (this.#receipts.at(-1)?.first.index ?? 0)) return
     if (this.#receipts.push(receipt) <= 2 * KEPT_RECEIPTS) return
     for (const old of this.#receipts.splice(0, KEPT_RECEIPTS)) this.#forgetBefore(endOf(old))

@@ -19,8 +19,8 @@ import { checkOwner } from './owner.ts'
 import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
 
 /**
- * Recovery increases the term by this amount to fence off old members that are still running. The
- * gap is too large for the old members to close through normal elections.
+ * Recovery increases the term by this amount, to fence off old members that are still running.
+ * Their elections will not reach such a high term in practice.
  */
 const TERM_STEP = 1_000_000
 
@@ -28,13 +28,14 @@ export interface RecoveryOptions {
   /** The id of the surviving member that owns the storage. */
   readonly id: NodeId
   /**
-   * The voters of the new cluster: the survivor, plus any nodes with empty storage and new ids.
-   * Prefer starting with only the survivor and adding members once it is running.
+   * The voters of the new cluster. The list must include the surviving member. All other nodes must
+   * have empty storage and new ids. It is best to list only the surviving member, and add the
+   * others once it is running.
    */
   readonly members: readonly Peer[]
   /**
-   * Whether to commit log entries that are not known to be committed. If false, recovery fails when
-   * such entries exist. Default false.
+   * Allows recovery to commit the entries after the member's commit index, which the old cluster
+   * may or may not have committed. If false, recovery fails when such entries exist. Default false.
    */
   readonly commitUncertain?: boolean
   /**
@@ -44,7 +45,7 @@ export interface RecoveryOptions {
   readonly stateMachine?: DurableStateMachine
 }
 
-/** The result of a recovery, including the range of entries that may be lost. */
+/** The result of `recoverCluster`. */
 export interface Recovery {
   /** The new membership. */
   readonly membership: Membership
@@ -107,7 +108,8 @@ export async function recoverCluster(
   const membership = recoveredMembership(previous, options.members)
   const position = { term: survivor.term + TERM_STEP, index: survivor.lastIndex + 1 }
   const batch: AppendBatch = {
-    // Reset the log if a crash left it behind the snapshot.
+    // The node may have crashed after storing a snapshot but before truncating its log. If so,
+    // truncate the log now.
     reset: append?.reset ?? null,
     entries: [{ ...position, type: 'membership', data: encodeMembership(membership) }],
     // The survivor votes for itself, so that no other node can win this term.

@@ -11,10 +11,9 @@ export interface Waiting {
 
 export interface ProposeOptions extends Waiting {
   /**
-   * A cancellation check: return false to drop the command. The node calls this function just
-   * before appending or forwarding the command, which may be long after `propose`. It is called
-   * again if a leader change causes a retry, and must not throw. It is cheaper than `signal`, but
-   * cancellation is not immediate.
+   * Return false from this callback to cancel the proposal. The node calls it just before each
+   * attempt to append or forward the command, which may be long after `propose`. The callback must
+   * not throw. It has less overhead than `signal`, but cancellation is not immediate.
    */
   readonly isWanted?: () => boolean
 }
@@ -24,7 +23,7 @@ export interface ReadOptions extends Waiting {
   readonly consistency?: Consistency
 }
 
-/** The outcome of a command: its log position, and the result of the state machine. */
+/** The log position of an applied command, and the value that the state machine returned for it. */
 export interface Applied<Result> {
   readonly index: LogIndex
   readonly term: Term

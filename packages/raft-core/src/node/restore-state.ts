@@ -9,8 +9,8 @@ import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 
 /**
- * An empty placeholder snapshot. It overwrites the snapshot in the Raft storage once a durable
- * state machine has imported the data.
+ * Metadata for an empty snapshot. After a durable state machine has imported the snapshot from the
+ * Raft storage, the original is replaced with this empty snapshot.
  */
 const NO_SNAPSHOT: SnapshotMeta = {
   position: ORIGIN,
@@ -19,11 +19,11 @@ const NO_SNAPSHOT: SnapshotMeta = {
 }
 
 export interface RestoredState {
-  /** The latest snapshot. The log continues from its last index. */
+  /** The latest snapshot, or null if there is none. */
   readonly snapshot: SnapshotMeta | null
   /** The last index applied to the state machine. */
   readonly appliedIndex: LogIndex
-  /** The number of command bytes to apply before taking the next snapshot, or 0 if unknown. */
+  /** How many bytes the log must grow before the next snapshot, or 0 if unknown. */
   readonly interval: SnapshotInterval
 }
 
@@ -83,9 +83,9 @@ async function restoreMemory(parts: Dependencies<StateMachine>): Promise<Restore
 }
 
 /**
- * Opens a durable state machine and returns its latest snapshot. Imports the storage's snapshot if
- * that is newer, which happens after migrating from an in-memory state machine or restoring a
- * backup.
+ * Opens a durable state machine and returns its latest snapshot. If the Raft storage has a newer
+ * snapshot, the state machine imports it first. This happens after restoring a backup, or after
+ * switching from an in-memory state machine.
  */
 async function openDurable(parts: Dependencies<DurableStateMachine>): Promise<SnapshotMeta | null> {
   const { storage, stateMachine, signal } = parts

@@ -19,15 +19,18 @@ export interface SentCopy extends BatchCopy {
 }
 
 /**
- * Distinguishes lost batches from slow ones. Resending a batch that is still in flight would
- * congest the link and delay later batches, so a timeout only triggers a probe (an empty batch).
- * Delivery is ordered, so a reply to the probe proves that earlier unacknowledged batches were
- * lost.
+ * Determines whether an unacknowledged batch was lost or is just delayed. Resending a delayed batch
+ * would add to the congestion, so after a timeout the follower first sends an empty batch as a
+ * probe. Messages are delivered in order. If the leader acknowledges the probe but not an earlier
+ * batch, that batch or its reply was lost.
  */
 export class LossDetector {
-  /** The tick at which the transport last reported a loss. */
+  /** The tick at which the transport last reported that it dropped messages to the leader. */
   #reportedAt = -Infinity
-  /** Every batch sent before this tick has either arrived or been lost. */
+  /**
+   * The tick at which the last acknowledged probe was sent. No batch sent before then is still in
+   * flight.
+   */
   #drainedAt = -Infinity
   #probe: { readonly id: number; readonly tick: number } | null = null
   #probedAt = -Infinity
@@ -44,14 +47,15 @@ export class LossDetector {
 
   isLost({ number, tick }: SentCopy, now: number, electionTicks: number): boolean {
     if (tick < this.#drainedAt) return true
-    // The transport rate-limits its loss reports, so a batch sent just after a report may have been
-    // lost too.
+    // Assume that the batch was lost if the transport reported dropped messages, and resend it with
+    // exponential backoff. Reports are rate-limited, so a report from one tick before the batch was
+    // sent also counts.
     return this.#reportedAt >= tick - 1 && now - tick >= Math.min(2 ** (number - 1), electionTicks)
   }
 
   /**
-   * Returns the id for a loss-detection probe, or null if no probe is due. Retries reuse the id, so
-   * a reply to any attempt completes the probe.
+   * Returns the id for the next probe, or null if a probe was sent recently. A resent probe keeps
+   * its id, so that a late reply to an earlier attempt is still recognised.
    */
   takeProbe(now: number, electionTicks: number, createId: () => number): number | null {
     if (now - this.#probedAt < electionTicks) return null
@@ -69,8 +73,8 @@ export function isRetransmission(copy: BatchCopy | null | undefined): boolean {
 export class AppendedBatches {
   readonly #receipts: ReceiptTracker
   /**
-   * The log index of the latest batch that was appended from a retry. The original message may
-   * still arrive, and must then be treated as a duplicate.
+   * The log index at which a resent batch was last appended. The original message can arrive after
+   * its retransmission, so messages sent before this index must also be checked for duplicates.
    */
   #lastRetransmissionIndex: LogIndex = 0
 
@@ -84,8 +88,8 @@ export class AppendedBatches {
   }
 
   /**
-   * Returns the batch's deduplication record if the batch was already appended, or null if it was
-   * not.
+   * Returns the batch's deduplication record if the batch was already appended, null if it was not,
+   * or `unknown` if the record may have been evicted.
    */
   find({ from: node, id, copy }: Propose): Receipt | 'unknown' | null {
     if (copy === undefined) return null

@@ -9,8 +9,8 @@ interface Job {
 }
 
 /**
- * Schedules run loop iterations and queues jobs for them. Code outside the loop accesses the
- * protocol by enqueuing jobs, which run in order in the next iteration.
+ * Schedules run loop iterations. Code outside the loop modifies the Raft state by enqueuing a job
+ * here. Jobs run in order during the next iteration.
  */
 export class Scheduler {
   readonly #environment: Environment
@@ -23,8 +23,8 @@ export class Scheduler {
 
   constructor(environment: Environment, iterate: () => void) {
     this.#environment = environment
-    // An iteration serves many callers, so it must not inherit the async context of any one of
-    // them.
+    // Run every iteration in the async context that started the node. An iteration handles requests
+    // from many callers, so it must not inherit the context of the caller that triggered it.
     this.#iterate = bindContext(iterate)
   }
 
@@ -119,7 +119,8 @@ export class Scheduler {
 
   runJobs(): void {
     if (this.#jobs.length === 0) return
-    // Dequeue jobs only after running them, so that `stop` can cancel the rest if one throws.
+    // Leave the jobs in the queue while they run. If a job throws, `stop` can then cancel the
+    // remaining jobs.
     const { length } = this.#jobs
     for (let at = 0; at < length; at++) this.#jobs[at]?.run()
     this.#jobs = this.#jobs.slice(length)

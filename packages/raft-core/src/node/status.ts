@@ -12,8 +12,8 @@ export interface NodeStatus {
   /** The leader of the current term, or null if unknown. */
   readonly leader: NodeId | null
   /**
-   * True if this node started an election without waiting for the election timeout, because the
-   * leader's process exited or this node just started.
+   * True if this node assumes that the leader is down without waiting for the election timeout.
+   * This happens when the leader's process exits, and just after this node starts.
    */
   readonly isLeaderDown?: true
   /** The index of the first log entry, or `lastIndex + 1` if the log is empty. */
@@ -29,7 +29,7 @@ export interface NodeStatus {
   readonly snapshotIndex: LogIndex
   /** The latest membership in this node's log, which may not be committed yet (§6). */
   readonly membership: Membership
-  /** The log index of the membership. */
+  /** The index of the log entry that contains `membership`. */
   readonly membershipIndex: LogIndex
   /** True if this node was removed from the cluster. A removed node stops permanently. */
   readonly removed: boolean

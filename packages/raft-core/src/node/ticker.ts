@@ -3,9 +3,9 @@ import type { NodeOptions } from '../options.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**
- * A node's logical clock. All timeouts are measured in ticks. Ticks missed during a process pause
- * are skipped. Otherwise, the election timeout could fire before the node reads the leader's queued
- * messages.
+ * A node's logical clock, which measures all timeouts in ticks. After a process pause, the clock
+ * advances by only one tick. Catching up on the missed ticks could trigger an election before the
+ * node has read the leader's heartbeats.
  */
 export class Ticker {
   readonly #environment: Environment
@@ -25,7 +25,7 @@ export class Ticker {
     this.#options = options
   }
 
-  /** The number of ticks since the start. */
+  /** The number of ticks since the node started. */
   get now(): number {
     return this.#now
   }
@@ -48,7 +48,7 @@ export class Ticker {
     this.#stop()
   }
 
-  /** Returns whether a tick has passed since the last call. */
+  /** Advances the clock if the timer has fired since the last call. Returns true if it advanced. */
   take(): boolean {
     if (!this.#isDue) return false
     this.#isDue = false

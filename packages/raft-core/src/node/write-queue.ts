@@ -2,8 +2,8 @@ import type { Storage } from '../contracts/storage.ts'
 import type { Position } from '../types.ts'
 
 /**
- * Executes log writes one at a time, in order. The protocol accumulates the next batch during each
- * write, so under load many proposals share one write (group commit).
+ * Executes log writes one at a time, in order. Entries that arrive during a write are combined into
+ * the next write (group commit).
  */
 export class WriteQueue {
   readonly #storage: Storage

@@ -293,7 +293,8 @@ describe('read { maxLagMs }', () => {
     await world.settle()
     expect(written.state()).toBe('done')
     await world.tick(3)
-    // A read index from 500 ms ago does not cover a write from 300 ms ago.
+    // Node b last fetched a read index 500 ms ago, and is missing a write from 300 ms ago. A read
+    // that allows only 299 ms of lag must wait for that write.
     const outcome = readingAs(world, 'b', { maxLagMs: 299 })
     await world.settle()
     expect(outcome.state()).toBe('waiting')

@@ -11,7 +11,7 @@ import {
 } from '../support/messages.ts'
 import { type Server, server } from '../support/server.ts'
 
-/** The leader of term 2, which has committed its no-op at index 2. */
+/** Creates a leader in term 2 that has committed its initial no-op entry at index 2. */
 function leader(options = {}): Server {
   const a = server({}, options)
   a.lead()
@@ -64,7 +64,8 @@ describe('thesis 6.4 read-only queries', () => {
     const sent = a.input((raft) => {
       raft.readIndex(1)
       raft.readIndex(2)
-      // A request from an earlier term does not confirm leadership, so it joins the round.
+      // Use an old term so that this follower's read also has to wait for the heartbeats. The
+      // leader would respond immediately to a request with the current term.
       raft.step(readIndex({ from: 'c', term: 1, id: 3 }))
     })
     expect(sent).toBe(undefined)

@@ -25,8 +25,8 @@ describe('reads (thesis 6.4)', () => {
     cluster.propose('b', 'x=2')
     cluster.stabilize()
     cluster.at('a').readIndex(1)
-    // The delayed replies may confirm the first read. They must not confirm the second read, which
-    // started after the new leader was elected.
+    // The delayed replies are valid for the first read. Using them for the second read would return
+    // stale data, because that read started after the new leader's write.
     cluster.at('a').receive(...late)
     expect(cluster.at('a').reads).toHaveLength(1)
     cluster.heal()
@@ -101,7 +101,7 @@ describe('reads (thesis 6.4)', () => {
     cluster.collect()
     cluster.at('a').readIndex(1)
     expect(cluster.at('a').reads).toEqual([])
-    // The transferee becomes leader before the heartbeats of the old leader arrive.
+    // Node b wins the election before the old leader's heartbeats are delivered.
     cluster.deliver(ofType('timeout-now'))
     cluster.deliver((message) => from('b')(message) && to('c')(message))
     cluster.deliver((message) => from('c')(message) && to('b')(message))
@@ -134,14 +134,16 @@ describe('reads (thesis 6.4)', () => {
     expect(a.reads).toHaveLength(4)
     for (let id = 5; id <= 7; id++) a.readIndex(id)
     expect(a.reads).toHaveLength(4)
-    // Losing leadership fails the pending reads, which frees capacity for the next term.
+    // Stepping down fails the pending reads, so they must not count towards the limit after
+    // re-election.
     a.receive(heartbeat({ from: 'c', term: 3 }))
     a.lead()
     a.receive(accepted({ from: 'b', term: 4, index: 3 }))
     const settled = a.reads.length
     for (let id = 8; id <= 10; id++) a.readIndex(id)
     expect(a.reads).toHaveLength(settled)
-    // A request from an earlier term must wait for a round, so it counts towards the limit.
+    // The limit also applies to followers' reads. This request has an old term, so the leader would
+    // have to queue it rather than respond immediately.
     const [refusal] = only(a.receive(readIndex({ from: 'b', term: 3, id: 11 })), 'read-index-reply')
     expect(refusal).toMatchObject({ id: 11, index: -1 })
   })

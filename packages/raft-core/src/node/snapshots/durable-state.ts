@@ -50,8 +50,8 @@ export class DurableState implements StateSnapshots {
     const { chunks: all, stored } = this.#receiving
     await Promise.race([stored, all.continueWith(chunks)])
     this.#receiving = null
-    // Return 0 (unknown). The snapshot interval is derived from the result of `persist`, which is
-    // not called for a received snapshot.
+    // The interval until the next snapshot is unknown. It depends on the size that `persist`
+    // returns, and `persist` is not called for a received snapshot.
     return 0
   }
 

@@ -5,13 +5,14 @@ import type { LogIndex, NodeId } from '../../types.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
 /**
- * Limits the log kept for a lagging follower. During one catch-up round, the log may grow by at
- * most this multiple of the snapshot size.
+ * Limits how much log the leader retains for a lagging follower, as a multiple of the snapshot
+ * size. If the log grows by more than this during one replication round, the leader resumes
+ * compaction.
  */
 const GROWTH_PER_ROUND = 2
 
 interface Round {
-  /** The log index that the follower must acknowledge to complete this catch-up round. */
+  /** The round ends when the follower acknowledges this log index. */
   readonly target: LogIndex
   readonly bytesAtStart: number
   ticks: number
@@ -32,24 +33,22 @@ interface Dependencies {
 }
 
 /**
- * Compacts the log (§7), but retains the entries that a follower needs after receiving a snapshot.
- * Otherwise, under sustained writes, the follower would need another snapshot as soon as it
- * installed the first.
+ * Compacts the log (§7), but retains the entries that a follower will need after it installs a
+ * snapshot. Otherwise, under sustained writes, the follower would immediately need another
+ * snapshot.
  *
- * The follower catches up in rounds (thesis 4.2.1). The first round sends the snapshot, and each
- * later round sends the log as of the start of that round. The entries are released when either:
+ * The follower's progress is measured in rounds (thesis 4.2.1). The first round sends the snapshot.
+ * Each later round sends the entries that were appended in the meantime. Normal compaction resumes
+ * in either of these cases:
  *
- * - A round takes less than an election timeout, so the follower has caught up.
- * - The log grows by much more than the snapshot size in one round. A new snapshot is then cheaper
- *   than the log, which could also fill the leader's disk.
+ * - A round takes less than an election timeout, which means that the follower has caught up.
+ * - The log grows by much more than the snapshot size in one round. Sending a new snapshot is then
+ *   cheaper, and retaining the log could fill the leader's disk.
  */
 export class LogRetention {
   readonly #parts: Dependencies
   readonly #followers = new Map<NodeId, { readonly transfer: Transfer; round: Round }>()
-  /**
-   * The compaction target. Compaction stops short of this index while a follower needs earlier
-   * entries.
-   */
+  /** The index up to which the log will be compacted once no follower needs the entries. */
   #compactableIndex: LogIndex = 0
 
   constructor(parts: Dependencies) {

@@ -51,7 +51,10 @@ export class MemoryState implements StateSnapshots {
     )
   }
 
-  /** Resumes applying commands after the last chunk is read, without waiting for fsync. */
+  /**
+   * Yields the snapshot chunks, then lets the state machine apply commands again. It does not have
+   * to wait until the snapshot is synced to disk.
+   */
   async *#thenResume(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* chunks
     this.#resume()

@@ -45,7 +45,7 @@ export class SnapshotReceiver {
   /** The number of active and queued transfers. */
   #count = 0
   #last: Promise<unknown> = Promise.resolve()
-  /** The most recently opened stream. */
+  /** The sender and abort controller of the latest incoming snapshot stream. */
   #stream: { readonly from: NodeId; readonly end: AbortController } | null = null
 
   constructor(parts: {
@@ -100,8 +100,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Stores and installs a snapshot, unless the log has caught up or the sender is no longer leader.
-   * Stream errors are returned rather than thrown, because only storage errors are fatal.
+   * Stores and installs a snapshot. Skips it if this node already has the entries, or if the sender
+   * is no longer leader. A network failure is returned as a value. A storage error is thrown, and
+   * stops the node.
    */
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<StreamFailure | null> {
     if (this.#count >= MAX_PENDING_TRANSFERS)
@@ -124,8 +125,9 @@ export class SnapshotReceiver {
 
   async #receiveNext(message: InstallSnapshot, open: OpenSnapshot): Promise<StreamFailure | null> {
     await this.#store.idle()
-    // Wait for any pending restore before replacing the stored snapshot. Otherwise the state
-    // machine would restore the newer snapshot, and then reapply entries that it already includes.
+    // Do not overwrite the stored snapshot while the state machine still has to restore it. The
+    // state machine would load the new snapshot but continue from the old snapshot's index, and
+    // apply some entries twice.
     const { isWanted } = await this.#scheduler.waitFor(() =>
       this.#restorer.isRestoring ? null : { isWanted: this.#raft.wantsSnapshot(message) },
     )
@@ -140,7 +142,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Writes the incoming stream, resuming from a partial copy of the same snapshot if there is one.
+   * Stores the incoming snapshot. If an earlier transfer of the same snapshot was interrupted,
+   * resumes where that transfer stopped.
    */
   async #write(
     { from, meta, incremental }: InstallSnapshot,
@@ -161,8 +164,8 @@ export class SnapshotReceiver {
         ),
       }
     const counter: Counter = offset === 0 ? { ...NOTHING_HELD } : { ...held }
-    // Check for an abort before counting each chunk. If a chunk were counted but not stored, the
-    // transfer would resume at the wrong offset.
+    // Apply the abort signal before `verified` counts the bytes. Otherwise an abort could drop a
+    // chunk that was already counted, and the next transfer would resume at the wrong offset.
     const { chunks } = watchFailure(rest.chunks, end.signal)
     const stream = watchFailure(verified(chunks, counter), this.#signal)
     try {

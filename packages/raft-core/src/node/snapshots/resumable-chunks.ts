@@ -4,8 +4,8 @@ interface Source {
 }
 
 /**
- * Combines successive sources into one stream. If a source fails, the reader waits for the next
- * source, which resumes at the same offset.
+ * Presents an interrupted and resumed transfer as one continuous stream. When the current source
+ * fails, the reader blocks until `continueWith` supplies the remaining data.
  */
 export class ResumableChunks implements AsyncIterable<Uint8Array> {
   #next: Source | null = null
@@ -23,7 +23,7 @@ export class ResumableChunks implements AsyncIterable<Uint8Array> {
     })
   }
 
-  /** Fails the stream, instead of waiting for another source. */
+  /** Makes the reader throw `reason` instead of waiting for the transfer to resume. */
   fail(reason: unknown): void {
     this.#failure ??= { reason }
     this.#wake()

@@ -61,12 +61,16 @@ interface Dependencies {
 }
 
 /**
- * Sends the stored snapshot to followers that need compacted entries (Fig. 13). A transfer has no
- * deadline while it makes progress. If it stalls or fails, it is reported and retried with backoff.
+ * Sends the stored snapshot to followers whose missing log entries have been compacted (Fig. 13). A
+ * transfer does not time out as long as it makes progress. Stalled and failed transfers are traced,
+ * and retried with backoff.
  */
 export class SnapshotSender {
   readonly #parts: Dependencies
-  /** Followers whose snapshot transfer is delayed by backoff or by an earlier transfer. */
+  /**
+   * Followers that need a snapshot, but are waiting for a retry delay or for their previous
+   * transfer to finish.
+   */
   readonly #requested = new Set<NodeId>()
   readonly #sending = new Map<NodeId, Sending>()
   /**
@@ -85,16 +89,16 @@ export class SnapshotSender {
   }
 
   /**
-   * True if the current snapshot is being sent, or a recently interrupted transfer may still
-   * resume.
+   * True if the current snapshot should be kept, because it is being sent or an interrupted
+   * transfer may still resume.
    */
   get isNeeded(): boolean {
     return this.#sending.size > 0 || this.#parts.ticker.now < this.#resumableUntil
   }
 
   /**
-   * True while a follower has not yet accepted a recently offered snapshot. Taking a new snapshot
-   * would invalidate the offer.
+   * True while the leader is waiting for a follower to accept a snapshot transfer. Replacing the
+   * snapshot during this time would make the transfer fail.
    */
   get isOffering(): boolean {
     const { ticker, options } = this.#parts
@@ -167,8 +171,8 @@ export class SnapshotSender {
       this.#sending.delete(to)
       this.#resumableUntil = ticker.now + options.electionTicks
       if (failure !== null) this.#handleFailure(to, sending, failure.cause)
-      // Report the outcome to the protocol, unless the protocol has already requested a newer
-      // transfer.
+      // Do not report the result if Raft has already requested another transfer to this follower.
+      // It would be mistaken for the result of the new transfer.
       if (!this.#requested.has(to)) raft.snapshotSent(to, failure === null)
     })
   }
@@ -206,8 +210,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Opens the snapshot at the receiver's resume offset. Starts from the beginning if the receiver's
-   * partial data does not match this snapshot.
+   * Opens the snapshot, skipping the bytes that the follower received in an earlier attempt. Starts
+   * from the beginning if their checksum does not match.
    */
   async #open(sending: Sending, { base, ...held }: HeldSnapshot): Promise<SnapshotRest> {
     if (held.bytes > 0) {

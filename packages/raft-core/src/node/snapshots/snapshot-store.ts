@@ -46,8 +46,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Describes the local snapshot so that a sender can omit existing data. Null if incremental
-   * snapshots are not supported.
+   * A description of the local snapshot, which lets the leader send only the missing data. Null if
+   * incremental snapshots are not supported.
    */
   get base(): Uint8Array | null {
     return this.#snapshots.base()
@@ -72,8 +72,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Stores a received snapshot, resuming at byte offset `after`. Discards any other partial
-   * snapshot.
+   * Stores a snapshot received from the leader. `after` is the number of bytes kept from an
+   * interrupted transfer, or 0 to start from the beginning.
    */
   write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, after: number): Promise<void> {
     this.#unfinished = null

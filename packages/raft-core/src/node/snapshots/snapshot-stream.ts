@@ -31,8 +31,9 @@ function count(counter: Counter, chunk: Uint8Array): Uint8Array {
 }
 
 /**
- * Skips the prefix that the receiver already has, and returns the rest. Returns null on a checksum
- * mismatch, which can happen because nodes may encode the same state differently.
+ * Skips the bytes that the receiver already has, and returns the rest of the snapshot. Returns null
+ * if the checksum of the skipped bytes differs from the receiver's. The receiver may have got its
+ * bytes from a previous leader that encoded the same state differently.
  */
 export async function skipHeld(
   chunks: AsyncIterable<Uint8Array>,
@@ -66,7 +67,10 @@ async function* continued(
   }
 }
 
-/** Prefetches the first chunk, because a generator does not start until it is first read. */
+/**
+ * Requests the first chunk immediately, so that the snapshot generator starts running before more
+ * commands are applied.
+ */
 export function prefetchFirst(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncIterableIterator<Uint8Array> {
@@ -110,8 +114,8 @@ export async function* withChecksum(
 }
 
 /**
- * Counts incoming bytes, then verifies and strips the trailing checksum. On a mismatch, resets the
- * counter and throws, because all received data is suspect.
+ * Yields the snapshot data and verifies the trailing checksum. On a mismatch, throws and resets
+ * `counter`, so that the next transfer starts from the beginning.
  */
 export async function* verified(
   chunks: AsyncIterable<Uint8Array>,
@@ -143,8 +147,8 @@ export interface WatchedStream {
 }
 
 /**
- * Wraps a stream so that source errors can be distinguished from consumer errors. Aborting the
- * signal interrupts a blocked read.
+ * Wraps a stream and records whether reading it failed. This lets the caller distinguish read
+ * errors from write errors. Aborting the signal interrupts a blocked read.
  */
 export function watchFailure(
   source: AsyncIterable<Uint8Array>,
@@ -174,8 +178,8 @@ export function watchFailure(
     hasFailed: () => failed,
     close: () => {
       release(chunks)
-      // Release the source explicitly if it was never read, because a generator's `finally` block
-      // runs only if the generator has started.
+      // If the stream was never read, the `finally` block above does not run, so close the source
+      // here.
       if (!isTaken) release(source[Symbol.asyncIterator]())
       isTaken = true
     },
@@ -188,7 +192,7 @@ function release(iterator: AsyncIterator<Uint8Array>): void {
 }
 
 /**
- * Yields the chunks until the signal aborts, then throws, so that a large snapshot does not delay
+ * Yields the chunks, and throws if the signal aborts. This keeps a large snapshot from delaying
  * shutdown.
  */
 export async function* untilAborted(
@@ -202,8 +206,8 @@ export async function* untilAborted(
 }
 
 /**
- * Rejects if the signal aborts first. Avoids `Promise.race` with a long-lived promise, which would
- * retain every chunk in memory.
+ * Waits for `work`, or rejects if the signal aborts first. Using `Promise.race` with a shared abort
+ * promise would leak memory, because that promise would keep every result alive.
  */
 export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return new Promise((resolve, reject) => {
@@ -214,10 +218,7 @@ export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal):
   })
 }
 
-/**
- * Whether two log positions are equal. Snapshots at the same position hold the same state, but may
- * be encoded differently.
- */
+/** Whether two log positions are equal. */
 export function isSame(a: Position, b: Position): boolean {
   return a.index === b.index && a.term === b.term
 }

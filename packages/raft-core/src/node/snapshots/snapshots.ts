@@ -24,9 +24,7 @@ import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 import { type AppliedState, SnapshotTaker } from './take-snapshots.ts'
 
 /**
- * Coordinates a node's snapshots (§7): takes them as the log grows, sends them to followers that
- * need compacted entries, and receives them from the leader. Only one snapshot is written at a
- * time.
+ * Coordinates taking, sending and receiving snapshots (§7). Only one snapshot is written at a time.
  */
 export class Snapshots {
   readonly #raft: Raft

@@ -2,14 +2,14 @@ import type { StoredSnapshot } from '../../contracts/storage.ts'
 import type { SnapshotMeta } from '../../types.ts'
 
 /**
- * How many bytes of commands must be applied between two snapshots. Limits write amplification when
- * the state is large.
+ * How many bytes the log must grow between two snapshots. The value increases with the snapshot
+ * size, to limit write amplification.
  */
 export type SnapshotInterval = number
 
 /**
- * Abstracts over where snapshots are kept: in the Raft storage or in a durable state machine (§7).
- * `take` and `write` never run concurrently.
+ * A common interface for snapshots kept in the Raft storage and snapshots kept by a durable state
+ * machine (§7). `take` and `write` are never called concurrently.
  */
 export interface StateSnapshots {
   /**
@@ -22,24 +22,24 @@ export interface StateSnapshots {
   /** Whether a snapshot can be taken now. Assumed true if omitted. */
   canTake?(): boolean
   /**
-   * Takes a snapshot of the current state. Called while the state machine is idle. Later commands
-   * are applied concurrently unless `isReadingState` is true.
+   * Takes a snapshot of the current state. The state machine is idle when this is called. The node
+   * continues to apply commands while the snapshot is written, unless `isReadingState` is true.
    */
   take(meta: SnapshotMeta): Promise<SnapshotInterval>
   /**
-   * Stores a received snapshot as the latest. `after` is the byte offset at which to resume an
-   * interrupted write.
+   * Replaces the stored snapshot with a snapshot received from the leader. `after` is the byte
+   * offset at which to resume an interrupted write.
    */
   write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
     after: number,
   ): Promise<SnapshotInterval>
-  /** Discards the bytes kept from a failed `write`. */
+  /** Discards the partial snapshot left by an interrupted `write`. */
   dropUnfinished(): Promise<void>
   /**
-   * Describes the local snapshot so that a sender can omit existing data. Returns null if
-   * incremental snapshots are not supported.
+   * Returns a description of the local snapshot, which lets the leader send only the missing data.
+   * Returns null if incremental snapshots are not supported.
    */
   base(): Uint8Array | null
   /**

@@ -38,7 +38,10 @@ export class SnapshotTaker {
   readonly #trace: Trace | null
   #bytesAppliedAtLast = 0
   #takenAtMs: number
-  /** The index that a manually requested snapshot must cover. */
+  /**
+   * The applied index when `node.snapshot()` was last called. A snapshot is due until this index is
+   * included in one.
+   */
   #requestedIndex: LogIndex = 0
   readonly #sizes: AppliedSizes
   readonly #lastIndexAtStart: LogIndex
@@ -84,8 +87,8 @@ export class SnapshotTaker {
   }
 
   /**
-   * Resolves with a snapshot that covers the current applied index. If a new snapshot is needed,
-   * waits for running state machine and snapshot operations first.
+   * Resolves with a snapshot that includes all entries applied so far. If the latest snapshot is
+   * too old, takes a new snapshot as soon as the state machine is idle.
    */
   async takeSoon({ signal }: Waiting): Promise<SnapshotMeta> {
     const { appliedIndex } = this.#raft
@@ -137,9 +140,11 @@ export class SnapshotTaker {
   }
 
   /**
-   * Returns true if a snapshot was requested, or if the entry count, size or age threshold is
-   * reached. The thresholds are doubled while the current snapshot is being sent to a follower, and
-   * briefly afterwards. A new snapshot would prevent an interrupted transfer from resuming.
+   * Whether to take a snapshot now. Returns true if the application requested a snapshot, or if
+   * `snapshotEntries`, `snapshotBytes` or `snapshotAgeMs` is reached.
+   *
+   * These thresholds are doubled while the current snapshot is being sent to a follower, because an
+   * interrupted transfer cannot resume once the snapshot is replaced.
    */
   #isDue(): boolean {
     if (this.#requestedIndex > this.#store.index) return true

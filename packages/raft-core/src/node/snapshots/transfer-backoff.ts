@@ -19,8 +19,9 @@ export class TransferBackoff {
   }
 
   /**
-   * The stall timeout, which doubles after each stall. The sender cannot observe socket buffers or
-   * the receiver's fsync, so a slow transfer can look stalled and may need more time.
+   * Number of ticks without progress after which a transfer is aborted. It doubles after each such
+   * timeout, because the transfer may just be slow: the sender sees no progress while socket
+   * buffers drain or the receiver syncs its disk.
    */
   get stallTicks(): number {
     const factor = 2 ** Math.min(this.#stalls, MAX_STALL_DOUBLINGS)
@@ -34,8 +35,8 @@ export class TransferBackoff {
   }
 
   /**
-   * Schedules the next attempt. The first connection failure is retried immediately, because a
-   * transfer can be resumed only for a limited time.
+   * Schedules a retry with exponential backoff. The first retry after a connection failure is
+   * immediate, because an interrupted transfer can be resumed only for a limited time.
    */
   noteFailure(now: number, { isStall }: { readonly isStall: boolean }): void {
     const { electionTicks } = this.#options
