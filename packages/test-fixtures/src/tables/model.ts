@@ -6,30 +6,30 @@ import { keysRead, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.
 
 export type Rows = ReadonlyMap<number, Row>
 /**
- * A transaction's result: the values that each step read, or `duplicate` if it violated the unique
- * constraint.
+ * The result of a test transaction: a list of the values read by each step, or `duplicate` if the
+ * transaction violated the unique constraint.
  */
 export type Output = readonly unknown[] | 'duplicate'
 
 interface State {
   readonly rows: Rows
-  /** The keys that were written, in order. */
+  /** The keys that the transaction has written so far, in order. */
   readonly written: readonly number[]
 }
 
 export function runOnModel(before: Rows, steps: readonly Step[]): { rows: Rows; output: Output } {
   const start = { rows: before, written: [] }
   const lax = run({ committed: before, isStrict: false }, start, steps)
-  // The first run checks the unique constraint only at commit. If the check fails, run again and
-  // check after each nested transaction, so that the error is thrown where the duplicate was
-  // written.
+  // Mirror how the database reports a unique constraint violation. It first checks the constraint
+  // only at commit. After a violation, it reruns the transaction and checks after each nested
+  // transaction, so that the nested transaction that wrote the duplicate gets the error.
   const { state, output } =
     lax.output === 'duplicate' ? run({ committed: before, isStrict: true }, start, steps) : lax
   return { rows: state.rows, output }
 }
 
 /**
- * Runs a transaction on the model. Its writes are rolled back if a step throws or the unique
+ * Runs a transaction on the model. The transaction is rolled back if a step throws or the unique
  * constraint is violated.
  */
 function run(
@@ -64,8 +64,8 @@ function run(
     } else if (step.type === 'by-color') {
       output.push(sorted().filter(({ value }) => value.color === step.color))
     } else if (step.type === 'by-badge') {
-      // The unique `badge` column can contain duplicates until the transaction commits. In that
-      // case, return the row that had the value first.
+      // Several rows can have the same `badge` within a transaction, because uniqueness is checked
+      // only at commit. If several rows match, return the row that was given the badge first.
       const rank = (key: number): number =>
         options.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
       const holders = sorted().filter(({ value }) => value.badge === step.badge)

@@ -39,13 +39,13 @@ export interface StepContext {
    */
   readonly pause: () => Promise<void>
   /**
-   * The consistency level for nested `db.read` calls. If the outer read is `local` and the nested
-   * read is `linearizable`, the nested read takes a new snapshot and may see newer data.
+   * The consistency level for nested `db.read` calls. A `linearizable` read inside a `local` read
+   * takes a new snapshot, so it may see newer data than the outer read.
    */
   readonly consistency?: 'local' | 'linearizable'
   /**
-   * If true, nested transactions are given their parent explicitly through the `within` option. The
-   * database requires this in strict mode.
+   * If true, each nested transaction passes the outer transaction in the `within` option, as the
+   * database requires in strict mode.
    */
   readonly isExplicit?: boolean
 }
@@ -90,8 +90,8 @@ export async function runSteps(
 }
 
 /**
- * Converts an expected transaction error to the result format of the reference model. Rethrows
- * unexpected errors.
+ * Converts an error from a `throw` step or a unique constraint violation to an `Output`, for
+ * comparison with the reference model. Rethrows all other errors.
  */
 export function toOutput(error: unknown): Output {
   if (error instanceof StepError) return error.output

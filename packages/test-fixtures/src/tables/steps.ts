@@ -1,13 +1,13 @@
 /**
- * Describes transactions as data, so that they can run against both the database and the reference
- * model.
+ * Describes a test transaction as a list of steps, so that the same transaction can run against
+ * both the database and the reference model.
  */
 
 export interface Row {
   readonly balance: number
   readonly log: readonly number[]
   readonly color: string
-  /** This column has a unique index. */
+  /** A column with a unique index, for testing unique constraint violations. */
   readonly badge: number | null
 }
 
@@ -23,21 +23,27 @@ export type Step =
       readonly reverse: boolean
     }
   /**
-   * Range queries that start at `from`. `count` queries the table by primary key. `count-items` and
-   * `by-item` query the index on the `log` array.
+   * Range queries with `from` as the lower bound. `count` counts rows by primary key. `count-items`
+   * and `by-item` use the index on the elements of `Row.log`.
    */
   | { readonly type: 'count' | 'count-items' | 'by-item'; readonly from: number }
   | { readonly type: 'by-color'; readonly color: string }
   | { readonly type: 'by-badge'; readonly badge: number }
-  /** A nested transaction. The outer transaction catches its errors. */
+  /**
+   * Runs `steps` in a nested transaction. If the nested transaction fails, the outer transaction
+   * continues.
+   */
   | { readonly type: 'nested'; readonly steps: readonly Step[] }
-  /** Concurrent nested transactions, each of which decrements one row's balance. */
+  /**
+   * Runs one nested transaction per key, concurrently. Each transaction decrements the balance of
+   * one row.
+   */
   | { readonly type: 'side-by-side'; readonly keys: readonly number[] }
   | { readonly type: 'pause' | 'throw' }
 
 /**
- * Number of distinct row keys. The database checks small and large range reads for conflicts in
- * different ways, and 24 keys are enough to exercise both.
+ * Number of distinct row keys. The database uses one conflict detection method for small range
+ * reads and another for large range reads. With 24 keys, the tests cover both methods.
  */
 const KEYS = 24
 /** Page size for `by-item` queries. */
@@ -80,8 +86,8 @@ export function keysRead(step: Step): number[] {
 }
 
 /**
- * Computes the rows that a step writes, based on the rows that it read. An undefined value means
- * that the row is deleted.
+ * Returns the `[key, row]` pairs that a step writes. The second argument contains the rows that the
+ * step has read. A pair with an undefined row represents a deletion.
  */
 export function rowsWritten(
   step: Step,
@@ -101,8 +107,8 @@ export function rowsWritten(
 /** Generates a random transaction. `below(n)` must return a random integer in [0, n). */
 export function randomSteps(below: (bound: number) => number): Step[] {
   const steps = Array.from({ length: 1 + below(4) }, () => randomStep(below))
-  // Add concurrent nested transactions only as the last step. They run in an unspecified order, so
-  // the model could not always predict the results of later reads.
+  // Concurrent nested transactions must be the last step. Their order is unspecified, so the
+  // reference model could not predict the result of a read that followed them.
   if (below(12) === 0) steps.push({ type: 'side-by-side', keys: [below(3), below(3), below(KEYS)] })
   return steps
 }

@@ -1,18 +1,18 @@
 /**
- * A real cluster running in virtual time. It can be backed up and restored while clients are
- * connected.
+ * An in-process cluster that runs on a simulated clock. Tests use it to back up and restore a
+ * cluster while clients are connected.
  */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Operation, WatchedEvent } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { type Random, steadyEnvironment, type VirtualClock } from '@coracle/simulator/world'
 
-/** The events of one revision. */
+/** The puts and deletes that were committed in one revision. */
 export type Revision = readonly WatchedEvent[]
 
 export interface Backup {
   readonly history: readonly Revision[]
-  /** TTLs by lease ID. */
+  /** The TTL of each active lease in seconds, keyed by lease ID. */
   readonly leases: ReadonlyMap<bigint, number>
 }
 
@@ -22,8 +22,9 @@ export interface World {
 }
 
 /**
- * TTL for temporary leases during a restore. Replaying an old write requires its lease, even if
- * that lease has since expired. These leases are revoked after the replay.
+ * TTL in seconds for the temporary leases that `restore` creates. A restore replays every write,
+ * including writes to keys whose lease has since expired. Such leases are recreated for the replay
+ * and then revoked.
  */
 const REPLAY_TTL = 3_600
 
@@ -50,8 +51,8 @@ export class VirtualCluster {
   }
 
   /**
-   * The running cluster, for requests that bypass the simulated network. Throws while the cluster
-   * is being restored.
+   * Gives tests direct access to the cluster, without simulated latency or faults. Throws during a
+   * restore.
    */
   get admin(): EmbeddedCluster {
     if (this.#running === null) throw new Error('the cluster is being restored')
@@ -73,7 +74,7 @@ export class VirtualCluster {
     }
   }
 
-  /** Stops the cluster and returns its committed history. */
+  /** Stops the cluster and returns all committed revisions. */
   async stop(): Promise<readonly Revision[]> {
     const lost = this.admin
     this.#running = null
@@ -115,7 +116,8 @@ export class VirtualCluster {
   }
 
   async #follow({ client }: EmbeddedCluster, history: Revision[]): Promise<void> {
-    // Add 2, because an empty store is at revision 1 and the first write creates revision 2.
+    // Watch from the first revision that is not in `history`. An empty store is at revision 1, so
+    // `history[0]` is revision 2.
     const options = { startRevision: history.length + 2, timeoutMs: Infinity }
     for await (const { events } of client.watchBatches({ prefix: '' }, options))
       for (const event of events) {

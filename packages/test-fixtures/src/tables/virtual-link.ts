@@ -31,8 +31,8 @@ const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated
 /** Time after which the client closes an unresponsive connection. */
 const KEEPALIVE_MS = 20_000
 /**
- * The simulated local replica lags behind the cluster. On each access, it catches up with this
- * probability.
+ * Probability that the simulated local replica catches up with the cluster when a client reads from
+ * it. The value is low so that tests often read stale data.
  */
 const CATCH_UP_PROBABILITY = 0.02
 const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
@@ -40,24 +40,27 @@ const LOST = new EtcdError(Code.UNAVAILABLE, 'the connection was lost')
 export class VirtualLink implements Carrier, Connection {
   readonly endpoint = 'virtual'
   readonly client: EtcdClient
-  /** One-way network latency. Each message gets up to 20% additional jitter. */
+  /** One-way network latency in milliseconds. Random jitter adds up to 20% per message. */
   readonly delayMs: number
   /** The probability of injecting a fault into each request, from 0 to 1. */
   faults = 0
   /** Simulated clock skew, added to the client's wall clock. */
   skewMs = 0
   /**
-   * Set to false to simulate a client crash. The client then receives no responses, and its timers
-   * stop firing.
+   * Set to false to simulate a client crash. Responses are then no longer delivered, and the
+   * client's timers stop firing.
    */
   isAlive = true
   /**
-   * If true, the client can read directly from a simulated in-process replica, which lags behind
-   * the cluster.
+   * If true, simulates a client that runs in the same process as a cluster member. The client can
+   * then read that member's data directly, and may see stale values.
    */
   hasLocalMember = false
   onRequest = (_fault: (typeof FAULTS)[number] | null): void => {}
-  /** If set, the next commit request is delayed until this hook resolves. */
+  /**
+   * A hook that runs once, before the next commit request is sent. Tests use it to act between a
+   * transaction's reads and its commit.
+   */
   beforeCommit: (() => Promise<unknown>) | null = null
   readonly #world: World
   readonly #cluster: VirtualCluster
@@ -65,8 +68,8 @@ export class VirtualLink implements Carrier, Connection {
   #reach: NetworkState = 'open'
   #memberIndex: number
   /**
-   * The last revision applied by the simulated local replica. `running` identifies the cluster
-   * instance, so that the revision can be reset after a restore.
+   * The last revision that the simulated local replica has applied. A restore creates a new cluster
+   * and invalidates the revision, so `running` records the cluster that the revision came from.
    */
   #applied: { readonly running: unknown; readonly revision: number } | null = null
 
@@ -143,8 +146,8 @@ export class VirtualLink implements Carrier, Connection {
   open(method: Method, metadata: Metadata): Stream {
     const { client } = this.findMember() as ClusterMember
     const opened = this.#networkDelay().then(() => client.raw.open(toPath(method), once(metadata)))
-    // Runs an action once the stream is open. Errors are ignored here, because the caller receives
-    // them from `next()`.
+    // Runs `action` once the stream is open. A failure to open is ignored here, because `next()`
+    // reports it to the caller.
     const use = (action: (stream: Awaited<typeof opened>) => void): void => {
       opened.then(action).catch(() => {})
     }
@@ -194,8 +197,9 @@ export class VirtualLink implements Carrier, Connection {
         })
       else if (fault !== 'request lost') await Promise.allSettled([deliver()])
       if (fault !== 'request repeated') throw LOST
-      // Deliver the request a second time. If the duplicate fails, report a lost connection instead
-      // of the error, because the first delivery may have succeeded.
+      // Simulate a duplicated request. If the second delivery fails, report a lost connection. The
+      // real error would imply that the request had no effect, although the first delivery may have
+      // succeeded.
       return await deliver().catch(() => Promise.reject(LOST))
     } finally {
       await this.#networkDelay()
@@ -220,8 +224,8 @@ export class VirtualLink implements Carrier, Connection {
 
 function isCommit({ route }: Method, request: Uint8Array): boolean {
   const has = (text: string): boolean => Buffer.from(request).includes(text)
-  // Most commit requests contain a session key. The exception is the deletion of expired rows,
-  // which is recognised by its expiry index keys.
+  // Identify commit requests by the internal keys that they contain. A normal commit contains a
+  // session key. A commit that deletes expired rows contains expiry index keys instead.
   return route.endsWith('/Txn') && (has('/.sessions/') || (has('._expiry/') && has('/.deleted/')))
 }
 

@@ -5,8 +5,9 @@ import { Child } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
 
 /**
- * Returns the nginx directives for a gRPC proxy. nginx closes each connection with GOAWAY after 200
- * requests (the default is 1,000). The limit of 128 concurrent streams is unchanged.
+ * Returns the nginx directives for a gRPC proxy. `keepalive_requests` is lowered from 1,000 to 200,
+ * so that clients have to handle GOAWAY frames more often. nginx's default limit of 128 concurrent
+ * streams applies.
  */
 function grpcProxy(listen: string, upstream: string): string {
   return `listen ${listen} http2; client_max_body_size 0; keepalive_requests 200;

@@ -6,7 +6,7 @@ import { setTimeout } from 'node:timers/promises'
 
 export interface Proxy extends AsyncDisposable {
   readonly address: string
-  /** The latency in each direction. */
+  /** Latency to add in each direction, in milliseconds. */
   delayMs: number
   /** Total bytes received from the upstream server. */
   readonly answeredBytes: number
@@ -18,8 +18,8 @@ export interface Proxy extends AsyncDisposable {
    */
   blackHole(): () => void
   /**
-   * Simulates a lost response. When a response next contains these bytes, the proxy closes the
-   * connection instead of forwarding it.
+   * Simulates a lost response. The proxy discards the next response that contains `bytes`, and
+   * closes the connection.
    */
   dropAnswerWith(bytes: string): void
 }

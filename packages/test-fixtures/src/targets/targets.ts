@@ -1,6 +1,7 @@
 /**
- * The clusters that client tests run against: an in-process cluster and Coracle server processes.
- * Tests also use etcd and reverse proxies if they are installed.
+ * Defines the kinds of cluster that client tests run against. The in-process cluster and the
+ * Coracle server are always available. Targets that need etcd or nginx are skipped if the program
+ * is not installed.
  */
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
@@ -23,20 +24,28 @@ export interface Fault {
 }
 
 export interface Cluster extends AsyncDisposable {
-  /** Creates a client for all endpoints. It is closed when the test finishes. */
+  /**
+   * Creates a client that can connect to any member. The client is closed when the test finishes.
+   */
   connect(options?: ClientOptions): EtcdClient
   /**
    * The fault-injecting TCP proxies, one in front of each member. Empty for an in-process cluster.
    */
   readonly proxies: readonly Proxy[]
-  /** The faults that a test can inject. Use them only with a three-member cluster. */
+  /**
+   * The faults that a test can inject. They require a three-member cluster, so that a quorum
+   * survives.
+   */
   readonly faults: readonly Fault[]
 }
 
 export interface Target {
   readonly name: string
   readonly canRun: boolean
-  /** Starts a cluster whose auth tokens expire after one second of inactivity. */
+  /**
+   * Starts a cluster of `size` members (default 3). Auth tokens expire after one second of
+   * inactivity, so that tests can cover token renewal.
+   */
   start(size?: number): Promise<Cluster>
 }
 
@@ -44,8 +53,8 @@ export interface Product {
   readonly name: string
   readonly canRun: boolean
   /**
-   * Starts a cluster. Pass `links` to route traffic between members through proxies that can
-   * simulate partitions.
+   * Starts a cluster. If `links` is given, the members communicate through proxies, so that a test
+   * can simulate network partitions.
    */
   start(options: processes.ClusterOptions, links?: processes.Links): Promise<processes.Cluster>
 }
@@ -77,7 +86,7 @@ export const TARGETS: readonly Target[] = [
   },
 ]
 
-/** Targets that support network partitions between members. */
+/** The kinds of cluster in which a test can partition members from each other. */
 export const PARTITIONED_TARGETS: readonly Target[] = [
   TARGETS[0]!,
   ...PRODUCTS.map((product) => ({
@@ -88,8 +97,8 @@ export const PARTITIONED_TARGETS: readonly Target[] = [
 ]
 
 /**
- * A Coracle cluster behind `etcd grpc-proxy`. Unlike nginx, this proxy handles some requests itself
- * instead of forwarding them.
+ * A Coracle cluster behind `etcd grpc-proxy`. This proxy needs separate tests because it handles
+ * some requests itself, whereas nginx forwards every request.
  */
 export const GRPC_PROXY: Target = {
   name: 'etcd grpc-proxy',
@@ -182,8 +191,8 @@ async function overNetwork(
   const reverseProxy = await startReverseProxy?.(servers.directory, ports)
   const proxies = await Promise.all((reverseProxy?.ports ?? ports).map(startProxy))
   const endpoints = proxies.map(({ address }) => address)
-  // Short connection timeouts speed up failover, but can fire spuriously. Use them only if the
-  // client has another member to fail over to.
+  // Use a short connection timeout to speed up failover. With a single member, use a long timeout:
+  // a short timeout can expire on a busy machine, and the client has no other member to try.
   const connectionTimeoutMs = size > 1 ? 500 : LONG_TIMEOUT.timeoutMs
   const network = {
     endpoints,
@@ -222,8 +231,8 @@ function proxyFaults(proxies: readonly Proxy[]): Fault[] {
     for (const proxy of proxies) proxy.drop()
   }
   return [
-    // Keep this fault first in the list. It blocks the first endpoint, and other faults could make
-    // clients switch to a different endpoint.
+    // This fault must run first, while clients are still connected to the first endpoint. The other
+    // faults can make clients switch endpoints.
     { name: 'an endpoint is a black hole', inject: async () => proxies[0]!.blackHole() },
     {
       name: 'the network is slow',
