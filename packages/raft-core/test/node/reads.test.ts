@@ -11,26 +11,23 @@ const readingAs = (world: World, id: string, consistency: Consistency) =>
   watchOutcome(world.at(id).node.read({ consistency }))
 
 describe('read', () => {
-  test.each(ids)(
-    'resolves on node %s once all previously acknowledged writes are applied',
-    async (id) => {
-      await using world = await World.of(ids)
-      const { machine } = world.at(id)
-      machine.isAsync = true
-      machine.applies.isShut = true
-      watchOutcome(world.at('a').node.propose(text('x')))
-      await world.settle()
-      const outcome = reading(world, id)
-      await world.tick(3)
-      expect(outcome.state()).toBe('waiting')
-      machine.applies.open()
-      await world.settle()
-      expect(outcome.value()).toBeGreaterThanOrEqual(3)
-      expect(machine.state).toEqual(['x'])
-    },
-  )
+  test.each(ids)('waits until node %s has applied all acknowledged writes', async (id) => {
+    await using world = await World.of(ids)
+    const { machine } = world.at(id)
+    machine.isAsync = true
+    machine.applies.isShut = true
+    watchOutcome(world.at('a').node.propose(text('x')))
+    await world.settle()
+    const outcome = reading(world, id)
+    await world.tick(3)
+    expect(outcome.state()).toBe('waiting')
+    machine.applies.open()
+    await world.settle()
+    expect(outcome.value()).toBeGreaterThanOrEqual(3)
+    expect(machine.state).toEqual(['x'])
+  })
 
-  test('batches reads from the same iteration into one request', async () => {
+  test('sends one request to the leader for many concurrent reads', async () => {
     await using world = await World.of(ids)
     const outcomes = Array.from({ length: 100 }, () => reading(world, 'b'))
     await world.settle()
@@ -38,7 +35,7 @@ describe('read', () => {
     expect(outcomes.every(({ state }) => state() === 'done')).toBe(true)
   })
 
-  test('retries after a lost request or reply', async () => {
+  test('retries if the request to the leader is lost', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index'
     const outcome = reading(world, 'b')
@@ -49,7 +46,7 @@ describe('read', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('accepts a late response to the first attempt, even after a retry was rejected', async () => {
+  test('accepts a delayed reply from the leader even after a retry was rejected', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index-reply'
     const outcome = reading(world, 'b')
@@ -62,7 +59,7 @@ describe('read', () => {
     expect([outcome.state(), later.state()]).toEqual(['done', 'waiting'])
   })
 
-  test('a response to a later request completes earlier reads', async () => {
+  test('a read whose request was lost completes when a later read succeeds', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index'
     const outcome = reading(world, 'b')
@@ -73,7 +70,7 @@ describe('read', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('a reply to a request from before a restart is ignored', async () => {
+  test('ignores a reply to a request that the node sent before it restarted', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index-reply'
     reading(world, 'b')
@@ -93,7 +90,7 @@ describe('read', () => {
     expect(outcome.value()).toBeGreaterThan(late!.index)
   })
 
-  test('sends the request to the next leader after a leader change', async () => {
+  test('retries with the new leader after a leader change', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = reading(world, 'b')
@@ -156,7 +153,7 @@ describe('read', () => {
     expect([never.error(), later.error()]).toEqual([reason, reason])
   })
 
-  test('rejects with STOPPED if the node is disposed first', async () => {
+  test('rejects with STOPPED if the node is disposed during the read', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = reading(world, 'a')
@@ -167,7 +164,7 @@ describe('read', () => {
     await expect(world.at('a').node.read()).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  test('frees timed-out reads even if the state machine hangs', async () => {
+  test('reads that have timed out no longer count towards maxPendingReads', async () => {
     await using world = await World.of(['a'], { requestTimeoutTicks: 3, maxPendingReads: 10 })
     const { machine } = world.at('a')
     machine.isAsync = true
@@ -188,7 +185,7 @@ describe('read', () => {
 })
 
 describe('read { atLeast }', () => {
-  test('waits until this node has applied the index, without contacting the leader', async () => {
+  test('waits for the given index to be applied locally, and does not contact the leader', async () => {
     await using world = await World.of(ids)
     world.loses = ({ to, type }) => to === 'b' && type === 'append-entries'
     const written = watchOutcome(world.at('a').node.propose(text('x')))
@@ -204,7 +201,7 @@ describe('read { atLeast }', () => {
     expect(only(world.sent, 'read-index')).toEqual([])
   })
 
-  test('resolves immediately if the index is applied, even without a quorum', async () => {
+  test('resolves on a partitioned node if the index is already applied', async () => {
     await using world = await World.of(ids)
     world.isolate('b')
     const { appliedIndex } = world.at('b').node.status()
@@ -213,7 +210,7 @@ describe('read { atLeast }', () => {
     expect(outcome.value()).toBe(appliedIndex)
   })
 
-  test('provides monotonic reads across nodes when given the last read index', async () => {
+  test('a lagging node waits for the index returned by a read on another node', async () => {
     await using world = await World.of(ids)
     world.loses = ({ to, type }) => to === 'c' && type === 'append-entries'
     watchOutcome(world.at('a').node.propose(text('x')))
@@ -237,7 +234,7 @@ describe('read { atLeast }', () => {
     expect(outcome.error()).toMatchObject({ code: 'UNAVAILABLE', leader: 'a' })
   })
 
-  test('an aborted read is removed from the queue on the next tick', async () => {
+  test('an aborted read stops counting towards maxPendingReads after one tick', async () => {
     await using world = await World.of(ids, { maxPendingReads: 2 })
     const give = async (): Promise<unknown> => {
       const controller = new AbortController()
@@ -306,7 +303,7 @@ describe('read { maxLagMs }', () => {
     expect(outcome.value()).toBeGreaterThanOrEqual(written.value()!.index)
   })
 
-  test('succeeds without a leader for maxLagMs, then rejects with UNAVAILABLE', async () => {
+  test('a partitioned follower serves reads only until maxLagMs has elapsed', async () => {
     await using world = await clocked()
     reading(world, 'b')
     await world.settle()
@@ -351,7 +348,7 @@ describe('lease reads', () => {
 
   const rounds = (world: World): number => only(world.sent, 'heartbeat').length
 
-  test('a lease read sends no messages on the leader and one request on a follower', async () => {
+  test('a leader with a valid lease serves reads without sending heartbeats', async () => {
     await using world = await leased()
     const before = world.sent.length
     const own = reading(world, 'a')
@@ -367,7 +364,7 @@ describe('lease reads', () => {
     ])
   })
 
-  test('a leader whose lease expired during a pause reconfirms leadership before serving reads', async () => {
+  test('a leader does not serve stale reads after a long process pause', async () => {
     await using world = await leased()
     world.isolate('a')
     await world.tick(40, ['b', 'c'])
@@ -399,7 +396,7 @@ describe('lease reads', () => {
     expect(served).toEqual([true, true, true, true, true, true, true, true, false, false])
   })
 
-  test('lease validity is checked at the time the read is served', async () => {
+  test('a read does not use a lease that expired while the read was queued', async () => {
     let sleep = (): void => {}
     const trace = (event: RaftEvent): void => {
       if (event.type === 'message-received' && event.node === 'a') sleep()
@@ -432,8 +429,8 @@ describe('lease reads', () => {
   })
 })
 
-describe('a leader serves reads from its applied state', () => {
-  test('no read is served before the no-op is committed', async () => {
+describe('reads after a leader change', () => {
+  test('a new leader serves reads only after applying the entries of earlier terms', async () => {
     await using world = await World.of(ids)
     const { machine } = world.at('b')
     machine.isAsync = true

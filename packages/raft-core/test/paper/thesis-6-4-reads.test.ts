@@ -21,7 +21,7 @@ function leader(options = {}): Server {
 }
 
 describe('thesis 6.4 read-only queries', () => {
-  test('a leader waits until an entry from its own term is committed', () => {
+  test('a leader delays reads until it has committed an entry in its own term', () => {
     const a = server({ terms: [1], commit: 1 })
     a.lead()
     a.readIndex(7)
@@ -33,7 +33,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 7, index: 3 }])
   })
 
-  test('the leader returns its commit index as the read index once a majority acknowledges a heartbeat', () => {
+  test('the read index is the commit index at the time the read arrived', () => {
     const a = leader()
     a.readIndex(7)
     const sent = only(a.takeSent(), 'heartbeat')
@@ -49,7 +49,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 7, index: 2 }])
   })
 
-  test('a reply to AppendEntries confirms leadership like a heartbeat reply', () => {
+  test('an AppendEntries reply also confirms leadership for a pending read', () => {
     const a = leader()
     a.readIndex(7)
     a.propose('x')
@@ -78,7 +78,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(only(answered, 'read-index-reply')).toMatchObject([{ to: 'c', id: 3, index: 2 }])
   })
 
-  test('a heartbeat sent before a read arrived does not confirm that read', () => {
+  test('a read waits for replies to a heartbeat that was sent after the read arrived', () => {
     const a = leader()
     a.readIndex(1)
     a.readIndex(2)
@@ -91,7 +91,7 @@ describe('thesis 6.4 read-only queries', () => {
     ])
   })
 
-  test('the next heartbeat confirms a read if the previous heartbeat was lost', () => {
+  test('if a heartbeat is lost, a pending read completes after the next heartbeat', () => {
     const a = leader()
     a.readIndex(1)
     a.takeSent()
@@ -101,14 +101,14 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('learner replies do not confirm a read', () => {
+  test('a heartbeat reply from a non-voter does not count towards the read quorum', () => {
     const a = leader()
     a.readIndex(1)
     a.receive(heartbeatReply({ from: 'z', term: 2, round: 1 }))
     expect(a.reads).toEqual([])
   })
 
-  test('a reply to an unknown heartbeat round does not confirm a read', () => {
+  test('a reply to a heartbeat that was never sent does not count towards the read quorum', () => {
     const a = leader()
     a.readIndex(1)
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 99 }))
@@ -118,14 +118,14 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('a sole voter needs no heartbeat round', () => {
+  test('a single-node cluster serves reads without heartbeats', () => {
     const a = server({ members: voters('a') })
     a.tick(10)
     a.readIndex(1)
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
   })
 
-  test('a follower gets a read index from the leader and waits until that index is applied', () => {
+  test('a follower requests the read index from the leader', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.readIndex(4)
@@ -134,7 +134,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(a.reads).toEqual([{ id: 4, index: 9 }])
   })
 
-  test('a server without a leader fails the read immediately', () => {
+  test('a read fails immediately if no leader is known', () => {
     const a = server()
     a.readIndex(4)
     expect(a.reads).toEqual([{ id: 4, index: -1 }])
@@ -143,7 +143,7 @@ describe('thesis 6.4 read-only queries', () => {
     ])
   })
 
-  test('when leadership ends, all pending reads fail', () => {
+  test('all pending reads fail when the leader steps down', () => {
     const a = server({ terms: [1] })
     a.lead()
     a.readIndex(1)
@@ -168,7 +168,7 @@ describe('thesis 6.4 read-only queries', () => {
     expect(cluster.at('a').reads).toEqual([{ id: 1, index: -1 }])
   })
 
-  test('a read on any server sees all previously acknowledged writes', () => {
+  test('a read on a follower sees all previously acknowledged writes', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.propose('a', 'x')
@@ -185,31 +185,31 @@ describe('thesis 6.4 read-only queries', () => {
 describe('follower reads in one round trip', () => {
   const request = (from: string, id = 9) => readIndex({ from, term: 2, id })
 
-  test('the leader replies immediately if it forms a quorum with the follower', () => {
+  test("with three voters, the leader responds to a follower's read without sending heartbeats", () => {
     expect(leader().receive(request('c'))).toEqual([
       { type: 'read-index-reply', from: 'a', to: 'c', term: 2, id: 9, index: 2 },
     ])
   })
 
-  test('the leader does not reply before an entry from its own term is committed', () => {
+  test('the leader does not respond until it has committed an entry in its own term', () => {
     const a = server()
     a.lead()
     expect(a.receive(request('c'))).toEqual([])
   })
 
-  test("a follower's request does not confirm the leader's own pending read", () => {
+  test("a follower's read request does not count towards the quorum for the leader's own read", () => {
     const a = leader()
     a.readIndex(1)
     a.receive(request('c'))
     expect(a.reads).toEqual([])
   })
 
-  test('a request from a later term makes the leader step down and reject the read', () => {
+  test('a read request with a higher term is rejected', () => {
     const sent = leader().receive(readIndex({ from: 'c', term: 3, id: 9 }))
     expect(only(sent, 'read-index-reply')).toMatchObject([{ index: -1 }])
   })
 
-  test('requests from different followers do not add up to a quorum of five voters', () => {
+  test('with five voters, read requests from two followers do not replace the heartbeat round', () => {
     const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
     a.lead()
     a.receive(...['b', 'c'].map((from) => accepted({ from, term: 2, index: 2 })))
@@ -221,8 +221,8 @@ describe('follower reads in one round trip', () => {
   test.each([
     { name: 'the follower is a learner', demoted: ['c'], from: 'c' },
     { name: 'the leader is no longer a voter', demoted: ['a'], from: 'c' },
-    { name: 'the pair is a majority of only the old voters', demoted: ['a', 'c'], from: 'c' },
-  ])('a heartbeat round is required if $name', ({ demoted, from }) => {
+    { name: 'the leader and the follower are both being demoted', demoted: ['a', 'c'], from: 'c' },
+  ])("a follower's read needs a heartbeat round if $name", ({ demoted, from }) => {
     const a = leader()
     const changes = demoted.map((id) => ({ type: 'demote-voter', id }) as const)
     expect(a.input((raft) => raft.changeMembership(changes, null))).toEqual({ index: 3 })
@@ -232,7 +232,7 @@ describe('follower reads in one round trip', () => {
     expect(only(sent, 'heartbeat')).toHaveLength(2)
   })
 
-  test('a heartbeat round is required if the pair is a majority of only the new voters', () => {
+  test("during joint consensus, a follower's read also needs a majority of the old voters", () => {
     const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
     a.lead()
     a.receive(...['b', 'c'].map((from) => accepted({ from, term: 2, index: 2 })))

@@ -12,7 +12,7 @@ import {
 import { server } from '../support/server.ts'
 
 describe('reads (thesis 6.4)', () => {
-  test('delayed replies to an earlier heartbeat round never confirm a retried read', () => {
+  test('heartbeat replies from before a read was retried do not count towards its quorum', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').readIndex(1)
@@ -34,7 +34,7 @@ describe('reads (thesis 6.4)', () => {
     expect(cluster.at('a').reads.map(({ index }) => index)).toEqual([2, -1])
   })
 
-  test('replies from an earlier term do not confirm reads after the leader is re-elected', () => {
+  test('a re-elected leader ignores heartbeat replies from its previous term', () => {
     const a = server()
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
@@ -51,7 +51,7 @@ describe('reads (thesis 6.4)', () => {
     expect(a.reads[1]).toEqual({ id: 2, index: 3 })
   })
 
-  test('a new leader defers reads until its commit index is current', () => {
+  test('a new leader delays reads until its commit index is up to date', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     // The leader commits x, then crashes before announcing the commit index.
@@ -94,7 +94,7 @@ describe('reads (thesis 6.4)', () => {
     expect(a.reads).toHaveLength(3)
   })
 
-  test('a read during a leadership transfer still needs a majority', () => {
+  test('a read during a leadership transfer still requires a quorum check', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))
@@ -110,7 +110,7 @@ describe('reads (thesis 6.4)', () => {
     expect(cluster.at('a').reads).toEqual([{ id: 1, index: -1 }])
   })
 
-  test('every read completes, in every role and across role changes', () => {
+  test('reads fail instead of hanging when the node has no quorum, whatever its role', () => {
     const a = server()
     a.readIndex(1)
     a.input((raft) => raft.campaign())
@@ -124,7 +124,7 @@ describe('reads (thesis 6.4)', () => {
     expect(a.reads.every(({ index }) => index === -1)).toBe(true)
   })
 
-  test('limits pending reads and frees capacity when reads complete', () => {
+  test('rejects new reads while maxPendingReads reads are pending', () => {
     const a = server({}, { maxPendingReads: 3 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
@@ -148,7 +148,7 @@ describe('reads (thesis 6.4)', () => {
     expect(refusal).toMatchObject({ id: 11, index: -1 })
   })
 
-  test('a single voter serves reads without replies', () => {
+  test('a leader that is the only voter serves reads without waiting for learners', () => {
     const members = { ...voters('a', 'l'), voters: ['a'], learners: ['l'] }
     const a = server({ members })
     a.tick(10)
