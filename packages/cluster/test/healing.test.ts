@@ -85,7 +85,7 @@ test('a voter delays its shutdown until enough other voters respond to form a qu
   const awaited = (more: Partial<MemberStatus>) =>
     awaitedInRollout('a', [closing, ...asking('bc'), member('d', more), member('e', more)], policy)
   expect(awaited({})).toBeUndefined()
-  expect(awaited({ silentMs: 150 })).toBe('a majority of the other voters to answer')
+  expect(awaited({ silentMs: 150 })).toBe('a majority of the other voters to respond')
 })
 
 test('voters that are shutting down are not demoted while a learner is catching up', () => {

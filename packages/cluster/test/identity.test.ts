@@ -38,7 +38,7 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
 
 test('a member can rejoin even if one configured peer belongs to another cluster', () => {
   expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
-  expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other contacts')
+  expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other configured peers')
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
 })
 

@@ -81,7 +81,7 @@ test('fetchHealth() reports a failed voter on every running member', async () =>
     await eventually(async () => {
       await member.node.propose(COMMAND)
       const { tolerance, warnings, members } = await member.fetchHealth()
-      expect([tolerance, warnings]).toEqual([0, [`the voter c (${c.node.id}) does not answer`]])
+      expect([tolerance, warnings]).toEqual([0, [`the voter c (${c.node.id}) is not responding`]])
       expect(members.find(({ id }) => id === c.node.id)!.lag).toBeGreaterThan(0)
     })
   const { leader, term } = await eventually(async () => (await findLeader([a, b])).health())

@@ -43,7 +43,7 @@ test('a member that gets heartbeats but no entries is not ready', async () => {
     message.to === d.member.node.id && message.type === 'append-entries' ? null : message,
   )
   await a.member.node.propose(COMMAND)
-  const warnings = [expect.stringContaining('answers no reads')]
+  const warnings = [expect.stringContaining('cannot serve reads')]
   await eventually(() => expect(d.member.health()).toMatchObject({ isReady: false, warnings }))
   mend()
   await until('it is ready', () => d.member.health().isReady)

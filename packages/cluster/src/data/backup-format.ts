@@ -100,7 +100,7 @@ export class BackupReader implements AsyncDisposable {
     if (format === undefined) throw new RangeError('this is not a backup of a member')
     if (format !== 'member') throw wrongKind('keys')
     if (new TextDecoder().decode(await this.#take(SIGNATURE.length)) !== SIGNATURE)
-      throw new RangeError('the backup is damaged, or of a later release')
+      throw new RangeError('the backup is corrupt, or was written by a newer release')
   }
 
   async #checkKind(kind: StateKind): Promise<void> {
@@ -116,21 +116,22 @@ export class BackupReader implements AsyncDisposable {
   async #checkEnd(): Promise<void> {
     const expected = this.#hash.copy().digest()
     if (!expected.equals(await this.#take(DIGEST_BYTES)))
-      throw new RangeError('the backup is damaged: its checksum is wrong')
-    if (await this.#fill()) throw new RangeError('the backup is damaged: bytes follow its end')
+      throw new RangeError('the backup is corrupt: its checksum is wrong')
+    if (await this.#fill()) throw new RangeError('the backup is corrupt: it has trailing bytes')
     this.#isComplete = true
   }
 
   async #takeFrame(): Promise<Uint8Array> {
     const length = new DataView((await this.#take(LENGTH_BYTES)).buffer).getUint32(0)
-    if (length > MAX_FRAME_BYTES) throw new RangeError('the backup is damaged: a length is invalid')
+    if (length > MAX_FRAME_BYTES)
+      throw new RangeError('the backup is corrupt: a frame length is invalid')
     return await this.#take(length)
   }
 
   async #take(length: number): Promise<Uint8Array> {
     const bytes = new Uint8Array(length)
     for (let at = 0; at < length;) {
-      if (!(await this.#fill())) throw new RangeError('the backup is damaged: it ends too early')
+      if (!(await this.#fill())) throw new RangeError('the backup is corrupt: it ends too early')
       const part = this.#buffered.subarray(0, length - at)
       bytes.set(part, at)
       at += part.length
@@ -155,7 +156,7 @@ function parseInfo(frame: Uint8Array): BackupInfo {
   try {
     return INFO(JSON.parse(new TextDecoder().decode(frame)), 'header')
   } catch (cause) {
-    throw new RangeError('the backup is damaged: its header is invalid', { cause })
+    throw new RangeError('the backup is corrupt: its header is invalid', { cause })
   }
 }
 

@@ -77,6 +77,6 @@ async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (!String(code).startsWith('Z_')) throw cause
-    throw new RangeError(`the backup is damaged: gzip reports ${message}`, { cause })
+    throw new RangeError(`the backup is corrupt: gzip reports ${message}`, { cause })
   }
 }

@@ -189,7 +189,7 @@ async function withData<Value>(
 function notEmpty(): RaftError {
   return new RaftError(
     'WRONG_STORAGE',
-    'the directory has the data of a member, and is unchanged: restore into an empty one',
+    'the directory already contains member data and was not modified: restore into an empty directory',
   )
 }
 

@@ -126,7 +126,7 @@ export class Autopilot {
     }))
     if (to === undefined) return { progress, awaited: undefined }
     const awaited = isChanging(status)
-      ? 'the end of a membership change'
+      ? 'a membership change to complete'
       : awaitedInRollout(to, roster, this.#toPolicy(status))
     return { progress, awaited }
   }

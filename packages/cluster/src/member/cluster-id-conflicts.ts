@@ -76,7 +76,7 @@ export class ClusterIdConflicts {
 }
 
 function describeClaim(address: string, origin: Claim['origin'], isOutweighing: boolean): string {
-  const conflict = `${address} names this member in founders or join, but has ${origin ?? 'the'} data of another cluster`
+  const conflict = `${address} lists this member in founders or join, but has ${origin ?? 'existing'} data from another cluster`
   return isOutweighing
     ? `${conflict}. This one began empty, so this member is not ready. To go on with that data, stop all ` +
         `members of this cluster, move their directories aside, and start ${address} first. ` +

@@ -1,10 +1,11 @@
 import type { LogIndex, NodeStatus, RaftNode } from '@coracle/raft-core'
 import { type MemberContext, succeeds } from './context.ts'
 
-const DISK_STALLED = 'this member cannot store its log: its disk hangs, or is full'
+const DISK_STALLED = 'this member cannot write its log: its disk is unresponsive or full'
 const COMMITS_STALLED =
   'writes are not being committed: a majority of voters cannot persist entries'
-const READS_STALLED = 'this member answers no reads: it is too far behind, or its leader is cut off'
+const READS_STALLED =
+  'this member cannot serve reads: it is too far behind, or the leader has lost its quorum'
 
 /**
  * The durable or commit index while it is behind the end of the log, and the time at which it

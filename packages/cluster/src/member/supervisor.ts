@@ -130,17 +130,17 @@ export class Supervisor {
     const { id, address } = this.#context.self
     const status = this.#node.status()
     const { voters, peers } = status.membership
-    if (isChanging(status)) return 'the end of a membership change'
+    if (isChanging(status)) return 'a membership change to complete'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
     // Always send the current phase to the leader. The leader may still have this member's
     // `closing` phase from before the restart, and would then demote the member.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
-    if (!hasData(reply)) return 'a reply of the leader'
-    if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
+    if (!hasData(reply)) return 'a reply from the leader'
+    if (reply.membershipIndex !== status.membershipIndex) return 'a membership change to complete'
     if (reply.from !== undefined)
-      return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
+      return reply.report === undefined ? 'a reply from the leader' : (reply.report.awaited ?? null)
     // The leader runs release 0.2, which does not report whether it will promote this member.
     // Predict that from the membership.
     const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))

@@ -14,7 +14,7 @@ export function awaitedByMember(
   replies: Replies,
 ): string {
   const unreachable = describeUnreachable(replies)
-  if (voters.length === 0) return `the leader to connect to it${listReasons(unreachable)}`
+  if (voters.length === 0) return `the leader to contact this member${listReasons(unreachable)}`
   const replaced = peers.flatMap(({ id, address }) => {
     const reply = replies.get(address)
     if (reply?.state === 'empty' && reply.id !== id) return [`${address} has lost its data`]

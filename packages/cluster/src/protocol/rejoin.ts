@@ -122,12 +122,12 @@ function awaitedAmongStrangers({
   if (strangers.length === 0) return null
   const selves = Number(founders.includes(self.address))
   if (friends.length > 0 && friends.length + selves > strangers.length) return null
-  const conflict = `the data of ${strangers.join(' and ')} belongs to another cluster than its own`
+  const conflict = `the data on ${strangers.join(' and ')} belongs to another cluster`
   const wayOut = describeChoice(self, pick(strangers, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (unreachable.length > 0)
-    return `its other contacts, since ${conflict}${listReasons(unreachable)}. ${wayOut}`
-  throw new RaftError('WRONG_STORAGE', `${self.address} does not start: ${conflict}. ${wayOut}`)
+    return `its other configured peers, because ${conflict}${listReasons(unreachable)}. ${wayOut}`
+  throw new RaftError('WRONG_STORAGE', `${self.address} cannot start: ${conflict}. ${wayOut}`)
 }
 
 /**
@@ -161,9 +161,9 @@ function awaitedAfterRunningAlone(situation: RejoinState): string | null {
   const absent = describeUnreachable(pick(founders, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (absent.length > 0)
-    return `all founders, since its data is that of a member that was restored or ran alone${listReasons(absent)}`
+    return `all founders, because this member was restored or previously ran standalone${listReasons(absent)}`
   return unreachable.length > 0 && unreachable.length === contacts.length
-    ? `a contact, since its data is that of a member that was restored or ran alone${listReasons(unreachable)}`
+    ? `a configured peer, because this member was restored or previously ran standalone${listReasons(unreachable)}`
     : null
 }
 
@@ -178,7 +178,7 @@ function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   if (unasked !== undefined) return `a reply from its former address ${unasked}`
   const others = repliesOfCluster(own, replies)
   if (others.some(({ heard }) => heard?.includes(self.id)))
-    return `the end of the process at ${former[0]}, which has its id and is heard by other members`
+    return `the process at ${former[0]} to stop: it has the same member ID and is still in contact with other members`
   const { voters, outgoing } = own.membership
   if (others.length > 0 || [...voters, ...outgoing].every((id) => id === self.id)) return null
   return (
@@ -204,7 +204,7 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState):
     'To go on with the data of this member, stop them and move their directories aside. ' +
     'If it was recovered by mistake, move its own aside'
   if (2 * new Set(running).size > voters.length)
-    return `the end of ${running.join(' and ')}, which it has removed, but which still are a majority. ${wayOut}`
+    return `${running.join(' and ')} to stop: it has removed these members, but they still form a majority. ${wayOut}`
   if (recoveredAt === null) return null
   const ahead = ousted.flatMap(({ from, last }) =>
     from && last && isAhead(last, recoveredAt)
@@ -229,7 +229,9 @@ function awaitedByListener(situation: RejoinState): string | null {
     (address) => address !== self.address && !replies.has(address),
   )
   if (unasked !== undefined) return `a reply from ${unasked}`
-  return listenedTimeouts < ANNOUNCED_TIMEOUTS ? 'any member of an earlier cluster' : null
+  return listenedTimeouts < ANNOUNCED_TIMEOUTS
+    ? 'any member of the previous cluster to make contact'
+    : null
 }
 
 /**

@@ -37,12 +37,12 @@ function awaitedByClose(member: MemberStatus, roster: Roster, policy: Policy): s
   const mayRun = (each: MemberStatus): boolean =>
     !each.isResponsive && (each.silentMs < policy.electionMs || !hasMajority(voters))
   if (roster.some((each) => !each.isVoter && !isClosing(each) && mayRun(each)))
-    return 'a learner to answer'
+    return 'a learner to respond'
   const others = voters.filter((voter) => !isClosing(voter))
   const mayShrink = voters.length > DEFAULT_VOTERS && others.length + 1 >= DEFAULT_VOTERS
   const answering = others.filter((voter) => hasOutlasted(voter, member, policy))
   return mayShrink && 2 * answering.length <= voters.length
-    ? 'a majority of the other voters to answer'
+    ? 'a majority of the other voters to respond'
     : undefined
 }
 
@@ -51,10 +51,10 @@ function awaitedByStart(member: MemberStatus, roster: Roster, policy: Policy): s
   if (!member.isCaughtUp || !member.isPrompt) return 'its log to catch up with the leader'
   if (isNext('promote-learner', roster, policy) || isBesideVoter(member, roster))
     return 'its promotion'
-  if (roster.some(isUnheard)) return 'the leader to ask all members for their options'
+  if (roster.some(isUnheard)) return 'the leader to fetch the options of all members'
   return listVoters(roster).every((voter) => hasOutlasted(voter, member, policy))
     ? undefined
-    : 'a voter to answer, or to lose its vote'
+    : 'an unresponsive voter to respond or be replaced'
 }
 
 function isNext(type: 'promote-learner' | 'demote-voter', roster: Roster, policy: Policy): boolean {

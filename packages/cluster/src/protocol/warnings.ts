@@ -15,8 +15,8 @@ export function listWarnings(
     const { silentMs = 0, isStalled = false } = byId.get(peer.id) ?? {}
     const isVoter = voters.includes(peer.id)
     const member = `the ${isVoter ? 'voter' : 'learner'} ${describePeer(peer)}`
-    if (silentMs >= electionMs) return isVoter ? `${member} does not answer` : []
-    return isStalled ? `${member} answers, but stores no entries: check its disk` : []
+    if (silentMs >= electionMs) return isVoter ? `${member} is not responding` : []
+    return isStalled ? `${member} responds, but is not storing log entries: check its disk` : []
   })
   return [...members, ...describeCrowding(progress.filter(({ id }) => voters.includes(id)))]
 }
