@@ -39,7 +39,9 @@ test('a newly bootstrapped cluster becomes unready when a member with recovered 
   await startAll([a, b, c])
   for (let calls = 0; calls < 50; calls += 1) await count(a)
   await expect(d.start()).rejects.toThrow(/stop all of a, b, c, then move .* before them/)
-  expect(a.warnings).toMatch(/has recovered data of another cluster. This one began empty/)
+  expect(a.warnings).toMatch(
+    /has recovered data from another cluster. This cluster was bootstrapped empty/,
+  )
   expect([a, b, c].map(({ member }) => member.health().isReady)).toEqual([false, false, false])
 
   await closeAll([a, b, c])
@@ -81,7 +83,7 @@ test('a cluster restored from a backup stays ready when a member of the old clus
   await restoreBackup(backup, { storage: a.open() })
   await startAll([a, b, c])
   await expect(d.start()).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
-  const warnings = [expect.stringMatching(/^d names this member/)]
+  const warnings = [expect.stringMatching(/^d lists this member/)]
   expect(b.member.health()).toMatchObject({ isReady: true, warnings })
   d.wipe()
   await d.start()
@@ -99,7 +101,7 @@ test('a restored member does not start until the original cluster has stopped', 
   const restored = a.start()
   await warns(
     a,
-    /the end of .*, where this deployment runs .* stop all of [b-e](, [b-e])+, then move/,
+    / to stop, because another cluster is running .* stop all of [b-e](, [b-e])+, then move/,
   )
   await closeAll([d, e])
   await Promise.all([restored, startAll([b, c])])
@@ -113,7 +115,10 @@ test('two members restored from the same backup both report a cluster conflict',
   for (const machine of [a, b, c, d, e]) machine.wipe()
   for (const machine of [d, e]) await restoreBackup(backup, { storage: machine.open() })
   const starts = [a, b, c, d, e].map((machine) => machine.start())
-  await Promise.race([Promise.all([warns(d, /the end of e/), warns(e, /the end of d/)]), ...starts])
+  await Promise.race([
+    Promise.all([warns(d, /waiting for e to stop/), warns(e, /waiting for d to stop/)]),
+    ...starts,
+  ])
   expect([d, e].map(({ member }) => member.health().isReady)).toEqual([false, false])
 })
 
@@ -125,7 +130,7 @@ test('a recovered member does not start while a peer with a longer log is runnin
   await Promise.all([a, b, c].map(({ member }) => member.node[Symbol.asyncDispose]()))
   for (let calls = 0; calls < 2; calls += 1) await recoverMember({ storage: e.open() })
   const recovered = e.start()
-  await warns(e, /that have more than it: the log of d ends in term \d+ at index \d+/)
+  await warns(e, /they have newer logs: the log of d ends in term \d+ at index \d+/)
   await d.member.close()
   await recovered
   expect(await count(e)).toBe(21)

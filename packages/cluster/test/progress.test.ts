@@ -13,8 +13,10 @@ test('a voter with a hung disk is reported as not ready and replaced by a learne
   try {
     await leader.member.node.propose(COMMAND)
     await until('it is not ready', () => !stuck.member.health().isReady)
-    await until('it has logged that', () => /disk hangs/.test(stuck.warnings))
-    const warnings = [expect.stringMatching(/^the voter .* answers, but stores no entries/)]
+    await until('it has logged that', () => /disk is unresponsive/.test(stuck.warnings))
+    const warnings = [
+      expect.stringMatching(/^the voter .* responds, but is not storing log entries/),
+    ]
     await eventually(() => expect(leader.member.health()).toMatchObject({ tolerance: 0, warnings }))
     await until('it is replaced', () => !votersAt(leader).includes(stuck.address))
   } finally {

@@ -37,7 +37,7 @@ export async function handVoteOver(
     if (awaited === undefined) return
     if (idle >= PATIENT_TIMEOUTS || spent >= MAX_TIMEOUTS) {
       const message =
-        `${describePeer(self)} closes with its vote, after timing out waiting for ${awaited}. ` +
+        `${describePeer(self)} is shutting down while still a voter, after timing out waiting for ${awaited}. ` +
         'Unless all members are stopping, keep its directory: the others may need it for a majority'
       return settings.log({ level: 'warn', type: 'hand-over-failed', message, fields: { ...self } })
     }

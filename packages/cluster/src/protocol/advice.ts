@@ -24,8 +24,8 @@ export function awaitedByMember(
   if (obstacles.length === 0) return 'a leader election'
   return (
     `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
-    'Start those voters. If the majority is lost for good, call recoverMember or recoverEmbedded ' +
-    'for the survivor with the highest term, and among those the highest index, and start that one before the others'
+    'Start those voters. If the majority is permanently lost, call recoverMember or recoverEmbedded ' +
+    'on the surviving member with the most recent log (highest term, then highest index), and start that member first'
   )
 }
 
@@ -44,8 +44,8 @@ export function describeChoice(self: Peer, others: Replies): string {
   )
   const named = addresses.slice(0, MAX_NAMED).join(', ')
   return (
-    'If founders and join are right, keep one side. To keep the data of this member, as after a ' +
-    `recovery or a restore, stop all of ${named}${addresses.length > MAX_NAMED ? ' and the rest' : ''}, ` +
-    'then move their directories aside, and start this member before them. To join them, move its own aside'
+    'Check founders and join. If they are correct, choose which data to keep. To keep the local data, ' +
+    `for example after a recovery or restore, stop all of ${named}${addresses.length > MAX_NAMED ? ' and their peers' : ''}, ` +
+    'then move their directories aside, and start this member before them. To join their cluster instead, move the local directory aside'
   )
 }

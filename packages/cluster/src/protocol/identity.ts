@@ -64,7 +64,7 @@ export function throwIfCopy(self: Peer, listedAddress: string | undefined, repli
   throw new RaftError(
     'WRONG_STORAGE',
     `member ${self.id} also runs at ${original[0]}, so one directory is a copy of the other: ` +
-      'move this one aside to join as a new member, or stop the other to move it here. ' +
+      'move the local directory aside to join as a new member, or stop the other process to relocate the member here. ' +
       'For a separate cluster with the same state, restore a backup',
   )
 }
@@ -74,7 +74,7 @@ export function throwIfRemoved({ id }: Peer, replies: Replies): void {
     throw new RaftError(
       'REMOVED',
       `${id} was removed from the cluster: move its directory aside to join as a new member. ` +
-        'Keep it if a recovery has removed this member: it may have writes that the cluster lacks',
+        'If a recovery removed this member, keep the directory: it may contain writes that the cluster lacks',
     )
 }
 

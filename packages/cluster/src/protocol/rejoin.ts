@@ -146,8 +146,8 @@ function awaitedBesideRivals(situation: RejoinState): string | null {
   const rivals = new Map([...replies].filter(([, reply]) => hasData(reply) && isRival(reply)))
   if (rivals.size === 0) return null
   return (
-    `the end of ${[...rivals.keys()].join(' and ')}, where this deployment runs ` +
-    `with the data of another cluster. ${describeChoice(self, rivals)}`
+    `${[...rivals.keys()].join(' and ')} to stop, because another cluster is running there ` +
+    `in the same deployment. ${describeChoice(self, rivals)}`
   )
 }
 
@@ -182,8 +182,8 @@ function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   const { voters, outgoing } = own.membership
   if (others.length > 0 || [...voters, ...outgoing].every((id) => id === self.id)) return null
   return (
-    `another member, since it has moved from ${former[0]}${listReasons(describeUnreachable(replies))}. ` +
-    'If they have moved too, founders or join must name their new addresses'
+    `another member to respond, because this member has moved from ${former[0]}${listReasons(describeUnreachable(replies))}. ` +
+    'If the other members have also moved, list their new addresses in founders or join'
   )
 }
 
@@ -201,8 +201,8 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState):
     from && voters.includes(from.id) ? from.address : [],
   )
   const wayOut =
-    'To go on with the data of this member, stop them and move their directories aside. ' +
-    'If it was recovered by mistake, move its own aside'
+    'To keep the local data, stop those members and move their directories aside. ' +
+    'If this member was recovered by mistake, move the local directory aside instead'
   if (2 * new Set(running).size > voters.length)
     return `${running.join(' and ')} to stop: it has removed these members, but they still form a majority. ${wayOut}`
   if (recoveredAt === null) return null
@@ -213,8 +213,8 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState):
   )
   if (ahead.length === 0) return null
   return (
-    `the end of members that it has removed, but that have more than it${listReasons(ahead)}. ` +
-    `Its own ${describeEnd(recoveredAt)}. ${wayOut}`
+    `the members that it has removed to stop, because they have newer logs${listReasons(ahead)}. ` +
+    `The local log ${describeEnd(recoveredAt)}. ${wayOut}`
   )
 }
 
