@@ -7,7 +7,7 @@ import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { LogEvent } from '../src/index.ts'
 import type { MemberReply, Reply, Sender } from '../src/protocol/messages.ts'
-import { awaitedByReturning } from '../src/protocol/rejoin.ts'
+import { checkRejoin } from '../src/protocol/rejoin.ts'
 import { start, waitsFor, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b', 'c']
@@ -26,7 +26,7 @@ function replyOf(id: string, clusterId: number): MemberReply {
 
 /** Returns why member `a` of cluster 1 must wait when it starts at `address`. */
 const awaited = (address: string, replies: Record<string, Reply>) =>
-  awaitedByReturning({
+  checkRejoin({
     self: { id: 'a1', address },
     own: replyOf('a', 1),
     recoveredAt: null,

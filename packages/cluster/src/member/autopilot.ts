@@ -24,10 +24,10 @@ export class Autopilot {
   readonly failureDetector: FailureDetector
   readonly #node: RaftNode
   readonly #context: MemberContext
-  readonly #statements = new Map<NodeId, AdvertisedState>()
+  readonly #advertised = new Map<NodeId, AdvertisedState>()
   #twoVotersSinceMs: number | null = null
   /** Learners that are currently being probed to confirm that they can be promoted. */
-  readonly #consulted = new Set<NodeId>()
+  readonly #probing = new Set<NodeId>()
 
   constructor(node: RaftNode, context: MemberContext) {
     this.#node = node
@@ -54,28 +54,29 @@ export class Autopilot {
     // A starting peer may have a new address that is not in the membership yet, so temporarily use
     // the address that it reports. This is unsafe in earlier phases, when the peer has not yet
     // verified that its data directory is not a copy.
-    if (phase === 'starting') links.detour(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
+    if (phase === 'starting')
+      links.overrideAddress(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
     const { peers } = this.#node.status().membership
     if (!peers.some((peer) => peer.id === id && peer.address === address)) return
-    const known = this.#statements.get(id)
+    const known = this.#advertised.get(id)
     const isSameProcess = known?.sender?.process === process
     // Skip the update if the phase is unchanged or already `closing`. A process never leaves
     // `closing`, so a message with a different phase is stale.
     if (isSameProcess && [phase, 'closing'].includes(known.sender.phase)) return
-    this.#statements.set(id, { sender, sinceMs: settings.environment.now() })
+    this.#advertised.set(id, { sender, sinceMs: settings.environment.now() })
   }
 
   /** Records that the members at this address have been probed, even if the probe failed. */
-  noteAsked(address: string): void {
+  markProbed(address: string): void {
     const sinceMs = this.#context.settings.environment.now()
     for (const peer of this.#node.status().membership.peers)
-      if (peer.address === address && !this.#statements.has(peer.id))
-        this.#statements.set(peer.id, { sender: null, sinceMs })
+      if (peer.address === address && !this.#advertised.has(peer.id))
+        this.#advertised.set(peer.id, { sender: null, sinceMs })
   }
 
   /** Returns undefined if the member has not been probed. */
   findPhase(id: NodeId): Phase | undefined {
-    const statement = this.#statements.get(id)
+    const statement = this.#advertised.get(id)
     return statement && (statement.sender?.phase ?? 'serving')
   }
 
@@ -85,7 +86,7 @@ export class Autopilot {
    */
   beginTerm(): void {
     this.failureDetector.beginTerm()
-    this.#statements.clear()
+    this.#advertised.clear()
     this.#twoVotersSinceMs = null
   }
 
@@ -98,7 +99,7 @@ export class Autopilot {
     let changes = this.#plan(status, request)
     const successors = listPromoted(changes)
     if (successors.length > 0) {
-      if (!(await this.#consult(successors))) return
+      if (!(await this.#probeLearners(successors))) return
       status = this.#node.status()
       changes = this.#plan(status, request)
     }
@@ -135,14 +136,14 @@ export class Autopilot {
    * Probes the learners that are about to be promoted, to find out whether any is shutting down.
    * Returns true if all of them reply.
    */
-  async #consult(ids: readonly NodeId[]): Promise<boolean> {
+  async #probeLearners(ids: readonly NodeId[]): Promise<boolean> {
     const { contacts } = this.#context
-    if (ids.some((id) => this.#consulted.has(id))) return false
+    if (ids.some((id) => this.#probing.has(id))) return false
     const learners = this.#node.status().membership.peers.filter(({ id }) => ids.includes(id))
     const ask = async ({ id, address }: Peer): Promise<boolean> => {
-      this.#consulted.add(id)
+      this.#probing.add(id)
       const reply = await contacts.send(address, this.probe)
-      this.#consulted.delete(id)
+      this.#probing.delete(id)
       this.note(reply.from)
       // Check the ID, because a different member may now have this address. Members running release
       // 0.2 do not send an ID.
@@ -161,10 +162,10 @@ export class Autopilot {
   #toRoster(status: NodeStatus): Roster {
     const { settings, presence } = this.#context
     this.note(presence.sender)
-    for (const id of this.#statements.keys())
-      if (!status.membership.peers.some((peer) => peer.id === id)) this.#statements.delete(id)
+    for (const id of this.#advertised.keys())
+      if (!status.membership.peers.some((peer) => peer.id === id)) this.#advertised.delete(id)
     const findHistory = (id: NodeId): History => this.failureDetector.findHistory(id, status)
-    return toRoster(status, this.#statements, findHistory, settings)
+    return toRoster(status, this.#advertised, findHistory, settings)
   }
 
   #toPolicy({ membership }: NodeStatus): Policy {

@@ -94,7 +94,7 @@ export class Bootstrap {
     for (;;) {
       this.#isFenced = false
       const hadCluster = this.#cluster !== undefined
-      const replies = await this.#ask(PROBE)
+      const replies = await this.#pollPeers(PROBE)
       if (this.#isFenced) continue
       const admission = this.#enter(replies) ?? (await this.#found(replies))
       if (admission !== null) {
@@ -111,7 +111,7 @@ export class Bootstrap {
     throwIfRemoved(self, replies)
     const listed = findAddress(self.id, newestReply(membersAmong(replies)))
     throwIfCopy(self, listed, replies)
-    return this.#hasAskedAt(listed, replies) ? findAdmission(self.id, replies) : null
+    return this.#hasProbed(listed, replies) ? findAdmission(self.id, replies) : null
   }
 
   async #found(replies: Replies): Promise<Admission | null> {
@@ -120,7 +120,7 @@ export class Bootstrap {
     if (environment.now() < this.#foundsFromMs) return null
     const membership = foundingMembership(self, founders, replies)
     if (membership === null || this.#listAwaited().length > 0) return null
-    const confirmed = foundingMembership(self, founders, await this.#ask({ type: 'found' }))
+    const confirmed = foundingMembership(self, founders, await this.#pollPeers({ type: 'found' }))
     if (confirmed === null || !isSameList(confirmed.voters, membership.voters)) return null
     if (this.#listAwaited().length > 0) return null
     log({ level: 'info', type: 'founded', message: `bootstrapped a cluster of ${founders.length}` })
@@ -131,7 +131,7 @@ export class Bootstrap {
    * Sends a request to every known address. If the address belongs to a known cluster member, a
    * probe is replaced by a join request. Replies from unrelated clusters are filtered out.
    */
-  async #ask(question: OutgoingRequest): Promise<Replies> {
+  async #pollPeers(outgoingRequest: OutgoingRequest): Promise<Replies> {
     const { self, contacts } = this.#context
     await contacts.resolve()
     const cluster = this.#cluster
@@ -144,10 +144,11 @@ export class Bootstrap {
       cluster !== undefined && reply.report !== undefined && isSameCluster(cluster, reply)
     const replies = await contacts.broadcast(
       [...contacts.named, ...this.#callers.keys(), ...members],
-      (address) => (question === PROBE && members.includes(address) ? join : question),
+      (address) =>
+        outgoingRequest === PROBE && members.includes(address) ? join : outgoingRequest,
       (early) =>
         membersAmong(early).some(
-          (reply) => isFromLeader(reply) && this.#hasAskedAt(findAddress(self.id, reply), early),
+          (reply) => isFromLeader(reply) && this.#hasProbed(findAddress(self.id, reply), early),
         ),
     )
     return this.#learn(replies)
@@ -210,7 +211,7 @@ export class Bootstrap {
    * a different address, that address must be probed first. A process may be running there from a
    * copy of the same data directory.
    */
-  #hasAskedAt(listed: string | undefined, replies: Replies): boolean {
+  #hasProbed(listed: string | undefined, replies: Replies): boolean {
     return listed === undefined || listed === this.#context.self.address || replies.has(listed)
   }
 }

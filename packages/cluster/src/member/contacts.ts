@@ -73,14 +73,21 @@ export class Contacts {
   }
 
   /** Sends a request. Returns an `unreachable` reply instead of rejecting. */
-  async send(address: string, question: OutgoingRequest): Promise<Reply> {
+  async send(address: string, outgoingRequest: OutgoingRequest): Promise<Reply> {
     const { name } = this.#settings
     const from = this.#presence.sender
-    const { peer = { id: from.id, address: from.address } } = question
+    const { peer = { id: from.id, address: from.address } } = outgoingRequest
     const to = this.#mayBeAlias(address) ? undefined : address
-    const clusterId = question.clusterId ?? from.clusterId
+    const clusterId = outgoingRequest.clusterId ?? from.clusterId
     try {
-      const request = formatRequest({ ...question, cluster: name, clusterId, to, from, peer })
+      const request = formatRequest({
+        ...outgoingRequest,
+        cluster: name,
+        clusterId,
+        to,
+        from,
+        peer,
+      })
       const reply = parseReply(await this.#port.request(address, request))
       return reply.from?.process === from.process ? { state: 'self' } : reply
     } catch (error) {

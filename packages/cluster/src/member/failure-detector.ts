@@ -7,7 +7,7 @@ import type { MemberContext } from './context.ts'
 export const IDLE_TIMEOUTS = 30
 
 /** A member's last observed replication progress, and the time since it last changed. */
-interface Mark {
+interface ProgressSample {
   readonly matchIndex: LogIndex
   readonly sentBytes: number
   readonly stalledMs: number
@@ -27,7 +27,7 @@ export class FailureDetector {
     atMs: 0,
   }
   #election = { atMs: 0, absences: new Map<NodeId, number>() }
-  #marks = new Map<NodeId, Mark>()
+  #samples = new Map<NodeId, ProgressSample>()
 
   constructor(context: MemberContext) {
     this.#context = context
@@ -47,7 +47,7 @@ export class FailureDetector {
     const ageMs = Math.min(atMs - this.#latest.atMs, IDLE_TIMEOUTS * electionMs)
     const absences = new Map(this.#latest.absences.map(({ id, ms }) => [id, ms + ageMs]))
     this.#election = { atMs, absences }
-    this.#marks.clear()
+    this.#samples.clear()
   }
 
   /**
@@ -56,10 +56,10 @@ export class FailureDetector {
    */
   observe(status: NodeStatus, roundMs: number): void {
     if (status.role !== 'leader') return
-    this.#marks = new Map(
+    this.#samples = new Map(
       status.peers.map((peer) => {
         const { id, matchIndex, snapshot } = peer
-        const mark = this.#findUnpassedMark(id, status)
+        const mark = this.#findStalledSample(id, status)
         return [
           id,
           mark === undefined
@@ -76,7 +76,7 @@ export class FailureDetector {
   }
 
   findHistory(id: NodeId, status: NodeStatus): History {
-    const stalledMs = this.#findUnpassedMark(id, status)?.stalledMs ?? 0
+    const stalledMs = this.#findStalledSample(id, status)?.stalledMs ?? 0
     return { earlierSilentMs: this.#findEarlierSilentMs(id), stalledMs }
   }
 
@@ -103,8 +103,8 @@ export class FailureDetector {
    * Returns the member's previous progress sample if replication has stalled. Returns undefined if
    * the member is up to date or has made progress.
    */
-  #findUnpassedMark(id: NodeId, { peers, lastIndex }: NodeStatus): Mark | undefined {
-    const mark = this.#marks.get(id)
+  #findStalledSample(id: NodeId, { peers, lastIndex }: NodeStatus): ProgressSample | undefined {
+    const mark = this.#samples.get(id)
     const peer = peers.find((each) => each.id === id)
     if (peer === undefined || mark === undefined || peer.matchIndex >= lastIndex) return undefined
     const sentBytes = peer.snapshot?.sentBytes ?? 0

@@ -14,7 +14,7 @@ export class Links {
   #peers: readonly Peer[] = []
   /** Last contact time of each current peer. */
   #heardAtMs = new Map<NodeId, number>()
-  readonly #detours = new Map<NodeId, { readonly address: string; readonly untilMs: number }>()
+  readonly #overrides = new Map<NodeId, { readonly address: string; readonly untilMs: number }>()
   #spared = new Set<NodeId>()
 
   constructor(inner: Transport, environment: Environment) {
@@ -64,19 +64,19 @@ export class Links {
    * elect a leader after all their addresses have changed. The leader then records the new
    * addresses in the membership.
    */
-  detour({ id, address }: Peer, forMs: number): void {
+  overrideAddress({ id, address }: Peer, forMs: number): void {
     const listed = this.#peers.find((peer) => peer.id === id)?.address
-    const current = this.#detours.get(id)?.address ?? listed
+    const current = this.#overrides.get(id)?.address ?? listed
     if (listed === undefined) return
-    if (listed === address) this.#detours.delete(id)
-    else this.#detours.set(id, { address, untilMs: this.#environment.now() + forMs })
+    if (listed === address) this.#overrides.delete(id)
+    else this.#overrides.set(id, { address, untilMs: this.#environment.now() + forMs })
     if (current !== address) this.#connect()
   }
 
-  endExpiredDetours(): void {
-    for (const [id, { untilMs }] of this.#detours) {
+  expireOverrides(): void {
+    for (const [id, { untilMs }] of this.#overrides) {
       if (untilMs > this.#environment.now()) continue
-      this.#detours.delete(id)
+      this.#overrides.delete(id)
       this.#connect()
     }
   }
@@ -85,7 +85,7 @@ export class Links {
     this.#inner.setPeers(
       this.#peers
         .filter(({ id }) => !this.#spared.has(id))
-        .map(({ id, address }) => ({ id, address: this.#detours.get(id)?.address ?? address })),
+        .map(({ id, address }) => ({ id, address: this.#overrides.get(id)?.address ?? address })),
     )
   }
 }

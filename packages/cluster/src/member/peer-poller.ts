@@ -42,7 +42,7 @@ export class PeerPoller {
   readonly #node: RaftNode
   readonly #context: MemberContext
   readonly #autopilot: Autopilot
-  readonly #askedAtMs = new Map<string, number>()
+  readonly #polledAtMs = new Map<string, number>()
   /** Number of in-flight requests per address. */
   readonly #pending = new Map<string, number>()
   #resolvedAtMs: number
@@ -54,7 +54,7 @@ export class PeerPoller {
     this.replies = new Map(checked)
     this.#resolvedAtMs = context.settings.environment.now()
     for (const [address, reply] of checked) {
-      this.#askedAtMs.set(address, this.#resolvedAtMs)
+      this.#polledAtMs.set(address, this.#resolvedAtMs)
       autopilot.note(reply.from)
     }
   }
@@ -62,7 +62,7 @@ export class PeerPoller {
   /** The addresses in `founders` and `join` that belong to a different cluster. */
   get strangers(): readonly string[] {
     const { contacts } = this.#context
-    return contacts.named.filter((address) => this.#isStranger(this.replies.get(address)))
+    return contacts.named.filter((address) => this.#isOtherCluster(this.replies.get(address)))
   }
 
   /**
@@ -89,14 +89,15 @@ export class PeerPoller {
     const newest = this.#findNewest(own)
     const listed = findAddress(self.id, newest) ?? self.address
     const isMoving = listed !== self.address
-    const isAsking = isMoving || leader === null || leader === self.id
+    const shouldPoll = isMoving || leader === null || leader === self.id
     const members = [...own.membership.peers, ...newest.membership.peers]
     const addresses = new Set(
-      isAsking ? [...contacts.named, ...members.map((each) => each.address)] : [],
+      shouldPoll ? [...contacts.named, ...members.map((each) => each.address)] : [],
     )
     addresses.delete(self.address)
-    for (const address of this.#askedAtMs.keys()) if (!addresses.has(address)) this.#forget(address)
-    if (!isAsking) return
+    for (const address of this.#polledAtMs.keys())
+      if (!addresses.has(address)) this.#forget(address)
+    if (!shouldPoll) return
 
     const nowMs = settings.environment.now()
     const isDue = (sinceMs: number | undefined, timeouts: number): boolean =>
@@ -115,9 +116,9 @@ export class PeerPoller {
       const pending = this.#pending.get(address) ?? 0
       const least = pending === 0 ? 0 : PATIENT_TIMEOUTS
       if (pending >= MAX_PENDING) continue
-      if (!isDue(this.#askedAtMs.get(address), Math.max(timeouts, least))) continue
+      if (!isDue(this.#polledAtMs.get(address), Math.max(timeouts, least))) continue
       this.#pending.set(address, pending + 1)
-      this.#askedAtMs.set(address, nowMs)
+      this.#polledAtMs.set(address, nowMs)
       const reply = contacts.send(address, mayMove ? { type: 'announce' } : this.#autopilot.probe)
       lifetime.spawn(reply.then((each) => this.#receive(address, each)))
     }
@@ -139,12 +140,12 @@ export class PeerPoller {
     }
     // An operator may be restoring this peer from a backup. A restored member waits only briefly
     // for an existing cluster to contact it, so keep polling.
-    if (isSilent || this.#isStranger(reply)) return PATIENT_TIMEOUTS
+    if (isSilent || this.#isOtherCluster(reply)) return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#autopilot.findPhase(id))
     if (phases.includes(undefined)) return URGENT_TIMEOUTS
     const isOutdated =
-      (this.#askedAtMs.get(address) ?? 0) < this.#autopilot.failureDetector.changedAtMs
+      (this.#polledAtMs.get(address) ?? 0) < this.#autopilot.failureDetector.changedAtMs
     if (isOutdated && here.some((id) => membership.voters.includes(id))) return URGENT_TIMEOUTS
     return phases.every((phase) => phase === 'serving') ? IDLE_TIMEOUTS : TROUBLED_TIMEOUTS
   }
@@ -154,8 +155,8 @@ export class PeerPoller {
     const pending = (this.#pending.get(address) ?? 1) - 1
     if (pending === 0) this.#pending.delete(address)
     else this.#pending.set(address, pending)
-    if (!this.#askedAtMs.has(address)) return
-    const wasStranger = this.#isStranger(this.replies.get(address))
+    if (!this.#polledAtMs.has(address)) return
+    const wasStranger = this.#isOtherCluster(this.replies.get(address))
     this.replies.set(address, reply)
     const latest = new Map([[address, reply]])
     throwIfRemoved(self, latest)
@@ -164,8 +165,8 @@ export class PeerPoller {
     if (reply.state === 'member')
       throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
     this.#autopilot.note(reply.from)
-    this.#autopilot.noteAsked(address)
-    if (!wasStranger && this.#isStranger(reply) && contacts.named.includes(address))
+    this.#autopilot.markProbed(address)
+    if (!wasStranger && this.#isOtherCluster(reply) && contacts.named.includes(address))
       settings.log({
         level: 'error',
         type: 'other-cluster',
@@ -182,7 +183,7 @@ export class PeerPoller {
    * Whether the reply comes from another cluster. A leader that has this member's ID also counts as
    * another cluster: it runs from a copied data directory, and its log has diverged.
    */
-  #isStranger(reply: Reply | undefined): boolean {
+  #isOtherCluster(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false
     const { self, presence } = this.#context
     const isLeadingCopy = reply.from?.id === self.id && reply.report !== undefined
@@ -190,7 +191,7 @@ export class PeerPoller {
   }
 
   #forget(address: string): void {
-    this.#askedAtMs.delete(address)
+    this.#polledAtMs.delete(address)
     this.replies.delete(address)
   }
 }

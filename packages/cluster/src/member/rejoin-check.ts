@@ -6,9 +6,9 @@ import {
   type Request,
 } from '../protocol/messages.ts'
 import {
-  awaitedByReturning,
+  checkRejoin,
   isConfirmed,
-  listAsked,
+  listProbeTargets,
   type RejoinState,
   toClaim,
 } from '../protocol/rejoin.ts'
@@ -50,10 +50,10 @@ export class RejoinCheck {
     let replies: Replies = new Map()
     for (;;) {
       await contacts.resolve()
-      const before = this.#situate(replies)
-      const asked = [...listAsked(before), ...this.#callers]
-      replies = await this.#ask(asked, toClaim(before))
-      const awaited = awaitedByReturning(this.#situate(replies))
+      const before = this.#toState(replies)
+      const asked = [...listProbeTargets(before), ...this.#callers]
+      replies = await this.#pollPeers(asked, toClaim(before))
+      const awaited = checkRejoin(this.#toState(replies))
       if (awaited !== null) waiting.report(awaited)
       else if ([...this.#callers].every((address) => asked.includes(address))) break
       await lifetime.sleep(waiting.backoffMs)
@@ -64,7 +64,7 @@ export class RejoinCheck {
     return replies
   }
 
-  async #ask(addresses: readonly string[], claim: Claim): Promise<Replies> {
+  async #pollPeers(addresses: readonly string[], claim: Claim): Promise<Replies> {
     const { settings, contacts, lifetime } = this.#context
     const ask = (address: string): OutgoingRequest => ({
       type: 'probe',
@@ -78,11 +78,11 @@ export class RejoinCheck {
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))
     })
     return await contacts
-      .broadcast(addresses, ask, (early) => isConfirmed(this.#situate(early)))
+      .broadcast(addresses, ask, (early) => isConfirmed(this.#toState(early)))
       .finally(stopCalling)
   }
 
-  #situate(replies: Replies): RejoinState {
+  #toState(replies: Replies): RejoinState {
     const { self, settings, contacts, presence, data } = this.#context
     return {
       self,

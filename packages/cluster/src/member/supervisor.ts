@@ -18,7 +18,7 @@ import {
 } from '../protocol/messages.ts'
 import { PROBE } from './contacts.ts'
 import { ClusterIdConflicts } from './cluster-id-conflicts.ts'
-import { handVoteOver } from './vote-transfer.ts'
+import { waitForReplacement } from './vote-transfer.ts'
 import { type MemberContext, succeeds } from './context.ts'
 import { isChanging, Autopilot } from './autopilot.ts'
 import { PeerPoller, URGENT_TIMEOUTS } from './peer-poller.ts'
@@ -70,7 +70,8 @@ export class Supervisor {
   async resign(): Promise<void> {
     const { settings, presence } = this.#context
     presence.phase = 'closing'
-    if (settings.handOver) await handVoteOver(this.#node, this.#context, () => this.#sendToLeader())
+    if (settings.handOver)
+      await waitForReplacement(this.#node, this.#context, () => this.#sendToLeader())
   }
 
   /**
@@ -143,8 +144,10 @@ export class Supervisor {
       return reply.report === undefined ? 'a reply from the leader' : (reply.report.awaited ?? null)
     // The leader runs release 0.2, which does not report whether it will promote this member.
     // Predict that from the membership.
-    const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
-    return isBesideVoter || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
+    const sharesVoterAddress = peers.some(
+      (peer) => peer.address === address && voters.includes(peer.id),
+    )
+    return sharesVoterAddress || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
       ? 'its promotion'
       : null
   }
@@ -188,7 +191,7 @@ export class Supervisor {
     let waiting: { readonly log: WaitingLog; readonly fromMs: number } | null = null
     for (;;) {
       await lifetime.sleep(URGENT_TIMEOUTS * electionMs)
-      links.endExpiredDetours()
+      links.expireOverrides()
       this.autopilot.failureDetector.observe(this.#node.status(), URGENT_TIMEOUTS * electionMs)
       this.poller.pollDuePeers()
       lifetime.spawn(this.autopilot.change())

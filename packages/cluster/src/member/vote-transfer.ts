@@ -23,7 +23,7 @@ const LEADER = 'a leader to respond'
  * During shutdown, waits for a learner to replace this member as a voter, if a learner is
  * available. Logs a warning on timeout.
  */
-export async function handVoteOver(
+export async function waitForReplacement(
   node: RaftNode,
   { self, settings, lifetime }: MemberContext,
   askLeader: () => Promise<Reply | undefined>,

@@ -2,18 +2,18 @@
 import type { MembershipChange } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, type Settings } from '../options.ts'
 import { MAX_MEMBERS, type Request } from './messages.ts'
-import { chooseSpares, listSpares, sortByExpendability } from './placement.ts'
+import { chooseSpares, listSpares, sortForDemotion } from './placement.ts'
 import type { Roster, MemberStatus } from './roster.ts'
 import {
   hasMajority,
-  hasOutlasted,
-  isBesideVoter,
+  hasRespondedSince,
+  sharesVoterAddress,
   isClosing,
   isGone,
   isPreferred,
   isReady,
   isSilent,
-  isUnheard,
+  isUnprobed,
   listCandidates,
   listVoters,
   priorityOf,
@@ -32,7 +32,7 @@ export interface Policy extends Pick<
 export type Changes = readonly MembershipChange[]
 
 /** A possible swap that demotes a voter and promotes a learner. */
-interface Move {
+interface Swap {
   readonly holder: MemberStatus
   readonly spare: MemberStatus
   /**
@@ -157,14 +157,14 @@ function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
 function grow(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
   const promoted = chooseSpares(wantedVoters(roster) - voters.length, listSpares(roster), voters)
-  if (voters.length + promoted.length === 2 && !mayRestAtTwo(roster, policy)) return []
+  if (voters.length + promoted.length === 2 && !allowsTwoVoters(roster, policy)) return []
   return promoted.map(promote)
 }
 
 function shrink(roster: Roster): Changes {
   const voters = listVoters(roster)
   if (voters.length <= Math.max(DEFAULT_VOTERS, wantedVoters(roster))) return []
-  const [surplus, ...remaining] = sortByExpendability(voters)
+  const [surplus, ...remaining] = sortForDemotion(voters)
   return surplus !== undefined && hasMajority(remaining) ? [demote(surplus)] : []
 }
 
@@ -173,16 +173,16 @@ function shrink(roster: Roster): Changes {
  * one voter, the learner can fail, and either member can restart gracefully.
  */
 function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
-  const [surplus, other, ...more] = sortByExpendability(listVoters(roster))
+  const [surplus, other, ...more] = sortForDemotion(listVoters(roster))
   if (surplus === undefined || other === undefined || more.length > 0) return []
-  if (policy.twoVotersMs < policy.replaceAfterMs || mayRestAtTwo(roster, policy)) return []
+  if (policy.twoVotersMs < policy.replaceAfterMs || allowsTwoVoters(roster, policy)) return []
   const isQuiet = surplus.isPrompt && other.isPrompt && listCandidates(roster).length === 0
   return isQuiet ? [demote(surplus)] : []
 }
 
 /** Spreads the voters across zones, so that a zone outage affects as few voters as possible. */
 function spreadOverZones(roster: Roster, policy: Policy): Changes {
-  return moveVote(roster, policy, ({ spread }) => spread > 0)
+  return findSwap(roster, policy, ({ spread }) => spread > 0)
 }
 
 /**
@@ -190,7 +190,7 @@ function spreadOverZones(roster: Roster, policy: Policy): Changes {
  * make better voters, because a scale-down stops them last.
  */
 function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
-  return moveVote(
+  return findSwap(
     roster,
     policy,
     ({ holder, spare, spread }) =>
@@ -209,7 +209,7 @@ function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
   const highest = Math.max(
     ...listVoters(roster).map(({ sender }) => sender?.leaderPriority ?? Infinity),
   )
-  return moveVote(
+  return findSwap(
     roster,
     policy,
     ({ holder, spare, spread }) =>
@@ -218,19 +218,20 @@ function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
 }
 
 /** Returns the first swap of a healthy voter and a learner that `isBetter` accepts. */
-function moveVote(roster: Roster, policy: Policy, isBetter: (move: Move) => boolean): Changes {
-  if (roster.some(isUnheard)) return []
+function findSwap(roster: Roster, policy: Policy, isBetter: (move: Swap) => boolean): Changes {
+  if (roster.some(isUnprobed)) return []
   const voters = listVoters(roster)
   const spares = listSpares(roster)
-  for (const holder of sortByExpendability(voters)) {
+  for (const holder of sortForDemotion(voters)) {
     const others = listOthers(holder, roster)
     const [spare] = chooseSpares(1, spares, others)
     if (spare === undefined) return []
     const spread = countNeighbours(holder, others) - countNeighbours(spare, others)
     // Swap only if all voters are confirmed alive. If a voter has just exited, the learner is
     // needed to replace that voter instead.
-    const isWhole = voters.every((voter) => hasOutlasted(voter, spare, policy))
-    if (isWhole && isBetter({ holder, spare, spread })) return [promote(spare), demote(holder)]
+    const allVotersAlive = voters.every((voter) => hasRespondedSince(voter, spare, policy))
+    if (allVotersAlive && isBetter({ holder, spare, spread }))
+      return [promote(spare), demote(holder)]
   }
   return []
 }
@@ -250,7 +251,7 @@ function removal(member: MemberStatus, roster: Roster): Changes {
   const { id } = member
   if (!member.isVoter) return [{ type: 'remove', id }]
   const others = listOthers(member, roster)
-  const spares = roster.filter((each) => isReady(each) && !isBesideVoter(each, others))
+  const spares = roster.filter((each) => isReady(each) && !sharesVoterAddress(each, others))
   const successors = chooseSpares(others.length < wantedVoters(roster) ? 1 : 0, spares, others)
   if (!hasMajority([...others, ...successors])) return []
   return [...successors.map(promote), { type: 'remove', id }]
@@ -263,7 +264,7 @@ function removal(member: MemberStatus, roster: Roster): Changes {
  */
 function wantedVoters(roster: Roster): number {
   const { length } = listVoters(roster)
-  if (roster.some(isUnheard)) return length
+  if (roster.some(isUnprobed)) return length
   const wishes = roster.flatMap((member) =>
     member.isResponsive && !isClosing(member) ? (member.sender?.voters ?? []) : [],
   )
@@ -276,7 +277,7 @@ function wantedVoters(roster: Roster): number {
  * It is also accepted if a member runs release 0.2, which cannot finish startup until it is
  * promoted.
  */
-function mayRestAtTwo(roster: Roster, { founders }: Policy): boolean {
+function allowsTwoVoters(roster: Roster, { founders }: Policy): boolean {
   return (
     founders.length === 2 ||
     roster.some(

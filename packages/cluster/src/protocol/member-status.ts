@@ -18,7 +18,7 @@ export function listCandidates(roster: Roster): Roster {
       !member.isVoter &&
       (member.isResponsive || (member.isReceivingSnapshot && member.stalledMs === 0)) &&
       !isClosing(member) &&
-      !isBesideVoter(member, roster),
+      !sharesVoterAddress(member, roster),
   )
 }
 
@@ -46,7 +46,7 @@ export function isGone(member: MemberStatus, ms: number, roster: Roster, timing:
  * example since it began shutting down. This is stricter than `isResponsive`, which stays true
  * briefly after a voter exits.
  */
-export function hasOutlasted(
+export function hasRespondedSince(
   voter: MemberStatus,
   { phaseMs }: MemberStatus,
   { node }: Timing,
@@ -58,11 +58,11 @@ export function isSilent({ isReceivingSnapshot, silentMs }: MemberStatus, ms: nu
   return !isReceivingSnapshot && silentMs >= ms
 }
 
-export function isBesideVoter(learner: MemberStatus, roster: Roster): boolean {
+export function sharesVoterAddress(learner: MemberStatus, roster: Roster): boolean {
   return roster.some(({ isVoter, address }) => isVoter && address === learner.address)
 }
 
-export function isUnheard({ isResponsive, sender }: MemberStatus): boolean {
+export function isUnprobed({ isResponsive, sender }: MemberStatus): boolean {
   return isResponsive && sender === undefined
 }
 

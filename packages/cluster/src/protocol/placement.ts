@@ -27,7 +27,7 @@ export function chooseSpares(count: number, spares: Roster, voters: Roster): Ros
  * unresponsive or shutting down, in the zone with the most voters, not `preferred`, lowest
  * priority, and not the leader.
  */
-export function sortByExpendability(voters: Roster): Roster {
+export function sortForDemotion(voters: Roster): Roster {
   const isStaying = (voter: MemberStatus): number => Number(voter.isResponsive && !isClosing(voter))
   // Treat priority 0 like the default of 1. A member with priority 0 is often deployed as a
   // tie-breaking voter, so it should not be demoted first.

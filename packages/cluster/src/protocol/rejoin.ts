@@ -36,36 +36,36 @@ export interface RejoinState {
  * Maximum number of removed members to probe after a forced recovery. Removed members beyond this
  * limit are detected only if they contact this member.
  */
-const MAX_OUSTED = 32
+const MAX_REMOVED_PROBES = 32
 
 /**
  * Returns the reason to wait, or null if the node may start. Throws if the data must never be used.
  */
-export function awaitedByReturning(situation: RejoinState): string | null {
+export function checkRejoin(situation: RejoinState): string | null {
   const { self, own, replies } = situation
   throwIfRemoved(self, replies)
   const newest = newestReply([own, ...repliesOfCluster(own, replies)])
   throwIfCopy(self, findAddress(self.id, newest), replies)
   return (
-    awaitedAmongStrangers(situation) ??
-    awaitedBesideRivals(situation) ??
+    checkPeerClusters(situation) ??
+    checkSplitBrain(situation) ??
     awaitedAfterRunningAlone(situation) ??
     awaitedAfterMove(situation) ??
     awaitedAfterRecovery(situation) ??
-    awaitedByListener(situation)
+    checkStartupDelay(situation)
   )
 }
 
 /** Whether the startup check can finish without waiting for the remaining replies. */
 export function isConfirmed(situation: RejoinState): boolean {
   const { self, own, founders, contacts, replies } = situation
-  if (isBeginning(situation) || !isRunning(own, replies)) return false
+  if (isFormingCluster(situation) || !isRunning(own, replies)) return false
   if (
     findAddress(self.id, own) !== self.address ||
     listFormerAddresses(self, own, replies).length > 0
   )
     return false
-  if (listOusted(own, replies).length > 0) return false
+  if (listRemovedPeers(own, replies).length > 0) return false
   const { friends } = sortContacts(own, contacts, replies)
   const selves = Number(founders.includes(self.address))
   return friends.length > 0 && 2 * (friends.length + selves) > contacts.length + selves
@@ -75,7 +75,7 @@ export function isConfirmed(situation: RejoinState): boolean {
  * Lists the addresses to probe: configured peers, current members, members removed by a recovery,
  * and addresses reported by peers that have no data yet.
  */
-export function listAsked({
+export function listProbeTargets({
   self,
   own,
   recoveredAt,
@@ -83,10 +83,10 @@ export function listAsked({
   replies,
 }: RejoinState): readonly string[] {
   const members = [own, ...repliesOfCluster(own, replies)].flatMap((each) => each.membership.peers)
-  const ousted = recoveredAt === null ? [] : own.membership.removed.slice(-MAX_OUSTED)
+  const removedPeers = recoveredAt === null ? [] : own.membership.removed.slice(-MAX_REMOVED_PROBES)
   return [
     ...contacts,
-    ...[...members, ...ousted].map(({ address }) => address),
+    ...[...members, ...removedPeers].map(({ address }) => address),
     ...listFormerAddresses(self, own, replies),
     ...listReportedPeers(pick(contacts, replies)),
   ]
@@ -111,23 +111,17 @@ function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): re
  * Checks that this member belongs to the same cluster as the peers in `founders` and `join`. Only a
  * majority has to match, so that one outdated address does not block startup.
  */
-function awaitedAmongStrangers({
-  self,
-  own,
-  founders,
-  contacts,
-  replies,
-}: RejoinState): string | null {
+function checkPeerClusters({ self, own, founders, contacts, replies }: RejoinState): string | null {
   const { friends, strangers } = sortContacts(own, contacts, replies)
   if (strangers.length === 0) return null
   const selves = Number(founders.includes(self.address))
   if (friends.length > 0 && friends.length + selves > strangers.length) return null
   const conflict = `the data on ${strangers.join(' and ')} belongs to another cluster`
-  const wayOut = describeChoice(self, pick(strangers, replies))
+  const instructions = describeChoice(self, pick(strangers, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (unreachable.length > 0)
-    return `its other configured peers, because ${conflict}${listReasons(unreachable)}. ${wayOut}`
-  throw new RaftError('WRONG_STORAGE', `${self.address} cannot start: ${conflict}. ${wayOut}`)
+    return `its other configured peers, because ${conflict}${listReasons(unreachable)}. ${instructions}`
+  throw new RaftError('WRONG_STORAGE', `${self.address} cannot start: ${conflict}. ${instructions}`)
 }
 
 /**
@@ -135,14 +129,14 @@ function awaitedAmongStrangers({
  * This can happen if a backup is restored while some old members are still running. The check is
  * skipped if this member's own cluster is already running.
  */
-function awaitedBesideRivals(situation: RejoinState): string | null {
+function checkSplitBrain(situation: RejoinState): string | null {
   const { self, own, replies } = situation
   const { contacts: options = [] } = own
   if (options.length === 0 || isRunning(own, replies)) return null
   const isRival = (reply: MemberReply): boolean =>
     !isSameCluster(own, reply) &&
     isDeployedWith(options, reply) &&
-    (reply.state === 'member' || isBeginning(situation))
+    (reply.state === 'member' || isFormingCluster(situation))
   const rivals = new Map([...replies].filter(([, reply]) => hasData(reply) && isRival(reply)))
   if (rivals.size === 0) return null
   return (
@@ -174,8 +168,8 @@ function awaitedAfterRunningAlone(situation: RejoinState): string | null {
 function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   const former = listFormerAddresses(self, own, replies)
   if (former.length === 0) return null
-  const unasked = former.find((address) => !replies.has(address))
-  if (unasked !== undefined) return `a reply from its former address ${unasked}`
+  const unprobed = former.find((address) => !replies.has(address))
+  if (unprobed !== undefined) return `a reply from its former address ${unprobed}`
   const others = repliesOfCluster(own, replies)
   if (others.some(({ heard }) => heard?.includes(self.id)))
     return `the process at ${former[0]} to stop: it has the same member ID and is still in contact with other members`
@@ -193,20 +187,20 @@ function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
  * lost.
  */
 function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState): string | null {
-  const ousted = listOusted(own, replies)
-  const { voters = [], peers = [] } = newestReply(ousted)?.membership ?? {}
-  const unasked = peers.find(({ address }) => address !== self.address && !replies.has(address))
-  if (unasked !== undefined) return `a reply from ${unasked.address}`
-  const running = ousted.flatMap(({ from }) =>
+  const removedPeers = listRemovedPeers(own, replies)
+  const { voters = [], peers = [] } = newestReply(removedPeers)?.membership ?? {}
+  const unprobed = peers.find(({ address }) => address !== self.address && !replies.has(address))
+  if (unprobed !== undefined) return `a reply from ${unprobed.address}`
+  const running = removedPeers.flatMap(({ from }) =>
     from && voters.includes(from.id) ? from.address : [],
   )
-  const wayOut =
+  const instructions =
     'To keep the local data, stop those members and move their directories aside. ' +
     'If this member was recovered by mistake, move the local directory aside instead'
   if (2 * new Set(running).size > voters.length)
-    return `${running.join(' and ')} to stop: it has removed these members, but they still form a majority. ${wayOut}`
+    return `${running.join(' and ')} to stop: it has removed these members, but they still form a majority. ${instructions}`
   if (recoveredAt === null) return null
-  const ahead = ousted.flatMap(({ from, last }) =>
+  const ahead = removedPeers.flatMap(({ from, last }) =>
     from && last && isAhead(last, recoveredAt)
       ? `the log of ${from.address} ${describeEnd(last)}`
       : [],
@@ -214,7 +208,7 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState):
   if (ahead.length === 0) return null
   return (
     `the members that it has removed to stop, because they have newer logs${listReasons(ahead)}. ` +
-    `The local log ${describeEnd(recoveredAt)}. ${wayOut}`
+    `The local log ${describeEnd(recoveredAt)}. ${instructions}`
   )
 }
 
@@ -222,13 +216,13 @@ function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState):
  * Delays startup of a member that is about to form a new cluster. The old cluster may still be
  * running at addresses unknown to this member, and the delay gives it time to make contact.
  */
-function awaitedByListener(situation: RejoinState): string | null {
+function checkStartupDelay(situation: RejoinState): string | null {
   const { self, recoveredAt, contacts, replies, listenedTimeouts } = situation
-  if (!isBeginning(situation) || (recoveredAt === null && contacts.length === 0)) return null
-  const unasked = listReportedPeers(pick(contacts, replies)).find(
+  if (!isFormingCluster(situation) || (recoveredAt === null && contacts.length === 0)) return null
+  const unprobed = listReportedPeers(pick(contacts, replies)).find(
     (address) => address !== self.address && !replies.has(address),
   )
-  if (unasked !== undefined) return `a reply from ${unasked}`
+  if (unprobed !== undefined) return `a reply from ${unprobed}`
   return listenedTimeouts < ANNOUNCED_TIMEOUTS
     ? 'any member of the previous cluster to make contact'
     : null
@@ -238,15 +232,15 @@ function awaitedByListener(situation: RejoinState): string | null {
  * Whether the member is about to form a new cluster as its only voter. This applies after a
  * recovery, a restore or standalone operation.
  */
-function isBeginning({ self, own, recoveredAt }: RejoinState): boolean {
+function isFormingCluster({ self, own, recoveredAt }: RejoinState): boolean {
   return recoveredAt !== null || findAddress(self.id, own) === NO_ADDRESS
 }
 
 /** Whether another member of this cluster is running, excluding removed members. */
 function isRunning(own: MemberReply, replies: Replies): boolean {
-  const ousted = listOusted(own, replies)
+  const removedPeers = listRemovedPeers(own, replies)
   return repliesOfCluster(own, replies).some(
-    (reply) => reply.state === 'member' && !ousted.includes(reply),
+    (reply) => reply.state === 'member' && !removedPeers.includes(reply),
   )
 }
 
@@ -263,7 +257,7 @@ function listReportedPeers(replies: Replies): readonly string[] {
 }
 
 /** Returns the replies from peers that were removed according to the local membership. */
-function listOusted(own: MemberReply, replies: Replies): readonly MemberReply[] {
+function listRemovedPeers(own: MemberReply, replies: Replies): readonly MemberReply[] {
   return repliesOfCluster(own, replies).filter(({ from }) =>
     own.membership.removed.some(({ id }) => id === from?.id),
   )

@@ -8,10 +8,10 @@ import { nextRepair, type Policy } from './healing.ts'
 import type { Roster, MemberStatus } from './roster.ts'
 import {
   hasMajority,
-  hasOutlasted,
-  isBesideVoter,
+  hasRespondedSince,
+  sharesVoterAddress,
   isClosing,
-  isUnheard,
+  isUnprobed,
   listCandidates,
   listVoters,
 } from './member-status.ts'
@@ -40,7 +40,7 @@ function awaitedByClose(member: MemberStatus, roster: Roster, policy: Policy): s
     return 'a learner to respond'
   const others = voters.filter((voter) => !isClosing(voter))
   const mayShrink = voters.length > DEFAULT_VOTERS && others.length + 1 >= DEFAULT_VOTERS
-  const answering = others.filter((voter) => hasOutlasted(voter, member, policy))
+  const answering = others.filter((voter) => hasRespondedSince(voter, member, policy))
   return mayShrink && 2 * answering.length <= voters.length
     ? 'a majority of the other voters to respond'
     : undefined
@@ -49,10 +49,10 @@ function awaitedByClose(member: MemberStatus, roster: Roster, policy: Policy): s
 function awaitedByStart(member: MemberStatus, roster: Roster, policy: Policy): string | undefined {
   if (member.isVoter) return undefined
   if (!member.isCaughtUp || !member.isPrompt) return 'its log to catch up with the leader'
-  if (isNext('promote-learner', roster, policy) || isBesideVoter(member, roster))
+  if (isNext('promote-learner', roster, policy) || sharesVoterAddress(member, roster))
     return 'its promotion'
-  if (roster.some(isUnheard)) return 'the leader to fetch the options of all members'
-  return listVoters(roster).every((voter) => hasOutlasted(voter, member, policy))
+  if (roster.some(isUnprobed)) return 'the leader to fetch the options of all members'
+  return listVoters(roster).every((voter) => hasRespondedSince(voter, member, policy))
     ? undefined
     : 'an unresponsive voter to respond or be replaced'
 }

@@ -144,7 +144,7 @@ export class Forwarding<Result> {
     if (batch === null) return
     const [head] = batch
     if (accepted === 0 && first.index === 0 && head !== undefined) {
-      proposals.refusedAsTooLarge(head)
+      proposals.rejectAsTooLarge(head)
       proposals.requeue(batch.slice(1))
       return
     }

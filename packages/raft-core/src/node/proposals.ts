@@ -57,9 +57,9 @@ export class Proposals<Result> {
    * Proposals that were appended to the log, keyed by index. A new leader may still overwrite their
    * entries.
    */
-  readonly #placed = new Map<LogIndex, Proposal<Result>>()
-  /** Total size of the commands in `#placed`. They stay in memory in case they must be retried. */
-  #placedBytes = 0
+  readonly #appendedByIndex = new Map<LogIndex, Proposal<Result>>()
+  /** Total size of the commands that were appended but are kept in memory for retries. */
+  #appendedBytes = 0
   /** Proposals that were lost in a leader change. `appliedTerm` requeues or rejects them. */
   readonly #overwritten: Proposal<Result>[] = []
   /** The term in which proposals were last forwarded or appended. */
@@ -70,7 +70,7 @@ export class Proposals<Result> {
    * True if the leader has just rejected proposals. Sending is then paused until the next tick or
    * leader change.
    */
-  #isRefused = false
+  #isPaused = false
   #batchId: number
   #forwardedCount = 0
 
@@ -84,11 +84,11 @@ export class Proposals<Result> {
    * until all proposals from earlier terms are resolved.
    */
   canSend(term: Term): boolean {
-    return this.#queue.length > 0 && !this.#isRefused && this.#maySendIn(term)
+    return this.#queue.length > 0 && !this.#isPaused && this.#maySendIn(term)
   }
 
   #maySendIn(term: Term): boolean {
-    return term === this.#sentTerm || this.#forwarded.size + this.#placed.size === 0
+    return term === this.#sentTerm || this.#forwarded.size + this.#appendedByIndex.size === 0
   }
 
   /** Unacknowledged batches by id, oldest first. */
@@ -106,7 +106,7 @@ export class Proposals<Result> {
   }
 
   get #count(): number {
-    return this.#queue.length + this.#forwardedCount + this.#placed.size
+    return this.#queue.length + this.#forwardedCount + this.#appendedByIndex.size
   }
 
   propose(
@@ -185,7 +185,7 @@ export class Proposals<Result> {
    * Rejects a proposal that exceeds the leader's `maxCommandBytes`, which may be lower than this
    * node's limit.
    */
-  refusedAsTooLarge(proposal: Proposal<Result>): void {
+  rejectAsTooLarge(proposal: Proposal<Result>): void {
     const size = proposal.command.length
     fail(
       proposal,
@@ -201,13 +201,13 @@ export class Proposals<Result> {
    * tick before sending them again.
    */
   refused(proposals: readonly Proposal<Result>[], term: Term): void {
-    if (proposals[0]?.term === term) this.#isRefused = true
+    if (proposals[0]?.term === term) this.#isPaused = true
     this.requeue(proposals)
   }
 
   /** Resumes sending after a tick or a leader change. */
   retry(): void {
-    this.#isRefused = false
+    this.#isPaused = false
   }
 
   /** Records that the proposals were appended at consecutive indexes, starting at `first`. */
@@ -218,8 +218,8 @@ export class Proposals<Result> {
       proposal.term = first.term
       this.#sentTerm = first.term
       const { length } = proposal.command
-      if (this.#placedBytes + length <= this.#options.maxPendingProposalBytes)
-        this.#placedBytes += length
+      if (this.#appendedBytes + length <= this.#options.maxPendingProposalBytes)
+        this.#appendedBytes += length
       else proposal.command = NO_COMMAND
       this.#replace(index, proposal)
       index += 1
@@ -232,18 +232,18 @@ export class Proposals<Result> {
    * node and commit later.
    */
   #replace(index: LogIndex, proposal: Proposal<Result>): void {
-    const earlier = this.#placed.get(index)
+    const earlier = this.#appendedByIndex.get(index)
     if (earlier !== undefined) {
-      this.#unplace(index, earlier)
+      this.#removeAppended(index, earlier)
       failAsUnknown(earlier, `another entry replaced the proposal at index ${index}`)
     }
-    this.#placed.set(index, proposal)
+    this.#appendedByIndex.set(index, proposal)
   }
 
-  #unplace(index: LogIndex, proposal: Proposal<Result>): void {
+  #removeAppended(index: LogIndex, proposal: Proposal<Result>): void {
     leaveStage(proposal, 'placed')
-    this.#placed.delete(index)
-    this.#placedBytes -= proposal.command.length
+    this.#appendedByIndex.delete(index)
+    this.#appendedBytes -= proposal.command.length
   }
 
   /** Records a batch that is forwarded to the leader. Returns its id. */
@@ -304,9 +304,9 @@ export class Proposals<Result> {
    * `result`. A different term means that another leader overwrote the proposal.
    */
   applied(index: LogIndex, term: Term, result: Result | undefined): void {
-    const proposal = this.#placed.get(index)
+    const proposal = this.#appendedByIndex.get(index)
     if (proposal === undefined) return
-    this.#unplace(index, proposal)
+    this.#removeAppended(index, proposal)
     if (proposal.term === term) fulfill(proposal, { index, term, result: result as Result })
     else this.#overwritten.push(proposal)
   }
@@ -328,9 +328,9 @@ export class Proposals<Result> {
   }
 
   #endTermsBefore(term: Term): void {
-    for (const [index, proposal] of this.#placed) {
+    for (const [index, proposal] of this.#appendedByIndex) {
       if (proposal.term >= term) continue
-      this.#unplace(index, proposal)
+      this.#removeAppended(index, proposal)
       this.#overwritten.push(proposal)
     }
     for (const [id, batch] of this.#forwarded) {
@@ -343,7 +343,7 @@ export class Proposals<Result> {
   }
 
   get hasPlaced(): boolean {
-    return this.#placed.size > 0
+    return this.#appendedByIndex.size > 0
   }
 
   /**
@@ -361,9 +361,9 @@ export class Proposals<Result> {
    * results for those entries, for example after installing a snapshot.
    */
   skipped(index: LogIndex): void {
-    for (const [at, proposal] of this.#placed) {
+    for (const [at, proposal] of this.#appendedByIndex) {
       if (at > index) continue
-      this.#unplace(at, proposal)
+      this.#removeAppended(at, proposal)
       failAsUnknown(proposal, `a snapshot replaced the log up to index ${index}`)
     }
   }
@@ -392,9 +392,9 @@ export class Proposals<Result> {
       for (const proposal of proposals)
         failAsUnknown(proposal, 'the leader did not reply to the proposal in time', leader)
     }
-    for (const [index, proposal] of this.#placed) {
+    for (const [index, proposal] of this.#appendedByIndex) {
       if (!isDue(proposal)) break
-      this.#unplace(index, proposal)
+      this.#removeAppended(index, proposal)
       failAsUnknown(proposal, `index ${index} was not committed within the request timeout`, leader)
     }
   }
@@ -402,7 +402,7 @@ export class Proposals<Result> {
   #checkQuotas(): void {
     assert(this.#queue.length > 0 || this.#queuedBytes === 0, 'the queue quota drains')
     assert(
-      this.#placed.size > 0 || this.#placedBytes === 0,
+      this.#appendedByIndex.size > 0 || this.#appendedBytes === 0,
       'the quota of appended commands drains',
     )
     assert(
@@ -413,14 +413,14 @@ export class Proposals<Result> {
 
   stop(reason: RaftError): void {
     const forwarded = [...this.#forwarded.values()].flatMap((batch) => batch.proposals)
-    const all = [...this.#queue, ...forwarded, ...this.#placed.values()]
+    const all = [...this.#queue, ...forwarded, ...this.#appendedByIndex.values()]
     this.#queue = []
     this.#forwarded.clear()
-    this.#placed.clear()
+    this.#appendedByIndex.clear()
     this.#forwardedCount = 0
     this.#forwardedBytes = 0
     this.#queuedBytes = 0
-    this.#placedBytes = 0
+    this.#appendedBytes = 0
     for (const proposal of all) fail(proposal, reason)
   }
 }

@@ -42,7 +42,7 @@ const RETRY_TICKS = 5
 export class Reads {
   readonly #options: Pick<NodeOptions, 'maxPendingReads'>
   /** Reads for which no read index has been requested yet. */
-  #fresh: Read[] = []
+  #unsent: Read[] = []
   /**
    * Requests awaiting the leader's response, oldest first. Request ids are never reused, so a
    * delayed response cannot be mistaken for the response to a newer request.
@@ -66,7 +66,7 @@ export class Reads {
   }
 
   get needsRequest(): boolean {
-    return this.#fresh.length > 0 || (this.#isRetryDue && this.#requests.length > 0)
+    return this.#unsent.length > 0 || (this.#isRetryDue && this.#requests.length > 0)
   }
 
   /**
@@ -98,7 +98,7 @@ export class Reads {
       }
       const abort = (): void => settle(read, signal?.reason)
       this.#count += 1
-      if (index === null) this.#fresh.push(read)
+      if (index === null) this.#unsent.push(read)
       else this.#wait({ index, requestedAtMs: Number.NEGATIVE_INFINITY, reads: [read] })
       signal?.addEventListener('abort', abort, { once: true })
     })
@@ -125,10 +125,10 @@ export class Reads {
     raft: Raft,
     { tick, nowMs }: { readonly tick: number; readonly nowMs: number },
   ): void {
-    if (this.#fresh.length > 0) {
+    if (this.#unsent.length > 0) {
       this.#requestId += 1
-      this.#requests.push({ id: this.#requestId, reads: this.#fresh, requestedAtMs: nowMs })
-      this.#fresh = []
+      this.#requests.push({ id: this.#requestId, reads: this.#unsent, requestedAtMs: nowMs })
+      this.#unsent = []
     }
     this.#isRetryDue = false
     this.#retryAtTick = tick + RETRY_TICKS
@@ -204,9 +204,9 @@ export class Reads {
   }
 
   stop(reason: RaftError): void {
-    for (const { reads } of [{ reads: this.#fresh }, ...this.#requests, ...this.#confirmedReads])
+    for (const { reads } of [{ reads: this.#unsent }, ...this.#requests, ...this.#confirmedReads])
       for (const read of reads) settle(read, reason)
-    this.#fresh = []
+    this.#unsent = []
     this.#requests = []
     this.#confirmedReads = []
     this.#count = 0
