@@ -12,7 +12,7 @@ export interface NodeStatus {
   /** The leader of the current term, or null if unknown. */
   readonly leader: NodeId | null
   /**
-   * True if this node assumes that the leader is down without waiting for the election timeout.
+   * True if this node started an election early, without waiting for the election timeout.
    * This happens when the leader's process exits, and just after this node starts.
    */
   readonly isLeaderDown?: true
