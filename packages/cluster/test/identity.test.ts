@@ -24,7 +24,10 @@ function replyOf(id: string, clusterId: number): MemberReply {
   }
 }
 
-/** Returns why member `a` of cluster 1 must wait when it starts at `address`. */
+/**
+ * Runs the startup checks for member `a` of cluster 1. Returns the reason to wait, or null if the
+ * member may start.
+ */
 const awaited = (address: string, replies: Record<string, Reply>) =>
   checkRejoin({
     self: { id: 'a1', address },

@@ -14,9 +14,11 @@ export type BackupSource = Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uin
 const MAX_LAYERS = 3
 
 /**
- * Decompresses a backup. The first chunk is long enough for format detection. Reading starts
- * immediately, because an unhandled stream error would crash the process. Disposing the result
- * closes the source.
+ * Returns the decompressed chunks of a backup. The first chunk is long enough to detect the format.
+ * Disposing the result closes the source.
+ *
+ * The source is read immediately, because an error on a stream that has no reader would crash the
+ * process.
  *
  * @internal
  */

@@ -21,8 +21,8 @@ import { mayBeSameCluster } from '../protocol/identity.ts'
 type Machine<Result> = StateMachine<Result> | DurableStateMachine<Result>
 
 /**
- * Loads a member's storage before its node starts. Intercepts the node's writes to track state that
- * `NodeStatus` does not expose.
+ * Loads a member's storage before the Raft node starts. It then observes the node's writes to track
+ * the cluster ID and the last log position, which `NodeStatus` does not expose.
  */
 export class MemberData {
   /** True if the storage has no term, log entries or snapshot. */
@@ -76,8 +76,8 @@ export class MemberData {
   async identify(environment: Environment): Promise<NodeId> {
     if (this.#owner !== null) return this.#owner.node
     const owner = { node: drawId(environment), cluster: null }
-    // Persist the ID before any peer sees it, because the initial membership may list it as a
-    // voter.
+    // Store the ID before sending it to any peer. A peer may make this ID a voter, so the ID must
+    // survive a crash.
     await this.storage.append({ reset: null, entries: [], hardState: null, owner })
     return owner.node
   }

@@ -112,7 +112,8 @@ export async function restoreSnapshot(
   checkOptionNames(options, [...DATA_OPTIONS, 'bumpTerm'])
   const { environment = systemEnvironment(), bumpTerm } = options
   checkBumps({ bumpTerm })
-  // The first two entries are reserved for the initial membership and the cluster ID.
+  // Use an index of at least 2, because log entries 1 and 2 are reserved for the initial membership
+  // and the cluster ID.
   const position = { term: raise(last.term, bumpTerm, environment), index: Math.max(last.index, 2) }
   await withData(options, async ({ isEmpty, storage }) => {
     if (!isEmpty) throw notEmpty()

@@ -23,7 +23,10 @@ const STEP = 1_000_000_000
  * time to upgrade from releases that only use the faster rate.
  */
 const SLOWDOWN_MS = 1_814_400_000_000
-/** At 20,000 per second, clock-derived revisions stay below 10^14 until 2061. */
+/**
+ * The rate used after `SLOWDOWN_MS`. It keeps the revision of a restored cluster below 10^14 until
+ * the year 2061.
+ */
 const SLOW_COUNTS_PER_MS = 20
 /**
  * Threshold for detecting a restore by an older release. If a revision is this far ahead of the

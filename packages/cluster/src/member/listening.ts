@@ -1,9 +1,9 @@
 import { RaftError, type Transport, type TransportHandlers } from '@coracle/raft-core'
 
 /**
- * Starts the transport before the node exists, because a member with no data must already serve
- * bootstrap requests. Returns a wrapper for `startNode`. Raft messages are dropped until the node
- * starts.
+ * Starts the transport before the Raft node exists, so that a new member can receive bootstrap
+ * requests. Raft messages are dropped until the node starts. Returns the transport to pass to
+ * `startNode`.
  */
 export async function startListening(transport: Transport): Promise<Transport> {
   let node: TransportHandlers | null = null

@@ -9,7 +9,8 @@ export interface Member<Result = unknown> extends AsyncDisposable {
 
   /**
    * Resolves once the member has stopped and released its port and directory. The value is null
-   * after `close`, a `REMOVED` `RaftError` after removal, or otherwise the fatal error.
+   * after `close`. Otherwise it is the error that stopped the member, with code `REMOVED` if the
+   * member was removed.
    */
   readonly stopped: Promise<Error | null>
 

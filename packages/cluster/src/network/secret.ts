@@ -21,7 +21,10 @@ import * as x509 from '@peculiar/asn1-x509'
  */
 export type Secret = string | Uint8Array
 
-/** The certificate is public, so a short secret could be guessed offline. */
+/**
+ * Minimum secret length. Anyone who connects can see the derived certificate, and could use it to
+ * brute-force a short secret offline.
+ */
 const MIN_SECRET_LENGTH = 32
 
 const COMMON_NAME = '2.5.4.3'

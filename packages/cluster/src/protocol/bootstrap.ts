@@ -74,8 +74,9 @@ export function findAdmission(id: NodeId, replies: Replies): Admission | null {
     // The cluster still has its initial membership. Write that entry to the local log, so that this
     // member can become leader if the member that bootstrapped the cluster fails.
     if (membershipIndex === FOUNDING_INDEX) return { membership }
-    // A learner waits until the membership entry is committed, because the entry could still be
-    // truncated. A voter starts immediately, because it may be needed to commit the entry.
+    // A new learner starts only after the entry that adds it is committed, because an uncommitted
+    // entry can be lost. A new voter starts immediately, because the leader may need its
+    // acknowledgement to commit the entry.
     const isVoter = membership.voters.includes(id) || membership.outgoing.includes(id)
     if (isCommitted || isVoter) return { contacts: membership.peers }
   }

@@ -131,7 +131,10 @@ export interface MemberReply {
 /** Replication state available only on the leader. */
 export interface Report {
   readonly progress: readonly Progress[]
-  /** The condition blocking the requester's startup or shutdown, if any. */
+  /**
+   * Why the requesting member must wait before it finishes starting or shutting down. Undefined if
+   * it can proceed.
+   */
   readonly awaited: string | undefined
 }
 

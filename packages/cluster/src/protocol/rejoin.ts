@@ -72,8 +72,8 @@ export function isConfirmed(situation: RejoinState): boolean {
 }
 
 /**
- * Lists the addresses to probe: configured peers, current members, members removed by a recovery,
- * and addresses reported by peers that have no data yet.
+ * Lists the addresses to check at startup. They include the configured peers, the current members,
+ * members removed by a recovery, and members that other peers have discovered.
  */
 export function listProbeTargets({
   self,
