@@ -53,7 +53,10 @@ export class Forwarding<Result> {
    * change.
    */
   #termWithReceipts: Term | null = null
-  /** The latest term in which the leader advertised that it deduplicates resent batches. */
+  /**
+   * The latest term whose leader is known to detect duplicate batches. Resending a batch is safe
+   * only in that term.
+   */
   #termWithDeduplication: Term | null = null
   readonly #losses = new LossDetector()
 

@@ -150,8 +150,8 @@ export class Operations {
   }
 
   /**
-   * Returns the new membership once the change requested in `term` completes, or null while it is
-   * pending.
+   * Polls a membership change that was requested in `term`. Returns the new membership, or null if
+   * the change is still pending.
    */
   #membershipOf(term: Term, deadline: number): Membership | null {
     const { membership, membershipIndex, appliedIndex, leader } = this.#raft

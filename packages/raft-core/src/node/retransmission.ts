@@ -98,5 +98,5 @@ export class AppendedBatches {
   }
 }
 
-/** How many commands of a batch were appended, and at which log position. */
+/** The number of commands that the leader appended, and the log position of the first command. */
 export type Placement = Pick<Receipt, 'accepted' | 'first'>

@@ -13,8 +13,8 @@ export class ResumableChunks implements AsyncIterable<Uint8Array> {
   #wake: () => void = () => {}
 
   /**
-   * Continues the stream from a new source. The returned promise never resolves, and rejects if
-   * that source fails.
+   * Supplies the remaining data for the stream. The returned promise only reports errors: it
+   * rejects if reading `chunks` fails, and never resolves.
    */
   continueWith(chunks: AsyncIterable<Uint8Array>): Promise<never> {
     return new Promise((_, interrupted) => {
