@@ -1,6 +1,6 @@
 /**
- * An in-memory reference model that runs transactions one at a time. Tests compare its results with
- * the real database.
+ * An in-memory reference model that runs transactions one at a time. Tests check that the real
+ * database returns the same results as the model.
  */
 import { keysRead, PAGE_ITEMS, type Row, rowsWritten, type Step } from './steps.ts'
 
