@@ -53,7 +53,7 @@ type result struct {
 
 func main() {
 	addresses := flag.String("addresses", "127.0.0.1:2379", "host:port of the servers, with commas")
-	operation := flag.String("operation", "put", "get, put, txn, fill or churn")
+	operation := flag.String("operation", "put", "get, list, put, txn, fill or churn")
 	connections := flag.Int("connections", 1, "connections, in turn to each server")
 	clients := flag.Int("clients", 1, "clients, in turn on each connection")
 	seconds := flag.Float64("seconds", 2, "duration")
@@ -82,6 +82,14 @@ type operation func(ctx context.Context, client *clientv3.Client, key string) er
 var operations = map[string]operation{
 	"get": func(ctx context.Context, client *clientv3.Client, key string) error {
 		_, err := client.Get(ctx, key)
+		return err
+	},
+	// src/etcd/objects.ts writes 100 namespaces of 500 values each.
+	"list": func(ctx context.Context, client *clientv3.Client, _ string) error {
+		response, err := client.Get(ctx, fmt.Sprintf("/pods/ns%d/", rand.IntN(100)), clientv3.WithPrefix())
+		if err == nil && len(response.Kvs) != 500 {
+			return fmt.Errorf("listed %d values, expected 500", len(response.Kvs))
+		}
 		return err
 	},
 	"put": func(ctx context.Context, client *clientv3.Client, key string) error {

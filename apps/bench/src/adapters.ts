@@ -1,5 +1,5 @@
-import { figure, type Row } from './report.ts'
-import { median } from './statistics.ts'
+import type { Row } from './report.ts'
+import { relativeTo } from './statistics.ts'
 import { measureInTurns, MEMBER, startTrio, type Trio } from './trio.ts'
 
 /** Benchmarks each storage and transport by replacing one default adapter at a time. */
@@ -9,16 +9,9 @@ export async function* benchAdapters(): AsyncGenerator<Row> {
   await using level = await start('level+tcp')
   await using memory = await start('memory+tcp')
   await using grpc = await start('file+grpc')
-  const names = ['file, TCP', 'LevelDB, TCP', 'memory, TCP', 'file, gRPC']
+  const trios = { defaults, LevelDB: level, memory, gRPC: grpc }
   for (const inFlight of [1, 16, 256]) {
-    const load = { inFlight, pace: 'together' } as const
-    const rates = (await measureInTurns([defaults, level, memory, grpc], load)).map(median)
-    for (const [at, value] of rates.entries())
-      yield {
-        what: `${names[at]}: proposals of 256 bytes, ${inFlight} in flight`,
-        value,
-        unit: '/s',
-        note: `${figure(value / (rates[0] ?? Number.NaN))} times the defaults`,
-      }
+    const rates = await measureInTurns(trios, { inFlight, pace: 'together' })
+    yield { what: `proposals, ${inFlight} in flight`, unit: '/s', ...relativeTo('defaults', rates) }
   }
 }

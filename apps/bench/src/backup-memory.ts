@@ -32,8 +32,7 @@ async function* compare(kind: string, open: () => Promise<Storage>): AsyncGenera
       what: `backup: peak memory of ${task}, ${DAYS} days, ${kind}`,
       value: peakBytes / MIB,
       unit: 'MiB',
-      ratio: peakBytes / baseline,
-      note: `${figure(cpuMs / 1_000)} s of CPU time; 1 day: ${figure(baseline / MIB)} MiB`,
+      note: `${figure(cpuMs / 1_000)} s of CPU time; ${figure(peakBytes / baseline)} times the ${figure(baseline / MIB)} MiB for 1 day`,
     }
   }
 }

@@ -14,7 +14,7 @@ import { loadGenerator } from './etcd/generator.ts'
 import { CORACLE, type Cluster, startCluster } from './etcd/servers.ts'
 import { cpuMsOf, memoryOf } from './etcd/usage.ts'
 import { figure, type Row } from './report.ts'
-import { median, middleRound } from './statistics.ts'
+import { median, relativeTo } from './statistics.ts'
 
 const ROUNDS = 5
 const ROUND_SECONDS = 5
@@ -73,17 +73,11 @@ async function* measurePuts(): AsyncGenerator<Row> {
     ['rate', 'puts of 100 clients beside a runner', '/s'],
     ['members', 'CPU time of three members for a put', 'µs'],
   ] as const) {
-    const { value, theirs, ratio } = middleRound(rounds, ({ beside, without }) => [
-      beside[field],
-      without[field],
-    ])
-    yield {
-      what: `backup: ${what}`,
-      value,
-      unit,
-      ratio,
-      note: `without: ${figure(theirs)} ${unit}`,
+    const samples = {
+      'with backup': rounds.map(({ beside }) => beside[field]),
+      without: rounds.map(({ without }) => without[field]),
     }
+    yield { what: `backup: ${what}`, unit, ...relativeTo('without', samples) }
   }
   const value = median(rounds.map(({ beside }) => beside.runner))
   yield {

@@ -2,12 +2,13 @@
 import { etcdClient } from '@coracle/etcd-client'
 import { Etcd3 } from 'etcd3'
 import { CORACLE, startCluster } from './etcd/servers.ts'
-import { figure, type Row } from './report.ts'
-import { middleRound } from './statistics.ts'
+import { interleave, roundCount } from './interleave.ts'
+import type { Row } from './report.ts'
+import { relativeTo } from './statistics.ts'
 
 type Call = (key: string) => Promise<unknown>
 
-const ROUNDS = 5
+const ROUNDS = roundCount(5)
 const WARM_UP_CALLS = 10_000
 const KEYS = 1_000
 const VALUE = 'x'.repeat(256)
@@ -30,19 +31,13 @@ export async function* benchClient(): AsyncGenerator<Row> {
       await callsPerCpuSecond(call, { inFlight: 100, calls: WARM_UP_CALLS })
     for (const load of LOADS) {
       const [own, other] = operations[load.operation]
-      const rounds: Record<'ours' | 'theirs', number>[] = []
-      while (rounds.length < ROUNDS)
-        rounds.push({
-          ours: await callsPerCpuSecond(own, load),
-          theirs: await callsPerCpuSecond(other, load),
-        })
-      const { value, theirs, ratio } = middleRound(rounds, (round) => [round.ours, round.theirs])
+      const rates = await interleave({ 'etcd-client': own, etcd3: other }, ROUNDS, (call) =>
+        callsPerCpuSecond(call, load),
+      )
       yield {
-        what: `client: ${load.operation} of ${VALUE.length} bytes, ${load.inFlight} in flight`,
-        value,
+        what: `${load.operation} of ${VALUE.length} bytes, ${load.inFlight} in flight`,
         unit: '/CPU s',
-        ratio,
-        note: `etcd3: ${figure(theirs)} /CPU s`,
+        ...relativeTo('etcd3', rates),
       }
     }
   } finally {

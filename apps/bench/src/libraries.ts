@@ -1,6 +1,6 @@
 import { buildGoProgram } from './go-program.ts'
 import { figure, type Row } from './report.ts'
-import { median, middleRound } from './statistics.ts'
+import { divideRounds, median } from './statistics.ts'
 import { measureInTurns, MEMBER, startTrio } from './trio.ts'
 
 const IN_FLIGHT = [1, 16, 256, 4_096]
@@ -16,24 +16,17 @@ export async function* benchLibraries(progress: (what: string) => void): AsyncGe
   await using hashicorp = await startTrio(go.path, ['hashicorp'])
   await using dragonboat = await startTrio(go.path, ['dragonboat'])
   await using tuned = await startTrio(go.path, ['dragonboat-tuned'])
-  const names = ['hashicorp/raft', 'dragonboat', 'dragonboat for one group']
+  const trios = {
+    Coracle: coracle,
+    'hashicorp/raft': hashicorp,
+    dragonboat,
+    'dragonboat for one group': tuned,
+  }
   for (const inFlight of IN_FLIGHT) {
-    const load = { inFlight, pace: 'together' } as const
-    const [ours = [], ...peers] = await measureInTurns(
-      [coracle, hashicorp, dragonboat, tuned],
-      load,
-    )
-    const medians = peers.map(median)
-    const best = peers[medians.indexOf(Math.max(...medians))] ?? []
-    const { value, place } = middleRound(ours, (rate, at) => [rate, best[at] ?? Number.NaN])
-    const theirs = peers.map((peer) => peer[place] ?? Number.NaN)
-    const ratio = value / Math.max(...theirs)
-    const rates = theirs.map((rate, at) => `${names[at]} ${figure(rate)} /s`)
-    yield {
-      what: `proposals of 256 bytes, ${inFlight} in flight`,
-      value,
-      unit: '/s',
-      note: `${figure(ratio)} times the best of ${rates.join(', ')}`,
-    }
+    const samples = await measureInTurns(trios, { inFlight, pace: 'together' })
+    const [ours = [], ...others] = Object.values(samples)
+    const [fastest = []] = others.sort((a, b) => median(b) - median(a))
+    const ratios = { 'Coracle / fastest': divideRounds(ours, fastest) }
+    yield { what: `proposals, ${figure(inFlight)} in flight`, unit: '/s', samples, ratios }
   }
 }

@@ -14,12 +14,14 @@ import {
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchLibraries } from './libraries.ts'
+import { line, markdown } from './markdown.ts'
 import { benchProtocol } from './protocol.ts'
 import { benchReplica } from './replica/bench.ts'
 import { useScratchDirectory } from './scratch.ts'
 import { benchSimulation } from './simulation.ts'
 import { TABLES_BENCHES } from './tables/bench.ts'
-import { type Bench, line, machine, type Row, table } from './report.ts'
+import { type Bench, machine, type Row } from './report.ts'
+import { saveResults } from './saved-results.ts'
 import { WAN_BENCHES } from './wan/bench.ts'
 
 const BENCHES: Readonly<Record<string, Bench>> = {
@@ -59,13 +61,18 @@ const progress = (what: string): void => {
   process.stderr.write(`… ${what}\n`)
 }
 useScratchDirectory()
-const rows: Row[] = []
+const output = process.env['CORACLE_BENCH_OUTPUT']
+const all: Row[] = []
 for (const [name, bench] of Object.entries(BENCHES)) {
   // Skip `objects` by default, because the `etcd` benchmark includes it.
   if (chosen.length > 0 ? !chosen.includes(name) : name === 'objects') continue
+  const rows: Row[] = []
   for await (const row of await bench(progress)) {
     progress(line(row))
     rows.push(row)
+    // Save after every row, so that an interrupted run keeps its results.
+    if (output) await saveResults(output, name, { machine: machine(), rows })
   }
+  all.push(...rows)
 }
-console.log(`${machine()}\n\n${table(rows)}`)
+console.log(`${machine()}\n\n${markdown(all)}`)

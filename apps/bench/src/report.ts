@@ -1,15 +1,19 @@
 import { cpus, totalmem } from 'node:os'
+import type { Samples } from './statistics.ts'
 
-/** One measured value. */
-export interface Row {
+/** The results of several systems in the same rounds. */
+export interface Comparison {
+  readonly samples: Samples
+  readonly ratios?: Samples
+}
+
+/** A single measurement or a comparison. */
+export type Row = ({ readonly value: number } | Comparison) & {
   readonly what: string
-  readonly value: number
-  /** The unit of `value`: `/s`, `ns`, `MiB`. */
+  /** For example `/s`, `ns` or `MiB`. Empty for a count. */
   readonly unit: string
-  /** etcd's result in the same run. */
-  readonly etcd?: number
-  /** Median ratio of `value` to etcd's result across all rounds. */
-  readonly ratio?: number
+  /** Names the table, if the benchmark has several tables with the same columns. */
+  readonly section?: string
   readonly note?: string
 }
 
@@ -25,20 +29,17 @@ export function machine(): string {
   return `${cpus().length} x ${cpu?.model ?? 'unknown processor'}, ${memory} GiB, Node ${process.versions.node}`
 }
 
-/** A Markdown table for the documentation. */
-export function table(rows: readonly Row[]): string {
-  return ['| what | figure | etcd | ratio | |', '|---|--:|--:|--:|---|', ...rows.map(line)].join(
-    '\n',
-  )
+/** Inverts the ratio of a cost, such as time or memory, so that a higher ratio is always better. */
+export function advantage(ratio: number, unit: string): number {
+  return unit.includes('/') || unit === '%' ? ratio : 1 / ratio
 }
 
-export function line({ what, value, unit, etcd, ratio, note = '' }: Row): string {
-  const theirs = etcd === undefined ? '' : `${figure(etcd)} ${unit}`
-  return `| ${what} | ${figure(value)} ${unit} | ${theirs} | ${ratio?.toFixed(2) ?? ''} | ${note} |`
+export function ratioFigure(ratio: number): string {
+  return ratio.toFixed(ratio < 10 ? 2 : 0)
 }
 
-/** Formats a value to three significant digits, or as an integer if it is 100 or more. */
+/** Formats a fraction below 100 to three significant digits, and other values as integers. */
 export function figure(value: number): string {
-  if (value >= 100 || value === 0) return Math.round(value).toLocaleString('en')
+  if (value >= 100 || Number.isInteger(value)) return Math.round(value).toLocaleString('en')
   return value.toPrecision(3)
 }

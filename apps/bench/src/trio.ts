@@ -7,12 +7,14 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { freeAddresses } from '@coracle/tooling-test-support'
+import { interleave, roundCount } from './interleave.ts'
+import type { Samples } from './statistics.ts'
 
 /** Path to the compiled replica/member.ts. */
 export const MEMBER: string = fileURLToPath(new URL('replica-member.js', import.meta.url))
 /** JIT warm-up takes about 4,000 entries. */
 const WARM_UP_ROUNDS = 3
-const ROUNDS = 3
+const ROUNDS = roundCount(3)
 
 export interface Load {
   readonly inFlight: number
@@ -67,16 +69,11 @@ export async function startTrio(program: string, args: readonly string[]): Promi
   }
 }
 
-/**
- * Returns each cluster's throughput per round. Runs are interleaved so that noise affects all
- * clusters equally.
- */
+/** Returns each cluster's throughput in interleaved rounds, after a warm-up. */
 export async function measureInTurns(
-  trios: readonly Trio[],
+  trios: Readonly<Record<string, Trio>>,
   load: Load,
-): Promise<readonly (readonly number[])[]> {
-  const runs = trios.map((trio) => ({ trio, rates: [] as number[] }))
-  for (let round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++)
-    for (const { trio, rates } of runs) rates.push(await trio.rate(load))
-  return runs.map(({ rates }) => rates.slice(WARM_UP_ROUNDS))
+): Promise<Samples> {
+  await interleave(trios, WARM_UP_ROUNDS, (trio) => trio.rate(load))
+  return await interleave(trios, ROUNDS, (trio) => trio.rate(load))
 }

@@ -1,16 +1,27 @@
 import { expect, test } from 'vitest'
-import { median, middleRound, percentile } from '../src/statistics.ts'
+import { interleave } from '../src/interleave.ts'
+import { median, percentile, relativeTo, summarize } from '../src/statistics.ts'
 
 test('percentiles sort samples numerically', () => {
   expect(median([100, 9, 20])).toBe(20)
   expect([0, 1].map((part) => percentile([100, 9, 20], part))).toEqual([9, 100])
 })
 
-test('reports the pair of measurements whose ratio is the median of all rounds', () => {
-  const rounds = [
-    [10, 10],
-    [20, 5],
-    [60, 30],
-  ] as const
-  expect(middleRound(rounds, (round) => round)).toMatchObject({ value: 60, theirs: 30, ratio: 2 })
+test('the median of an even number of samples is the mean of the middle two', () => {
+  expect(summarize([100, 9, 20, 10])).toEqual({ median: 15, min: 9, max: 100 })
+})
+
+test('ratios compare measurements from the same round', () => {
+  const { ratios } = relativeTo('b', { a: [10, 20, 60], b: [10, 5, 30] })
+  expect(ratios).toEqual({ 'a / b': [1, 4, 2] })
+})
+
+test('there are no ratios if the baseline was not measured', () => {
+  expect(relativeTo('b', { a: [1] })).toEqual({ samples: { a: [1] }, ratios: {} })
+})
+
+test('interleaved rounds alternate the order of the systems', async () => {
+  let step = 0
+  const results = await interleave({ a: null, b: null, c: null }, 3, async () => step++)
+  expect(results).toEqual({ a: [0, 5, 6], b: [1, 4, 7], c: [2, 3, 8] })
 })

@@ -4,43 +4,54 @@
  */
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Bench, figure } from '../report.ts'
+import { interleave, roundCount, samplesOf } from '../interleave.ts'
+import type { Bench } from '../report.ts'
+import { median, relativeTo, type Samples } from '../statistics.ts'
 import { loadGenerator } from './generator.ts'
-import { compare, inTurn } from './rounds.ts'
+import type { Generator } from './load.ts'
 import { type Cluster, CORACLE, startCluster } from './servers.ts'
 
-const ROUNDS = 9
-const SECONDS = 1.5
-const WARM_UP_SECONDS = 10
+/** Each repetition starts new processes, so that one unusually slow process cannot skew them all. */
+const REPETITIONS = roundCount(5)
+const ROUNDS_PER_REPETITION = 4
+const SECONDS = 0.5
+const WARM_UP_SECONDS = 2.5
+const CLIENTS = [100, 1]
 
 export const benchAudit: Bench = async function* benchAudit() {
   await using generator = await loadGenerator()
+  const repetitions: Samples[][] = []
+  while (repetitions.length < REPETITIONS) repetitions.push(await measurePair(generator))
+  for (const [at, clients] of CLIENTS.entries()) {
+    const roundsOf = (name: string) => repetitions.map((loads) => loads[at]?.[name] ?? [])
+    const micros = samplesOf(
+      { 'audit log': roundsOf('audited'), default: roundsOf('plain') },
+      median,
+    )
+    yield {
+      what: `CPU time per put, ${clients} in flight`,
+      unit: 'µs',
+      ...relativeTo('default', micros),
+    }
+  }
+}
+
+/** Returns the CPU time per put in microseconds, for each number of clients. */
+async function measurePair(generator: Generator): Promise<Samples[]> {
   const flag = `--audit-log-path=${join(tmpdir(), 'audit.log')}`
   await using audited = await startCluster(CORACLE, 1, [flag])
   await using plain = await startCluster(CORACLE, 1)
-  const measureMicros = async (cluster: Cluster, clients: number, seconds: number) => {
-    const load = { clients, connections: Math.ceil(clients / 10), seconds }
-    const [before = 0] = await cluster.cpuMs()
-    const { calls } = await generator.run({
-      ...load,
-      operation: 'put',
-      addresses: cluster.addresses,
-    })
-    const [after = 0] = await cluster.cpuMs()
-    return ((after - before) * 1_000) / calls
-  }
-  await inTurn([audited, plain], 1, (cluster) => measureMicros(cluster, 100, WARM_UP_SECONDS))
-  for (const clients of [100, 1]) {
-    const rounds = await inTurn([audited, plain], ROUNDS, (each) =>
-      measureMicros(each, clients, SECONDS),
-    )
-    const { value, etcd: without = 0, ratio = 0 } = compare(rounds, (micros) => micros)
-    const note = `${ratio.toFixed(2)} times the ${figure(without)} µs without it`
-    yield {
-      what: `CPU time of a put with the audit log, ${clients} at a time`,
-      value,
-      unit: 'µs',
-      note,
+  const results: Samples[] = []
+  for (const clients of CLIENTS) {
+    const load = { operation: 'put', clients, connections: Math.ceil(clients / 10) } as const
+    const measure = (seconds: number) => async (cluster: Cluster) => {
+      const [before = 0] = await cluster.preciseCpuMs()
+      const { calls } = await generator.run({ ...load, seconds, addresses: cluster.addresses })
+      const [after = 0] = await cluster.preciseCpuMs()
+      return ((after - before) * 1_000) / calls
     }
+    await interleave({ audited, plain }, 1, measure(WARM_UP_SECONDS))
+    results.push(await interleave({ audited, plain }, ROUNDS_PER_REPETITION, measure(SECONDS)))
   }
+  return results
 }

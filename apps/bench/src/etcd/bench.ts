@@ -25,18 +25,19 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
   yield* benchObjects(progress)
   await using clusters = await startClusters(products, 3)
   yield await measureMemory(clusters.all, 'new')
-  yield await measureOutage(clusters.all, 'little data')
+  yield await measureOutage(clusters.all, 'small store')
   progress('warming up')
   yield* measureWarm(clusters.all, generator)
-  yield await measureMemory(clusters.all, 'after this load')
-  yield await measureOutage(clusters.all, 'after this load')
+  yield await measureMemory(clusters.all, 'after load')
+  yield await measureOutage(clusters.all, 'after load')
 }
 
 /** Benchmarks lists, historical watches and large values. Included in {@link benchEtcd}. */
 export async function* benchObjects(progress: (what: string) => void): AsyncGenerator<Row> {
   await using clusters = await startClusters(findProducts(progress), 3)
+  await using generator = await loadGenerator()
   progress('50,000 values of 2 kB')
-  yield* measureObjects(clusters.all)
+  yield* measureObjects(clusters.all, generator)
 }
 
 /** Measures downtime and failed puts when the leader is killed. Requires Go. */
@@ -76,6 +77,6 @@ function dataSets(defaultSizes: string): { keys: number; valueBytes: number }[] 
 
 function findProducts(progress: (what: string) => void): Round<Product> {
   const etcd = findEtcd()
-  progress(etcd === null ? 'etcd is not installed' : `beside ${etcd.name}`)
+  progress(etcd === null ? 'etcd is not installed' : `comparing with ${etcd.name}`)
   return etcd === null ? [CORACLE] : [CORACLE, etcd]
 }

@@ -1,7 +1,10 @@
 /** Closed-loop workloads for the etcd API. Each workload runs one operation type on random keys. */
 
-/** The request type. `txn` is a transaction that contains a comparison, a put and a get. */
-export type Operation = 'get' | 'put' | 'txn'
+/**
+ * The request type. `txn` is a transaction that contains a comparison, a put and a get. `list` reads
+ * one of the 100 namespaces that objects.ts writes.
+ */
+export type Operation = 'get' | 'list' | 'put' | 'txn'
 
 export interface Load {
   readonly operation: Operation

@@ -1,13 +1,15 @@
+import { randomInt } from 'node:crypto'
 import type { Client } from '@grpc/grpc-js'
 import { median, percentile } from '../statistics.ts'
 import type { Load, Measured, Operation } from './load.ts'
-import { putRequest, rangeRequest, txnRequest } from './requests.ts'
+import { listRequest, putRequest, rangeRequest, txnRequest } from './requests.ts'
 import { call, connect } from './streams.ts'
 
 const KEYS = 10_000
 
 const CALLS: Readonly<Record<Operation, readonly [string, (key: string) => Uint8Array]>> = {
   get: ['/etcdserverpb.KV/Range', (key) => rangeRequest(key, false)],
+  list: ['/etcdserverpb.KV/Range', () => listRequest(`/pods/ns${randomInt(100)}`)],
   put: ['/etcdserverpb.KV/Put', putRequest],
   txn: ['/etcdserverpb.KV/Txn', txnRequest],
 }

@@ -8,9 +8,11 @@ import {
   type WatchCreateRequest,
 } from '@coracle/etcd-protocol/wire'
 import type { Client } from '@grpc/grpc-js'
-import { figure, type Row } from '../report.ts'
-import { countOf } from './requests.ts'
-import { compare, inTurn, type Round } from './rounds.ts'
+import { roundCount } from '../interleave.ts'
+import type { Row } from '../report.ts'
+import type { Generator } from './load.ts'
+import { countOf, prefix } from './requests.ts'
+import { compare, formatMedians, inTurn, type Round } from './rounds.ts'
 import type { Cluster } from './servers.ts'
 import { type ByteStream, call, connect, openStreams } from './streams.ts'
 
@@ -19,7 +21,8 @@ const PER_NAMESPACE = 500
 const PER_TXN = 100
 const QUIET_PREFIXES = 200
 const TURN_MS = 1_500
-const ROUNDS = 3
+const ROUNDS = roundCount(3)
+const SECTION = 'Kubernetes-like workload'
 
 const VALUE = randomBytes(2_000)
 const EVENTS = fieldNumber('etcdserverpb.WatchResponse', 'events')
@@ -41,21 +44,16 @@ interface Work {
  * The write workloads run last, so that the read workloads see the same data on Coracle and etcd.
  */
 const WORK: readonly Work[] = [
+  { what: 'list all values', clients: 1, call: range(() => ALL) },
+  { what: 'list all keys', clients: 1, call: range(() => ({ ...ALL, keys_only: true })) },
   {
-    what: 'list 500 of 2 kB',
-    clients: 4,
-    call: range(() => prefix(namespaceOf(randomInt(OBJECTS)))),
-  },
-  { what: 'list 50,000 of 2 kB', clients: 1, call: range(() => ALL) },
-  { what: 'list their keys', clients: 1, call: range(() => ({ ...ALL, keys_only: true })) },
-  {
-    what: 'list 10 of them in the past',
+    what: 'list 10 values at a past revision, 4 clients',
     clients: 4,
     call: range(() => ({ ...ALL, limit: 10, revision: OBJECTS / PER_TXN })),
   },
   { what: 'watch 50,000 past changes', clients: 1, call: replay([ALL], OBJECTS) },
   {
-    what: '200 watchers of quiet prefixes resume behind them',
+    what: '200 watchers of quiet prefixes resume from before those changes',
     clients: 1,
     call: replay(
       Array.from({ length: QUIET_PREFIXES }, (_, at) => prefix(`/quiet/${at}`)),
@@ -63,23 +61,48 @@ const WORK: readonly Work[] = [
     ),
   },
   {
-    what: 'compare and update 2 kB, watched',
+    what: 'compare and update a watched value, 32 clients',
     clients: 32,
     watches: [{ ...ALL, prev_kv: true }],
     call: update,
   },
-  { what: 'put 16 kB', clients: 32, call: put(16_000) },
-  { what: 'put 500 kB', clients: 8, call: put(500_000) },
+  { what: 'put of 16 kB, 32 clients', clients: 32, call: put(16_000) },
+  { what: 'put of 500 kB, 8 clients', clients: 8, call: put(500_000) },
 ]
 
 /** Runs the Kubernetes-like workloads. The clusters must be empty. */
-export async function* measureObjects(clusters: Round<Cluster>): AsyncGenerator<Row> {
+export async function* measureObjects(
+  clusters: Round<Cluster>,
+  generator: Generator,
+): AsyncGenerator<Row> {
   await inTurn(clusters, 1, fill)
+  yield await measureList(clusters, generator)
   for (const work of WORK) {
     const rounds = await inTurn(clusters, ROUNDS, (cluster) => run(work, cluster))
-    const { value, etcd } = compare(rounds, ({ cpuMs }) => cpuMs)
-    const note = `CPU of the members ${figure(value)}${etcd === undefined ? '' : ` and ${figure(etcd)}`} ms`
-    yield { what: work.what, unit: '/s', ...compare(rounds, ({ rate }) => rate), note }
+    const note = `CPU of the members ${formatMedians(compare(rounds, ({ cpuMs }) => cpuMs))} ms`
+    yield {
+      section: SECTION,
+      what: work.what,
+      unit: '/s',
+      ...compare(rounds, ({ rate }) => rate),
+      note,
+    }
+  }
+}
+
+/** Uses the load generator, because grpc-js is the bottleneck for responses of this size. */
+async function measureList(clusters: Round<Cluster>, generator: Generator): Promise<Row> {
+  const load = { operation: 'list', connections: 1, clients: 4, seconds: TURN_MS / 1_000 } as const
+  const list = ({ leader }: Cluster) => generator.run({ ...load, addresses: [leader] })
+  // The first round is the warm-up.
+  const [, ...rounds] = await inTurn(clusters, 1 + roundCount(5), list)
+  const rates = compare(rounds, ({ calls, seconds }) => calls / seconds)
+  return {
+    section: SECTION,
+    what: 'list 500 values, 4 clients',
+    unit: '/s',
+    ...rates,
+    note: generator.name,
   }
 }
 
@@ -175,10 +198,6 @@ function watch(
 function send(client: Client, method: 'Put' | 'Range' | 'Txn', request: object): Promise<unknown> {
   const path = `etcdserverpb.KV/${method}` as const
   return call(client, `/${path}`, codecsOf(path).requests.encode(request))
-}
-
-function prefix(path: string): Pick<RangeRequest, 'key' | 'range_end'> {
-  return { key: Buffer.from(`${path}/`), range_end: Buffer.from(`${path}0`) }
 }
 
 function namespaceOf(object: number): string {

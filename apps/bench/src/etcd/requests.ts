@@ -3,6 +3,7 @@ import { codecOf, codecsOf, type Init } from '@coracle/etcd-protocol'
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
+  type RangeRequest,
   type RequestOp,
 } from '@coracle/etcd-protocol/wire'
 
@@ -18,6 +19,14 @@ export function putRequest(key: string): Uint8Array {
 
 export function rangeRequest(key: string, isSerializable: boolean): Uint8Array {
   return ranges.encode({ key: Buffer.from(key), serializable: isSerializable })
+}
+
+export function listRequest(path: string): Uint8Array {
+  return ranges.encode(prefix(path))
+}
+
+export function prefix(path: string): Pick<RangeRequest, 'key' | 'range_end'> {
+  return { key: Buffer.from(`${path}/`), range_end: Buffer.from(`${path}0`) }
 }
 
 /** Encodes a transaction that puts the key and reads it back in both branches. */

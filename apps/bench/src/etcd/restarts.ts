@@ -1,25 +1,30 @@
 /** Measures startup and crash recovery time. */
 import { connect as connectTo } from 'node:net'
+import { roundCount } from '../interleave.ts'
 import type { Row } from '../report.ts'
 import { putRequest } from './requests.ts'
 import { compare, inTurn, type Round } from './rounds.ts'
 import { type Cluster, type Product, startClusters } from './servers.ts'
 import { call, connect } from './streams.ts'
 
-const ROUNDS = 5
+const ROUNDS = roundCount(5)
 const RETRY_MS = 5
 
-/** Measures CPU time from startup until the client port accepts connections. */
+/**
+ * Measures CPU time from startup until the first successful write. An open port is not a comparable
+ * end point, because etcd listens before it initializes its store.
+ */
 export async function measureStart(products: Round<Product>): Promise<Row> {
   await using clusters = await startClusters(products, 1)
   const rounds = await inTurn(clusters.all, ROUNDS, async (cluster) => {
     await cluster.restart('SIGTERM')
     await retry(() => accepts(cluster.leader))
-    const [cpuMs = 0] = await cluster.cpuMs()
+    await retry(() => writes(cluster.leader))
+    const [cpuMs = 0] = await cluster.preciseCpuMs()
     return cpuMs
   })
   return {
-    what: 'CPU time of a start until the port answers',
+    what: 'startup CPU time',
     unit: 'ms',
     ...compare(rounds, (ms) => ms),
   }
@@ -41,7 +46,7 @@ export async function measureOutage(
     return (performance.now() - began) / 1_000
   })
   return {
-    what: `SIGKILL of all members until the next write, ${data}`,
+    what: `downtime after killing all members, ${data}`,
     unit: 's',
     ...compare(rounds, (seconds) => seconds),
   }

@@ -1,42 +1,36 @@
-import type { Row } from '../report.ts'
-import { median, middleRound } from '../statistics.ts'
+import { interleave, samplesOf } from '../interleave.ts'
+import { type Comparison, figure } from '../report.ts'
+import { median, relativeTo } from '../statistics.ts'
 
 /** One round's results for Coracle and, if installed, etcd. */
 export type Round<Result> = readonly [Result, Result?]
 
-/**
- * Interleaves measurements so that background load affects both servers equally. The order
- * alternates to cancel out carry-over effects from dirty pages and CPU frequency scaling.
- */
+/** Measures one or two servers in interleaved rounds. */
 export async function inTurn<Server, Result>(
   servers: Round<Server>,
   rounds: number,
   measure: (server: Server) => Promise<Result>,
 ): Promise<readonly Round<Result>[]> {
-  const [ours, etcd] = servers
-  const results: Round<Result>[] = []
-  for (let round = 0; round < rounds; round += 1) {
-    if (etcd === undefined) results.push([await measure(ours)])
-    else if (round % 2 === 0) results.push([await measure(ours), await measure(etcd)])
-    else {
-      const theirs = await measure(etcd)
-      results.push([await measure(ours), theirs])
-    }
-  }
-  return results
+  const [first, second] = servers
+  const named: Record<string, Server> =
+    second === undefined ? { ours: first } : { ours: first, theirs: second }
+  const { ours = [], theirs } = await interleave(named, rounds, (server) => measure(server))
+  return ours.map((own, round) => (theirs ? [own, theirs[round] as Result] : [own]))
 }
 
-/**
- * Returns the round with the median ratio of Coracle's result to etcd's. If etcd was not measured,
- * returns Coracle's median round.
- */
+/** Extracts a metric from each round, with the ratio of Coracle to etcd if etcd was measured. */
 export function compare<Result>(
   rounds: readonly Round<Result>[],
   valueOf: (result: Result) => number,
-): Pick<Row, 'etcd' | 'ratio' | 'value'> {
-  const ours = rounds.map(([own]) => valueOf(own))
-  const etcd = rounds.flatMap(([, theirs]) => (theirs === undefined ? [] : [valueOf(theirs)]))
-  if (etcd.length === 0) return { value: median(ours) }
-  const { value, theirs, ratio } = middleRound(etcd, (each, at) => [ours[at] ?? Number.NaN, each])
-  return { value, etcd: theirs, ratio }
+): Comparison {
+  const etcd = rounds.flatMap(([, theirs]) => (theirs === undefined ? [] : [theirs]))
+  const results = { Coracle: rounds.map(([own]) => own), ...(etcd.length > 0 && { etcd }) }
+  return relativeTo('etcd', samplesOf(results, valueOf))
+}
+
+/** Formats the medians of a secondary metric for a note, such as `46 and 109`. */
+export function formatMedians({ samples }: Comparison): string {
+  return Object.values(samples)
+    .map((values) => figure(median(values)))
+    .join(' and ')
 }

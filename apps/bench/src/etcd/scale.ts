@@ -2,7 +2,9 @@
  * Benchmarks a single member with a large data set: an initial load, then random overwrites with
  * compaction.
  */
+import { interleave, samplesOf } from '../interleave.ts'
 import { figure, type Row } from '../report.ts'
+import { relativeTo } from '../statistics.ts'
 import type { DataSet, DataSetLoad, Generator, Measured } from './load.ts'
 import { measureOutage } from './restarts.ts'
 import { compare, inTurn, type Round } from './rounds.ts'
@@ -103,18 +105,16 @@ export function writtenPerByte(
  */
 async function compareWithFewKeys(large: Cluster, run: Run, keys: number): Promise<Row> {
   await using small = await startCluster(CORACLE, 1, FLAGS)
-  const loads = [
-    { addresses: large.addresses, keys },
-    { addresses: small.addresses, keys: FEW_KEYS },
-  ] as const
-  const rounds = await inTurn(loads, 13, (load) => run(large, { ...load, seconds: 2 }))
-  // Discard the warm-up rounds.
-  const { ratio = 0 } = compare(rounds.slice(2), ({ calls, seconds }) => calls / seconds)
-  return {
-    what: `put, ${figure(keys)} keys relative to ${figure(FEW_KEYS)}`,
-    unit: '%',
-    value: 100 * ratio,
+  const loads = {
+    large: { addresses: large.addresses, keys, seconds: 2 },
+    small: { addresses: small.addresses, keys: FEW_KEYS, seconds: 2 },
   }
+  // The first two rounds are the warm-up.
+  await interleave(loads, 2, (load) => run(large, load))
+  const results = await interleave(loads, 11, (load) => run(large, load))
+  const rates = samplesOf(results, ({ calls, seconds }) => calls / seconds)
+  const what = `put, ${figure(keys)} keys relative to ${figure(FEW_KEYS)}`
+  return { what, unit: '/s', ...relativeTo('small', rates) }
 }
 
 export async function overwrite(

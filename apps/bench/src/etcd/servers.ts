@@ -11,7 +11,7 @@ import {
 } from '@coracle/tooling-processes'
 import { addLearner, leadFirst } from './leader.ts'
 import type { Round } from './rounds.ts'
-import { cpuMsOf, diskBytesOf, memoryOf, writtenBytesOf } from './usage.ts'
+import { cpuMsOf, diskBytesOf, memoryOf, preciseCpuMsOf, writtenBytesOf } from './usage.ts'
 
 export type { Product }
 
@@ -51,6 +51,8 @@ export interface Cluster extends AsyncDisposable {
   readonly leader: string
   /** Cumulative CPU time per member. */
   cpuMs(): Promise<readonly number[]>
+  /** Cumulative CPU time of each member's live threads, for short measurements. */
+  preciseCpuMs(): Promise<readonly number[]>
   /** The resident memory of each member, in bytes. */
   memory(): Promise<readonly number[]>
   /** Cumulative bytes written to disk per member. */
@@ -95,6 +97,7 @@ export async function startCluster(
     addresses,
     leader: first.address,
     cpuMs: ofEach(cpuMsOf),
+    preciseCpuMs: ofEach(preciseCpuMsOf),
     memory: ofEach(memoryOf),
     writtenBytes: ofEach(writtenBytesOf),
     diskBytes: () => diskBytesOf(directory),

@@ -1,12 +1,13 @@
 /** Closed-loop throughput benchmarks for puts, reads and transactions. */
-import { figure, type Row } from '../report.ts'
+import { roundCount } from '../interleave.ts'
+import type { Row } from '../report.ts'
 import { leadFirst } from './leader.ts'
 import type { Generator, Load, Measured } from './load.ts'
-import { compare, inTurn, type Round } from './rounds.ts'
+import { compare, formatMedians, inTurn, type Round } from './rounds.ts'
 import { type Cluster, type Product, startCluster } from './servers.ts'
 
 const SECONDS = 2
-const ROUNDS = 5
+const ROUNDS = roundCount(5)
 /** Allow for JIT warm-up, so that results reflect a long-running server. */
 const WARM_UP_SECONDS = 10
 
@@ -31,9 +32,22 @@ const ALL: readonly LoadKind[] = [
     clients: 1,
     to: 'follower',
   },
-  { what: 'get, 1 client', operation: 'get', connections: 1, clients: 1, to: 'leader' },
-  { what: 'get, 100 clients', operation: 'get', connections: 10, clients: 100 },
-  { what: 'get, 1,000 clients', operation: 'get', connections: 100, clients: 1_000 },
+  {
+    what: 'linearizable get, 1 client',
+    operation: 'get',
+    connections: 1,
+    clients: 1,
+    to: 'leader',
+  },
+  {
+    what: 'linearizable get, 1 client at a follower',
+    operation: 'get',
+    connections: 1,
+    clients: 1,
+    to: 'follower',
+  },
+  { what: 'linearizable get, 100 clients', operation: 'get', connections: 10, clients: 100 },
+  { what: 'linearizable get, 1,000 clients', operation: 'get', connections: 100, clients: 1_000 },
   {
     what: 'comparison, put and get in a transaction, 100 clients',
     operation: 'txn',
@@ -53,7 +67,7 @@ export async function measureFresh(
   products: Round<Product>,
   generator: Generator,
 ): Promise<readonly Row[]> {
-  const rounds = await inTurn(products, 3, async (product) => {
+  const rounds = await inTurn(products, roundCount(3), async (product) => {
     await using cluster = await startCluster(product, 3)
     const results: Result[] = []
     for (const kind of PUTS) results.push(await run(kind, cluster, generator))
@@ -61,7 +75,7 @@ export async function measureFresh(
   })
   return PUTS.map((kind, i) => {
     const own = rounds.map(([ours, etcd]) => [ours[i], etcd?.[i]] as Round<Result>)
-    return rowOf(`${kind.what}, new cluster`, own)
+    return rowOf(`${kind.what}, during warm-up`, own)
   })
 }
 
@@ -108,10 +122,8 @@ async function run(
 }
 
 function rowOf(what: string, rounds: readonly Round<Result>[]): Row {
-  const pair = (valueOf: (result: Result) => number, unit: string): string => {
-    const { value, etcd } = compare(rounds, valueOf)
-    return `${figure(value)}${etcd === undefined ? '' : ` and ${figure(etcd)}`} ${unit}`
-  }
+  const pair = (valueOf: (result: Result) => number, unit: string): string =>
+    `${formatMedians(compare(rounds, valueOf))} ${unit}`
   const notes = [
     `p50 ${pair(({ p50Ms }) => p50Ms, 'ms')}`,
     `CPU of the members ${pair(({ membersCpuMs, calls }) => (membersCpuMs * 1_000) / calls, 'µs')}`,

@@ -4,7 +4,7 @@ import type { Client } from '@grpc/grpc-js'
 import type { Row } from '../report.ts'
 import { leadFirst } from './leader.ts'
 import { putAllRequest, putRequest, rangeRequest } from './requests.ts'
-import { inTurn, type Round } from './rounds.ts'
+import { compare, inTurn, type Round } from './rounds.ts'
 import type { Cluster } from './servers.ts'
 import { type ByteStream, call, connect, openStreams } from './streams.ts'
 import { openWatchers } from './watchers.ts'
@@ -45,7 +45,7 @@ export async function measureTrial(trial: Trial, clusters: Round<Cluster>): Prom
   const { what } = trial
   if (etcd === undefined) return { what, ...ours }
   const note = [ours.note, etcd.note && `etcd ${etcd.note}`].filter(Boolean).join('; ')
-  return { what, ...ours, etcd: etcd.value, ratio: ours.value / etcd.value, note }
+  return { what, unit: ours.unit, ...compare([[ours, etcd]], ({ value }) => value), note }
 }
 
 /** Measures watch fan-out with 1,000 watchers on one key, after a warm-up. */

@@ -1,6 +1,6 @@
 /** Process and disk usage statistics. */
 import { execFile } from 'node:child_process'
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 
 /** The resident memory, in bytes. */
@@ -17,6 +17,18 @@ export async function cpuMsOf(pid: number): Promise<number> {
   // Skip the parenthesized process name, which may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return (Number(fields[11]) + Number(fields[12])) * 10
+}
+
+/**
+ * Returns CPU time from the scheduler's nanosecond counters. Unlike {@link cpuMsOf}, it excludes
+ * threads that have exited.
+ */
+export async function preciseCpuMsOf(pid: number): Promise<number> {
+  const threads = await readdir(`/proc/${pid}/task`)
+  const stats = await Promise.all(
+    threads.map((id) => readFile(`/proc/${pid}/task/${id}/schedstat`, 'utf8')),
+  )
+  return stats.reduce((total, stat) => total + Number.parseInt(stat, 10), 0) / 1e6
 }
 
 /** Returns the total bytes written to disk by the process. */

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { figure, type Row } from '../report.ts'
-import { median } from '../statistics.ts'
-import { type Load, measureInTurns, MEMBER, startTrio, type Trio } from '../trio.ts'
+import { median, relativeTo } from '../statistics.ts'
+import { type Load, measureInTurns, MEMBER, startTrio } from '../trio.ts'
 import { measureLargeState } from './large-state.ts'
 
 const PYSYNCOBJ = fileURLToPath(new URL('../pysyncobj-member.py', import.meta.url))
@@ -27,21 +27,14 @@ async function* measureCalls(progress: (what: string) => void): AsyncGenerator<R
   await using replica = await startTrio(process.execPath, [MEMBER, 'replica'])
   await using bare = await startTrio(process.execPath, [MEMBER, 'bare'])
   for (const load of LOADS) {
-    const [value = 0, proposals = 0] = await medianRates([replica, bare], load)
+    const rates = await measureInTurns({ replica, propose: bare }, load)
     const theirs = peer.get(load)
-    const notes = [
-      `${Math.round((100 * value) / proposals)} % of propose (${figure(proposals)} /s)`,
-    ]
-    if (theirs !== undefined)
-      notes.push(
-        `${figure(value / theirs)} times PySyncObj (${figure(theirs)} /s, no fsync or TLS)`,
-      )
     const apart = load.pace === 'apart' ? ', each from its own task' : ''
     yield {
       what: `calls of 256 bytes, ${load.inFlight} in flight${apart}`,
-      value,
       unit: '/s',
-      note: notes.join('; '),
+      ...relativeTo('propose', rates),
+      ...(theirs && { note: `PySyncObj: ${figure(theirs)} /s, without fsync or TLS` }),
     }
   }
 }
@@ -59,13 +52,9 @@ async function pySyncObjRates(
     progress(`PySyncObj, ${tuning}`)
     await using trio = await startTrio('python3', [PYSYNCOBJ, tuning])
     for (const load of LOADS.filter(({ pace }) => pace === 'together')) {
-      const rates = await medianRates([trio], load)
+      const rates = Object.values(await measureInTurns({ trio }, load)).map(median)
       best.set(load, Math.max(...rates, best.get(load) ?? 0))
     }
   }
   return best
-}
-
-async function medianRates(subjects: readonly Trio[], load: Load): Promise<readonly number[]> {
-  return (await measureInTurns(subjects, load)).map(median)
 }

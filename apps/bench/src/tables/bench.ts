@@ -1,10 +1,11 @@
 /** Benchmarks `@coracle/tables` transactions on three embedded members with fsync enabled. */
 import { etcdClient } from '@coracle/etcd-client'
 import { Etcd3 } from 'etcd3'
+import { roundCount } from '../interleave.ts'
 import { type Bench, figure, type Row } from '../report.ts'
-import { median, middleRound } from '../statistics.ts'
-import { type CallName, type Consistency, timeCalls, type Timing } from './calls.ts'
-import { findPostgres, startPostgres } from './postgres.ts'
+import { relativeTo } from '../statistics.ts'
+import { benchBusy } from './busy.ts'
+import { benchDeployments } from './deployments.ts'
 import { type Service, type ServiceOptions, startService } from './service.ts'
 import { type Account, increment, locateRow, measure, openAccounts } from './workload.ts'
 
@@ -13,75 +14,18 @@ const WARM_UP_ROUNDS = 5
 const IN_FLIGHT = 256
 
 const [SMALL = 0, LARGE = 0] = readSetting('ROWS', '1e4,5e6').split(',').map(Number)
-const ROUNDS = Number(readSetting('ROUNDS', '5'))
+const ROUNDS = roundCount(5)
 const DATA = {
   rowBytes: Number(readSetting('VALUE_BYTES', '220')),
   keepIn: process.env['CORACLE_BENCH_DIRECTORY'],
 } satisfies Partial<ServiceOptions>
 
 export const TABLES_BENCHES: Readonly<Record<string, Bench>> = {
-  'tables:postgres': benchPostgres,
+  'tables:postgres': benchDeployments,
+  'tables:busy': benchBusy,
   'tables:fairness': benchFairness,
   'tables:stm': benchStm,
   'tables:size': benchSize,
-}
-
-interface Comparison {
-  readonly what: string
-  readonly call: CallName
-  readonly consistency?: Consistency
-  readonly theirs?: 'terseShop'
-}
-
-const COMPARISONS: readonly Comparison[] = [
-  { what: 'get a row', call: 'get' },
-  { what: 'get a row, as a local read', call: 'get', consistency: 'local' },
-  { what: '20 rows by an index', call: 'list' },
-  { what: '20 rows by an index, as a local read', call: 'list', consistency: 'local' },
-  { what: 'transfer between two rows', call: 'transfer' },
-  { what: 'the same, beside one statement', call: 'transfer', theirs: 'terseShop' },
-  { what: 'insert with two indexes', call: 'insert' },
-  { what: 'insert 10,000 such rows at once', call: 'import' },
-]
-
-/** The tables workload runs in the leader's process. The Postgres client runs in this process. */
-async function* benchPostgres(progress: (what: string) => void): AsyncGenerator<Row> {
-  const programs = findPostgres()
-  if (programs === null) return progress('Postgres is not installed: PG_BIN names its programs')
-  await using postgres = await startPostgres(programs)
-  await using service = await startService({ ...DATA, rows: 0 })
-  const [leader] = await service.listMembers()
-  progress(`beside Postgres ${postgres.version}`)
-  for (const {
-    what,
-    call,
-    consistency = 'linearizable',
-    theirs: counterpart = 'shop',
-  } of COMPARISONS)
-    for (const inFlight of call === 'import' ? [1] : [1, 64]) {
-      const load = { call, inFlight, seconds: 1 }
-      const rounds = await repeat(async () => ({
-        ours: await leader.ask('call', { ...load, consistency }),
-        theirs: await timeCalls(postgres[counterpart], load),
-      }))
-      const pick = (side: 'ours' | 'theirs', field: keyof Timing): string =>
-        figure(medianOf(rounds, (round) => round[side][field]))
-      const waits = (side: 'ours' | 'theirs'): string =>
-        `median ${pick(side, 'medianMs')} ms, p99 ${pick(side, 'p99Ms')} ms`
-      const stallMs = figure(Math.max(...rounds.map(({ ours }) => ours.longestStallMs)))
-      const { value, theirs, ratio } = middleRound(rounds, (round) => [
-        round.ours.rate,
-        round.theirs.rate,
-      ])
-      yield {
-        what: `tables: ${what}, ${inFlight} in flight`,
-        value,
-        unit: '/s',
-        ratio,
-        note: `${waits('ours')}, longest stall ${stallMs} ms; Postgres: ${figure(theirs)} /s, ${waits('theirs')}`,
-      }
-    }
-  if ((await service.listMembers())[0] !== leader) throw new Error('the leader has changed')
 }
 
 /** Measures fairness when all processes increment the same row. */
@@ -92,14 +36,16 @@ async function* benchFairness(): AsyncGenerator<Row> {
       const load = { inFlight, seconds: 1, from: 0, to: 1 }
       return await Promise.all((await service.listMembers()).map((each) => each.ask('run', load)))
     })
-    const rates = [0, 1, 2].map((at) => medianOf(rounds, (round) => round[at]?.rate ?? 0))
+    const rates = rounds.map((round) => round.map(({ rate }) => rate))
     const wait = figure(Math.max(...rounds.flat().map(({ longestWaitMs }) => longestWaitMs)))
     yield {
-      what: `tables: one hot row, ${inFlight} in flight in each process, the slowest process`,
-      value: Math.min(...rates),
+      what: `tables: one hot row, ${inFlight} in flight in each process`,
       unit: '/s',
-      ratio: Math.min(...rates) / Math.max(...rates),
-      note: `leader first: ${rates.map(figure).join(', ')} /s; longest wait: ${wait} ms`,
+      ...relativeTo('fastest process', {
+        'slowest process': rates.map((round) => Math.min(...round)),
+        'fastest process': rates.map((round) => Math.max(...round)),
+      }),
+      note: `maximum latency: ${wait} ms`,
     }
   }
 }
@@ -123,13 +69,13 @@ async function* benchStm(): AsyncGenerator<Row> {
     ours: (await measure((row) => increment(db, row), load)).rate,
     theirs: (await measure(incrementByStm, load)).rate,
   }))
-  const { value, theirs, ratio } = middleRound(rounds, (round) => [round.ours, round.theirs])
   yield {
     what: `tables: ${load.inFlight} in flight over gRPC`,
-    value,
     unit: '/s',
-    ratio,
-    note: `stm of etcd3: ${figure(theirs)} /s`,
+    ...relativeTo('etcd3 stm', {
+      tables: rounds.map(({ ours }) => ours),
+      'etcd3 stm': rounds.map(({ theirs }) => theirs),
+    }),
   }
 }
 
@@ -143,17 +89,14 @@ async function* benchSize(progress: (what: string) => void): AsyncGenerator<Row>
     large: await runApart(large, LARGE, divide(IN_FLIGHT)),
     small: await runApart(small, SMALL, divide(IN_FLIGHT)),
   }))
-  const beside = `with ${figure(SMALL)} rows`
-  const { value, theirs, ratio } = middleRound(rounds, (round) => [
-    round.large.rate,
-    round.small.rate,
-  ])
+  const fewRows = `with ${figure(SMALL)} rows`
   yield {
     what: `tables: ${rows}, ${IN_FLIGHT} in flight over three processes`,
-    value,
     unit: '/s',
-    ratio,
-    note: `${beside}: ${figure(theirs)} /s`,
+    ...relativeTo(fewRows, {
+      [`with ${rows}`]: rounds.map((round) => round.large.rate),
+      [fewRows]: rounds.map((round) => round.small.rate),
+    }),
   }
   const stallMs = (size: 'large' | 'small'): number =>
     Math.max(...rounds.map((round) => round[size].longestStallMs))
@@ -161,7 +104,7 @@ async function* benchSize(progress: (what: string) => void): AsyncGenerator<Row>
     what: `tables: ${rows}, the longest stall of an event loop`,
     value: stallMs('large'),
     unit: 'ms',
-    note: `${beside}: ${figure(stallMs('small'))} ms`,
+    note: `${fewRows}: ${figure(stallMs('small'))} ms`,
   }
   const restarts = await measureRestarts(large)
   yield {
@@ -214,10 +157,6 @@ async function repeat<Round>(run: () => Promise<Round>): Promise<Round[]> {
   const rounds: Round[] = []
   while (rounds.length < WARM_UP_ROUNDS + ROUNDS) rounds.push(await run())
   return rounds.slice(WARM_UP_ROUNDS)
-}
-
-function medianOf<Round>(rounds: readonly Round[], pick: (round: Round) => number): number {
-  return median(rounds.map(pick))
 }
 
 function divide(inFlight: number): number[] {

@@ -23,6 +23,8 @@ export interface CallLoad {
   readonly call: CallName
   readonly inFlight: number
   readonly seconds: number
+  /** Added to the IDs of inserted rows. */
+  readonly idOffset?: number
 }
 
 export interface Timing {
@@ -35,27 +37,27 @@ export interface Timing {
 const any = (bound: number): number => Math.floor(Math.random() * bound)
 let nextId = 0
 
-const CALLS: Record<CallName, (shop: Shop) => Promise<unknown>> = {
+export const CALLS: Record<CallName, (shop: Shop, idOffset: number) => Promise<unknown>> = {
   get: (shop) => shop.get(`a${any(ROWS)}`),
   list: (shop) => shop.list(any(OWNERS)),
   transfer(shop) {
     const from = any(ROWS)
     return shop.transfer(`a${from}`, `a${(from + 1 + any(ROWS - 1)) % ROWS}`)
   },
-  insert: (shop) => shop.insert([nextId++]),
-  import: (shop) => shop.insert(Array.from({ length: ROWS }, () => nextId++)),
+  insert: (shop, idOffset) => shop.insert([idOffset + nextId++]),
+  import: (shop, idOffset) => shop.insert(Array.from({ length: ROWS }, () => idOffset + nextId++)),
 }
 
 export async function timeCalls(
   shop: Shop,
-  { call, inFlight, seconds }: CallLoad,
+  { call, inFlight, seconds, idOffset = 0 }: CallLoad,
 ): Promise<Timing> {
   const start = performance.now()
   const waits: number[] = []
   const client = async (): Promise<void> => {
     for (let now = performance.now(); now < start + seconds * 1_000;) {
       const before = now
-      await CALLS[call](shop)
+      await CALLS[call](shop, idOffset)
       waits.push((now = performance.now()) - before)
     }
   }

@@ -11,16 +11,17 @@ import { freeAddresses } from '@coracle/tooling-test-support'
 import type { Orders } from './member.ts'
 
 export interface ServiceOptions {
-  readonly rows: number
-  readonly rowBytes: number
+  readonly rows?: number
+  readonly rowBytes?: number
   /** Directory in which to keep data between runs. By default, the data is deleted. */
   readonly keepIn?: string | undefined
   readonly servesClients?: boolean
+  readonly workerThread?: boolean
 }
 
 export interface Service extends AsyncDisposable {
   /** Lists the members, leader first. */
-  listMembers(): Promise<readonly [Member, ...Member[]]>
+  listMembers(): Promise<readonly [Member, Member, Member]>
 }
 
 const PROGRAM = new URL('tables-member.js', import.meta.url)
@@ -72,8 +73,8 @@ class Member implements AsyncDisposable {
  * Starts the cluster. The data is loaded into one member and copied to the other two as a snapshot,
  * so that only one member has to execute the writes.
  */
-export async function startService(options: ServiceOptions): Promise<Service> {
-  const { rows, rowBytes, keepIn, servesClients } = options
+export async function startService(options: ServiceOptions = {}): Promise<Service> {
+  const { rows = 0, rowBytes = 220, keepIn, servesClients, ...memberOptions } = options
   const parent = keepIn ?? (await mkdtemp(join(tmpdir(), 'coracle-bench-')))
   const directory = join(parent, `${rows}-rows-of-${rowBytes}`)
   const members: Member[] = []
@@ -95,7 +96,13 @@ export async function startService(options: ServiceOptions): Promise<Service> {
     const listenClients = servesClients ? ['127.0.0.1:0'] : []
     for (const [at, address] of founders.entries())
       members.push(
-        new Member({ location: join(directory, `${at}`), address, founders, listenClients }),
+        new Member({
+          location: join(directory, `${at}`),
+          address,
+          founders,
+          listenClients,
+          ...memberOptions,
+        }),
       )
     await Promise.all(members.map((member) => member.start()))
     return { listMembers: () => sortByRole(members), [Symbol.asyncDispose]: dispose }
@@ -111,11 +118,11 @@ async function fillPageCache(directory: string): Promise<void> {
   for (const path of paths) if (path.includes('segments-')) await readFile(join(directory, path))
 }
 
-async function sortByRole(members: readonly Member[]): Promise<readonly [Member, ...Member[]]> {
+async function sortByRole(members: readonly Member[]): Promise<readonly [Member, Member, Member]> {
   for (const member of members) {
     const { isLeader, voters } = await member.ask('describe', null)
     if (isLeader && voters === members.length)
-      return [member, ...members.filter((other) => other !== member)]
+      return [member, ...(members.filter((other) => other !== member) as [Member, Member])]
   }
   throw new Error('no member leads three voters: is the machine busy?')
 }

@@ -9,7 +9,7 @@ import type { Network, WanCluster } from './cluster.ts'
 const WRITERS = 32
 const VALUE_BYTES = 100_000
 const WARM_UP_MS = 2_000
-const MEASURED_MS = 8_000
+const MEASURED_MS = 2_000
 const READ_PAUSE_MS = 20
 
 export interface WanResult {
