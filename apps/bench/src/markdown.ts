@@ -25,7 +25,8 @@ export function markdown(rows: readonly Row[]): string {
 
 /** Formats a result as one line of progress output. */
 export function line(row: Row): string {
-  return join([label(row), ...tableRows(row).flatMap((cells) => Object.values(cells))])
+  const name = row.section ? `${row.section}: ${label(row)}` : label(row)
+  return join([name, ...tableRows(row).flatMap((cells) => Object.values(cells))])
 }
 
 /** Multiple ratios get a separate table, because a combined table would be too wide for a page. */

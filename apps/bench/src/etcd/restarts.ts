@@ -12,7 +12,7 @@ const RETRY_MS = 5
 
 /**
  * Measures CPU time from startup until the first successful write. An open port is not a comparable
- * end point, because etcd listens before it initializes its store.
+ * end point, because a server can listen before it initializes its store.
  */
 export async function measureStart(products: Round<Product>): Promise<Row> {
   await using clusters = await startClusters(products, 1)
