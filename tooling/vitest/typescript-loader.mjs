@@ -11,6 +11,10 @@ export async function load(url, context, nextLoad) {
   if (!url.endsWith('.ts')) return nextLoad(url, context)
   const { transform } = await import('esbuild')
   const source = await readFile(fileURLToPath(url), 'utf8')
-  const { code } = await transform(source, { loader: 'ts', format: 'esm', target: 'node20' })
+  const { code } = await transform(source, {
+    loader: 'ts',
+    format: 'esm',
+    target: `node${process.versions.node}`,
+  })
   return { format: 'module', shortCircuit: true, source: code }
 }
