@@ -7,6 +7,8 @@ import { isLong } from './projects.js'
 import { build, ROOT, workspacePackages } from './workspace.js'
 
 export const SERVER = 'apps/kv-server'
+/** The worker thread of a cluster member always runs the build. */
+const WITH_WORKER_THREAD = ['packages/cluster', 'packages/embedded', 'packages/replica']
 
 /** @param {import('vitest/node').TestProject} root */
 export function setup(root) {
@@ -34,6 +36,7 @@ export function requiredBuilds(files) {
     if (folder === 'tooling/tasks') return ['packages/*', SERVER]
     return [
       ...(canStartServer(manifest) ? [SERVER] : []),
+      ...(WITH_WORKER_THREAD.includes(folder) ? ['packages/cluster'] : []),
       ...(folder.startsWith('apps/') ? [folder] : []),
     ]
   })

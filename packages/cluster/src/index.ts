@@ -22,7 +22,7 @@ export { formatMetrics, type Health, type MemberHealth, type Metric, toMetrics }
 export { consoleLog, guardLog, type Log, type LogEvent } from '@coracle/raft-core/log'
 export type { Leadership } from './member/lead.ts'
 export type { Member, Operations, RunningMember } from './member/member.ts'
-export { startMember } from './member/start-member.ts'
+export { startMember } from './start.ts'
 export { inProcessNetwork } from './network/in-process.ts'
 export type { Endpoint, Network, Port } from './network/network.ts'
 export type { Secret } from './network/secret.ts'

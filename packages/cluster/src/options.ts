@@ -93,7 +93,16 @@ export interface ClusterOptions
   readonly network?: Network
   /** Receives operational log events. Default: {@link consoleLog}. */
   readonly log?: Log
+  /**
+   * Runs the Raft protocol, log and transport in a worker thread, so that a busy event loop does not
+   * delay other members or cause elections. The state machine stays in the calling thread. Cannot be
+   * combined with `storage`, `network`, `transport` or `environment`. Default false.
+   */
+  readonly workerThread?: boolean | undefined
 }
+
+/** The duration and size of a completed log append. */
+export type StorageWrite = Parameters<NonNullable<MemberOptions<unknown>['onWrite']>>[0]
 
 export interface MemberOptions<Result>
   extends ClusterOptions, Pick<StartOptions<Result>, 'stateMachine' | 'copyCommands'> {
@@ -109,6 +118,12 @@ export interface MemberOptions<Result>
    * @internal
    */
   readonly wrapStorage?: (storage: Storage) => Storage
+  /**
+   * Replaces `wrapStorage` if `workerThread` is set. Called after each log append.
+   *
+   * @internal
+   */
+  readonly onWrite?: ((write: { readonly ms: number; readonly bytes: number }) => void) | undefined
   /**
    * Disk-full handling shared by the state machine and the log. Disposed with the member.
    *
@@ -169,6 +184,8 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   network: true,
   wrapNetwork: true,
   wrapStorage: true,
+  onWrite: true,
+  workerThread: true,
   space: true,
   voters: true,
   preferred: true,
@@ -193,7 +210,11 @@ export function resolveSettings(options: ClusterOptions): Settings {
   checkString('address', address)
   checkFunction('log', log)
   checkInteger('lockTimeoutMs', lockTimeoutMs)
-  checkOptional(options, { preferred: 'boolean', waitForMajority: 'boolean' })
+  checkOptional(options, {
+    preferred: 'boolean',
+    waitForMajority: 'boolean',
+    workerThread: 'boolean',
+  })
   checkLocationOrStorage(options)
   const zone = optional(nonEmpty)(options.zone, 'zone')
   const founders = addressList('founders', options.founders ?? [])

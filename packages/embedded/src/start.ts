@@ -179,7 +179,9 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
           location,
           space,
           wrapNetwork: forwarding.wrapNetwork,
-          wrapStorage: (storage) => metrics.measureStorage(storage),
+          ...(member.workerThread === true
+            ? { onWrite: metrics.recordAppend }
+            : { wrapStorage: (storage) => metrics.measureStorage(storage) }),
           trace(event) {
             parts.trace?.(event)
             member.trace?.(event)

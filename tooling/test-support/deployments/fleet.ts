@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { REAL_TICKS, until } from '../index.ts'
 import { expect } from 'vitest'
-import type { Contacts, Product, Service } from './product.ts'
+import type { Connection, Contacts, Product, Service } from './product.ts'
 
 const FOUNDERS = 3
 const WRITE_INTERVAL_MS = 50
@@ -16,7 +16,10 @@ const WRITE_INTERVAL_MS = 50
  */
 export class Fleet implements AsyncDisposable {
   readonly addresses: string[]
+  /** Addresses for replacement machines. */
+  readonly spares: string[]
   readonly founders: string[]
+  readonly first: string
   /** The address of the last machine in `addresses`. */
   readonly last: string
   readonly others: string[]
@@ -26,17 +29,24 @@ export class Fleet implements AsyncDisposable {
   readonly messages: string[] = []
   readonly #refused: string[] = []
   readonly #product: Product<unknown>
-  readonly #network: unknown
+  readonly #connection: Connection<unknown>
   readonly #root = mkdtempSync(join(tmpdir(), 'coracle-deployments-'))
   readonly #starts = new Map<string, { aborter: AbortController; ended: Promise<unknown> }>()
   #writes = 0
 
-  constructor(product: Product<unknown>, size: number) {
+  /** If `sockets` lists two addresses per machine, the members run Raft in worker threads. */
+  constructor(product: Product<unknown>, size: number, sockets?: string[]) {
     this.#product = product
-    this.#network = product.network()
-    this.addresses = Array.from({ length: size }, (_, at) => `machine-${at}`)
+    this.#connection = sockets
+      ? { workerThread: true, insecure: true }
+      : { network: product.network() }
+    const name = (prefix: string): string[] =>
+      Array.from({ length: size }, (_, at) => `${prefix}-${at}`)
+    this.addresses = sockets?.slice(0, size) ?? name('machine')
+    this.spares = sockets?.slice(size) ?? name('new')
+    this.first = this.addresses[0] as string
     this.founders = this.addresses.slice(0, FOUNDERS)
-    this.last = `machine-${size - 1}`
+    this.last = this.addresses.at(-1) as string
     this.others = this.addresses.slice(0, -1)
   }
 
@@ -53,7 +63,7 @@ export class Fleet implements AsyncDisposable {
     contacts: Contacts = { founders: this.founders },
   ): Promise<void> {
     const log = ({ message }: { message: string }): number => this.messages.push(message)
-    const shared = { ...REAL_TICKS, ...contacts, network: this.#network, log }
+    const shared = { ...REAL_TICKS, ...contacts, ...this.#connection, log }
     const starts = addresses.map((address) => {
       const aborter = new AbortController()
       const started = this.#product

@@ -1,6 +1,6 @@
 /** Tests documented operational procedures with real directories and timers. */
 import { buffer } from 'node:stream/consumers'
-import { eventually, until } from '../index.ts'
+import { eventually, freeAddresses, until } from '../index.ts'
 import { expect, test } from 'vitest'
 import { Fleet } from './fleet.ts'
 import type { Product } from './product.ts'
@@ -10,14 +10,21 @@ import type { Product } from './product.ts'
  * running its scenario.
  */
 export function testDeployments<Network>(product: Product<Network>): void {
-  const deploy = (name: string, sizes: number[], steps: (fleet: Fleet) => Promise<void>): void =>
-    test.concurrent.for(sizes)(`${name} (cluster size %i)`, async (size) => {
-      await using fleet = new Fleet(product, size)
+  const deploy = (name: string, sizes: number[], steps: (fleet: Fleet) => Promise<void>): void => {
+    const run = async (size: number, sockets?: string[]): Promise<void> => {
+      await using fleet = new Fleet(product, size, sockets)
       await fleet.start(fleet.addresses)
       await fleet.check()
       await steps(fleet)
       await fleet.check()
-    })
+    }
+    test.concurrent.for(sizes)(`${name} (cluster size %i)`, (size) => run(size))
+    // Threads are slow to start, so only the nightly run covers every size.
+    test.concurrent.for(process.env['CORACLE_ALL_SIZES'] ? sizes : [3])(
+      `${name} (cluster size %i, worker threads)`,
+      async (size) => run(size, (await freeAddresses(2 * size)).sort()),
+    )
+  }
 
   deploy('survives a rolling restart with writes in flight', [1, 3, 5], async (fleet) => {
     await using _ = fleet.load()
@@ -46,11 +53,11 @@ export function testDeployments<Network>(product: Product<Network>): void {
       await using _ = fleet.load()
       for (const [at, old] of fleet.addresses.entries()) {
         if (at % 2 === 1) await fleet.stop([old])
-        await fleet.start([`new-${at}`], { join: [...fleet.running.keys()] })
+        await fleet.start(fleet.spares.slice(at, at + 1), { join: [...fleet.running.keys()] })
         await fleet.stop([old])
         await fleet.wipe([old])
       }
-      const voters = fleet.founders.map(() => expect.stringMatching(/^new-/))
+      const voters = fleet.founders.map(() => expect.toBeOneOf(fleet.spares))
       await expectVoters(fleet, voters)
     },
   )
@@ -62,14 +69,14 @@ export function testDeployments<Network>(product: Product<Network>): void {
     // the backup.
     await fleet.stop(addresses)
     await fleet.start(addresses)
-    await eventually(() => fleet.at('machine-0').write('late'))
+    await eventually(() => fleet.at(fleet.first).write('late'))
     const term = await fleet.fetchTerm()
     await fleet.stop(addresses)
     await fleet.wipe(addresses)
-    await product.restore(backup, fleet.locate('machine-0'))
+    await product.restore(backup, fleet.locate(fleet.first))
     await fleet.start(addresses)
     expect(await fleet.fetchTerm()).toBeGreaterThan(term)
-    expect(await fleet.at('machine-0').readAll()).not.toContain('late')
+    expect(await fleet.at(fleet.first).readAll()).not.toContain('late')
   })
 
   deploy(
@@ -80,7 +87,7 @@ export function testDeployments<Network>(product: Product<Network>): void {
       const backup = await buffer(fleet.at(forgotten).member.backup())
       await fleet.stop(fleet.addresses)
       await fleet.wipe(others)
-      await product.restore(backup, fleet.locate('machine-0'))
+      await product.restore(backup, fleet.locate(fleet.first))
       // The member that still has its old data must not start. Its startup either fails, or hangs
       // until the test aborts it.
       const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)

@@ -4,12 +4,17 @@
  */
 export interface Product<Network> {
   network(): Network
-  start(options: Options & { readonly network: Network }): Promise<Service>
+  start(options: Options & Connection<Network>): Promise<Service>
   restore(backup: Uint8Array, options: { readonly location: string }): Promise<unknown>
   recover(options: { readonly location: string }): Promise<unknown>
   /** Whether the error guarantees that the write was not applied. */
   isRefusal(error: unknown): boolean
 }
+
+/** A worker thread cannot use an in-process network, so it uses sockets. */
+export type Connection<Network> =
+  | { readonly network: Network }
+  | { readonly workerThread: true; readonly insecure: true }
 
 export type Contacts = { readonly founders: string[] } | { readonly join: string[] }
 

@@ -1,4 +1,5 @@
-import { RaftError, type RaftNode, type Term } from '@coracle/raft-core'
+import { RaftError, type RaftNode, type Term, type Waiting } from '@coracle/raft-core'
+import { checkFunction } from '@coracle/raft-core/checks'
 import { type MemberContext, succeeds } from './context.ts'
 
 /** Context passed to the `lead` callback for one leadership term. */
@@ -12,13 +13,28 @@ export interface Leadership {
   readonly term: Term
 }
 
+type Context = Pick<MemberContext, 'settings' | 'lifetime'>
+
+/** Creates a member's `lead` method. */
+export function leadOperation(
+  node: RaftNode,
+  context: Context,
+  closing: AbortSignal,
+): (work: (leadership: Leadership) => unknown, waiting?: Waiting) => Promise<void> {
+  return async (work, waiting = {}) => {
+    checkFunction('work', work)
+    const ends = [context.lifetime.signal, closing, ...(waiting.signal ? [waiting.signal] : [])]
+    await lead(node, context, work, AbortSignal.any(ends))
+  }
+}
+
 /**
  * Runs `work` each time this node becomes leader. Returns once `work` completes without a loss of
  * leadership. Calls to `work` never overlap.
  */
-export async function lead(
+async function lead(
   node: RaftNode,
-  { settings, lifetime }: MemberContext,
+  { settings, lifetime }: Context,
   work: (leadership: Leadership) => unknown,
   signal: AbortSignal,
 ): Promise<void> {

@@ -9,6 +9,16 @@ import type { Supervisor } from './supervisor.ts'
 import { describeStranger } from './peer-poller.ts'
 import { ReadinessProbe } from './readiness-probe.ts'
 
+/** Adds any shortage of disk space or file descriptors to a health report. */
+export function withShortages(health: Health, space: MemberContext['space']): Health {
+  const warnings = [...space.warnings(), ...health.warnings]
+  return { ...health, isReady: health.isReady && !space.isFull(), warnings }
+}
+
+export function notReady(health: Health, warning: string): Health {
+  return { ...health, isReady: false, warnings: [warning, ...health.warnings] }
+}
+
 /** Reports a member's health and logs leader changes. */
 export class Monitor {
   readonly #node: RaftNode
@@ -60,10 +70,10 @@ export class Monitor {
       leader === null ? 'this member has no leader' : this.#readiness.findTrouble(status)
     const isApplied = commitIndex - appliedIndex <= settings.node.maxPromotionLag
     const isServing = presence.phase === 'serving' && isApplied && !conflicts.isOutweighed
-    return {
+    const health = {
       id,
       clusterId: presence.sender.clusterId ?? null,
-      isReady: isServing && trouble === null && !space.isFull(),
+      isReady: isServing && trouble === null,
       leader,
       term,
       commitIndex,
@@ -73,13 +83,13 @@ export class Monitor {
         leader === null ? 0 : progress === undefined ? null : countTolerance(membership, progress),
       members,
       warnings: [
-        ...space.warnings(),
         ...(trouble === null ? [] : [trouble]),
         ...(progress === undefined ? [] : listWarnings(membership, progress, settings)),
         ...poller.strangers.map(describeStranger),
         ...conflicts.warnings,
       ],
     }
+    return withShortages(health, space)
   }
 
   async #logElections(): Promise<void> {

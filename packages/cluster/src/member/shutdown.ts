@@ -2,6 +2,7 @@
 import { type NodeId, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
 import type { Operations, RunningMember } from './member.ts'
 import type { MemberContext } from './context.ts'
+import type { Lifetime } from './lifetime.ts'
 import type { Supervisor } from './supervisor.ts'
 
 export function shutdownOperations(
@@ -10,25 +11,6 @@ export function shutdownOperations(
   { self, lifetime }: MemberContext,
   closing: AbortController,
 ): Omit<RunningMember, 'node' | keyof Operations> {
-  let retired: Promise<void> | undefined
-  let isReported = false
-  const retire = (): Promise<void> => {
-    if (retired === undefined) {
-      // If the member already stopped, `stopped` has reported the failure.
-      isReported = lifetime.signal.aborted
-      retired = supervisor.resign().catch((error: Error) => lifetime.end(error))
-      closing.abort(new RaftError('STOPPED', 'the member is closing'))
-    }
-    return retired
-  }
-  const close = async (): Promise<void> => {
-    await retire()
-    lifetime.end(null)
-    const failure = await lifetime.stopped
-    if (isReported || failure === null || isRemoval(failure)) return
-    isReported = true
-    throw failure
-  }
   const leave = async (waiting: Waiting = {}): Promise<void> => {
     await supervisor.remove(self, waiting).catch((error: unknown) => {
       // The node may apply its own removal before the reply arrives.
@@ -45,7 +27,36 @@ export function shutdownOperations(
       throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', `no member has the id ${id}`)
     await supervisor.remove(peer, waiting)
   }
-  return { stopped: lifetime.stopped, remove, leave, retire, close, [Symbol.asyncDispose]: close }
+  const steps = { resign: () => supervisor.resign(), stop: () => lifetime.end(null) }
+  return { remove, leave, ...closeOperations(lifetime, closing, steps) }
+}
+
+/** Creates `close` from its two steps. `stop` must eventually end the lifetime. */
+export function closeOperations(
+  lifetime: Lifetime,
+  closing: AbortController,
+  steps: { resign(): Promise<void>; stop(): void },
+): Pick<RunningMember, 'stopped' | 'retire' | 'close' | typeof Symbol.asyncDispose> {
+  let retired: Promise<void> | undefined
+  let isReported = false
+  const retire = (): Promise<void> => {
+    if (retired === undefined) {
+      // If the member already stopped, `stopped` has reported the failure.
+      isReported = lifetime.signal.aborted
+      retired = steps.resign().catch((error: Error) => lifetime.end(error))
+      closing.abort(new RaftError('STOPPED', 'the member is closing'))
+    }
+    return retired
+  }
+  const close = async (): Promise<void> => {
+    await retire()
+    steps.stop()
+    const failure = await lifetime.stopped
+    if (isReported || failure === null || isRemoval(failure)) return
+    isReported = true
+    throw failure
+  }
+  return { stopped: lifetime.stopped, retire, close, [Symbol.asyncDispose]: close }
 }
 
 function isRemoval(error: unknown): boolean {

@@ -1,5 +1,5 @@
-import { startNode } from '@coracle/raft-core'
-import { checkFunction, checkObject } from '@coracle/raft-core/checks'
+import { type StartedNode, startNode, type Term } from '@coracle/raft-core'
+import { checkObject } from '@coracle/raft-core/checks'
 import { noNetwork } from '../network/in-process.ts'
 import { socketNetwork } from '../network/sockets.ts'
 import { type MemberOptions, NO_ADDRESS, resolveSettings, type Settings } from '../options.ts'
@@ -7,7 +7,7 @@ import { parseRequest, type Replies, type Reply, type Request } from '../protoco
 import { streamBackup } from './backup.ts'
 import { Contacts } from './contacts.ts'
 import { shutdownOperations } from './shutdown.ts'
-import { lead } from './lead.ts'
+import { leadOperation } from './lead.ts'
 import { Lifetime } from './lifetime.ts'
 import { Links } from './links.ts'
 import { startListening } from './listening.ts'
@@ -23,21 +23,17 @@ import { Supervisor } from './supervisor.ts'
 /** Peer request timeout, in election timeouts. */
 const REQUEST_TIMEOUTS = 3
 
-/**
- * Starts a member, which bootstraps, joins or rejoins a cluster. Resolves once the member has
- * caught up and, if the cluster needs another voter, been promoted. Waits for peers until `signal`
- * aborts, and logs what it is waiting for.
- *
- * Rejects with a TypeError or RangeError for an unknown or invalid option, with `REMOVED` if the
- * member was removed, or with `WRONG_STORAGE` if the storage is a copy of a running member's or
- * belongs to a different cluster from its contacts. Errors from `startNode` are propagated.
- *
- * @example
- * await using member = await startMember({ stateMachine, address, founders, secret, location })
- * await member.node.propose(command)
- */
-export async function startMember<Result>(
+/** Connects a member in a worker thread to the main thread. */
+interface Hooks {
+  readonly maySendProposals: (term: Term) => boolean
+  /** Called as soon as the node runs, because it can be elected before startup completes. */
+  onNode(node: StartedNode, context: MemberContext): void
+}
+
+/** Implements `startMember` in the calling thread. */
+export async function startInThisThread<Result>(
   options: MemberOptions<Result>,
+  hooks?: Hooks,
 ): Promise<RunningMember<Result>> {
   const settings = resolveSettings(options)
   const { signal } = options
@@ -47,7 +43,7 @@ export async function startMember<Result>(
   const abort = (): void => lifetime.interrupt(signal?.reason)
   signal?.addEventListener('abort', abort)
   try {
-    return await start(options, settings, lifetime)
+    return await start(options, settings, lifetime, hooks)
   } catch (error) {
     lifetime.end(error as Error)
     throw (await lifetime.stopped) ?? error
@@ -60,6 +56,7 @@ async function start<Result>(
   options: MemberOptions<Result>,
   settings: Settings,
   lifetime: Lifetime,
+  hooks: Hooks | undefined,
 ): Promise<RunningMember<Result>> {
   const { address, environment } = settings
   const { signal } = lifetime
@@ -109,12 +106,14 @@ async function start<Result>(
       stateMachine,
       storage: options.wrapStorage?.(data.storage) ?? data.storage,
       transport: links.transport,
+      maySendProposals: hooks?.maySendProposals,
       signal,
     }),
   )
   lifetime.spawn(node.stopped.then((cause) => lifetime.end(cause)))
   if (isAlone && node.status().membership.peers.length !== 1)
     throw new TypeError('the storage belongs to a cluster of several members: address is required')
+  hooks?.onNode(node, context)
   presence.node = node
   presence.phase = 'starting'
 
@@ -137,10 +136,6 @@ async function start<Result>(
     health: () => monitor.health(),
     fetchHealth: (waiting = {}) => monitor.fetchHealth(waiting),
     backup: (how = {}) => streamBackup(node, snapshots, context, how),
-    async lead(work, waiting = {}) {
-      checkFunction('work', work)
-      const ends = [signal, closing.signal, ...(waiting.signal ? [waiting.signal] : [])]
-      await lead(node, context, work, AbortSignal.any(ends))
-    },
+    lead: leadOperation(node, context, closing.signal),
   }
 }

@@ -81,6 +81,7 @@ class LeaderExpiry implements LeaseExpiry {
   #term: Term | null = null
   #lastCheck: number
   #wasMigrating = false
+  #isSkipping = false
   #running: Promise<void> | null = null
   #isClosed = false
 
@@ -112,6 +113,10 @@ class LeaderExpiry implements LeaseExpiry {
     // process pause.
     const pauseMs = Math.max(this.#options.electionTimeoutMs, 2 * CHECK_INTERVAL_MS)
     const wasPaused = now - this.#lastCheck > pauseMs
+    // After a shorter block of the event loop, timers run before the renewals that arrived during
+    // it. Skip one check, but never two in a row, so that a busy leader still expires leases.
+    this.#isSkipping =
+      !this.#isSkipping && !wasPaused && now - this.#lastCheck > 2 * CHECK_INTERVAL_MS
     this.#lastCheck = now
     const { node, stateMachine } = this.#options
     const { role, term } = node.status()
@@ -122,7 +127,7 @@ class LeaderExpiry implements LeaseExpiry {
     const isDropped = this.#wasMigrating && !isMigrating
     this.#wasMigrating = isMigrating
     if (term !== this.#term || wasPaused || isDropped) this.#startLeading(term)
-    if (this.#running !== null) return
+    if (this.#running !== null || this.#isSkipping) return
     const work = this.#takeDue(now)
     if (work.expired.length === 0 && work.checkpoints.length === 0) return
     this.#running = this.#execute(work, term).finally(() => {

@@ -143,8 +143,10 @@ export class Applier<Result> {
 /**
  * Validates the result count before any proposal resolves. If a result were missing, callers would
  * receive each other's results.
+ *
+ * @internal
  */
-function checkResults<Result>(
+export function checkResults<Result>(
   commands: readonly Command[],
   results: readonly Result[],
 ): readonly Result[] {

@@ -20,6 +20,7 @@ import type { Waiting } from './requests.ts'
 
 const MAX_ID_BYTES = 255
 
+/** @internal */
 export function checkWaiting(options: Waiting): void {
   checkObject('options', options)
   if ('aborted' in options) throw wrongType('options', '{ signal }', options)
@@ -31,6 +32,7 @@ export function checkStorage(storage: Storage): void {
   checkMethods('storage', storage, ['writeSnapshot', 'dropUnfinished', 'readSnapshot'])
 }
 
+/** @internal */
 export function checkStateMachine(machine: StateMachine | DurableStateMachine): void {
   const name = 'stateMachine'
   checkMethods(name, machine, ['apply'])

@@ -22,6 +22,7 @@ import type {
   NodeId,
   Peer,
   SnapshotMeta,
+  Term,
 } from '../types.ts'
 import {
   changesFrom,
@@ -204,6 +205,13 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
    * advance.
    */
   readonly handOver?: boolean
+  /**
+   * Called before queued proposals are appended or forwarded. They stay queued if it returns false,
+   * which allows time to evaluate `isWanted` in another thread.
+   *
+   * @internal
+   */
+  readonly maySendProposals?: ((term: Term) => boolean) | undefined
 }
 
 /**
@@ -265,6 +273,7 @@ export async function startNode<Result>(parts: StartOptions<Result>): Promise<St
     trace,
     newest: { meta: snapshot, interval },
     contacts,
+    maySendProposals: parts.maySendProposals,
   })
   await loop.start()
   return nodeOf(loop, parts)

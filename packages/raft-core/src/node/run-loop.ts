@@ -42,6 +42,7 @@ export interface RunLoopDependencies<Result> {
    */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
+  readonly maySendProposals: ((term: Term) => boolean) | undefined
 }
 
 /**
@@ -57,6 +58,7 @@ export class RunLoop<Result> {
   /** Shared by all node components, and modified only by `reconfigure`. */
   readonly #options: NodeOptions
   readonly #trace: Trace | null
+  readonly #maySendProposals: ((term: Term) => boolean) | undefined
 
   readonly lifetime: Lifetime
   readonly #scheduler: Scheduler
@@ -85,6 +87,7 @@ export class RunLoop<Result> {
     this.#environment = environment
     this.#options = options
     this.#trace = trace
+    this.#maySendProposals = parts.maySendProposals
     this.#known = { term: raft.term, leader: raft.leader }
     const lifetime = new Lifetime({
       end: (refusal) => this.#end(refusal),
@@ -257,6 +260,7 @@ export class RunLoop<Result> {
   #sendProposals(): void {
     const raft = this.#raft
     if (!this.#proposals.canSend(raft.term) || raft.transferring) return
+    if (raft.leader !== null && this.#maySendProposals?.(raft.term) === false) return
     if (raft.role === 'leader') {
       const queue = this.#proposals.takeQueue()
       const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))

@@ -1,4 +1,3 @@
-import type { Raft } from '../protocol/raft.ts'
 import type { Waiting } from './requests.ts'
 import type { NodeStatus } from './status.ts'
 
@@ -11,18 +10,22 @@ interface Watcher {
 /** The status fields that trigger a notification when they change. */
 type Watched = Pick<NodeStatus, 'role' | 'term' | 'leader' | 'membership'>
 
-/** Notifies watchers of status changes. A slow watcher receives only the latest status. */
+/**
+ * Notifies watchers of status changes. A slow watcher receives only the latest status.
+ *
+ * @internal
+ */
 export class Watchers {
   readonly #watchers = new Set<Watcher>()
   #last: Watched
   #isOver = false
 
-  constructor(raft: Raft) {
+  constructor(raft: Watched) {
     this.#last = watchedFieldsOf(raft)
   }
 
   /** Notifies all watchers if a watched field changed. Called in every run loop iteration. */
-  notifyIfChanged(raft: Raft): void {
+  notifyIfChanged(raft: Watched): void {
     const { role, term, leader, membership } = this.#last
     const isKnown =
       role === raft.role &&
@@ -72,6 +75,6 @@ export class Watchers {
   }
 }
 
-function watchedFieldsOf({ role, term, leader, membership }: Raft): Watched {
+function watchedFieldsOf({ role, term, leader, membership }: Watched): Watched {
   return { role, term, leader, membership }
 }

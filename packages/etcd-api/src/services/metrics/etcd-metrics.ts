@@ -26,6 +26,11 @@ export function etcdMetrics(options: { readonly environment?: Environment } = {}
     registry,
     trace: counts.trace,
     measureStorage: (storage) => measuredStorage(storage, { ...times, appends }, now),
+    recordAppend({ ms, bytes }) {
+      appends.begin(now() - ms)
+      appends.end(now())
+      times.appended(ms / 1_000, bytes)
+    },
     measureStateMachine: (machine) => measuredStateMachine(machine, times, now),
     measureTransport: (transport) => measuredTransport(transport, traffic, now),
     findLongestAppendMs: (since) => appends.findLongestMs(since, now()),

@@ -22,6 +22,12 @@ export interface EtcdMetrics {
   readonly trace: Trace
   /** Wraps the storage to record write metrics. */
   measureStorage(storage: Storage): Storage
+  /**
+   * Records a log append that another thread measured.
+   *
+   * @internal
+   */
+  readonly recordAppend?: (append: { readonly ms: number; readonly bytes: number }) => void
   /** Wraps a durable state machine to time its snapshot writes, which bypass the Raft storage. */
   measureStateMachine<Result>(machine: DurableStateMachine<Result>): DurableStateMachine<Result>
   /** Wraps a transport to measure bytes and round trips per peer. */

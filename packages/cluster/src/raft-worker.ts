@@ -1,0 +1,11 @@
+/** The entry point of the thread that `workerThread: true` starts. */
+import { type MessagePort, parentPort } from 'node:worker_threads'
+import type { ToMain } from './thread/shared/calls.ts'
+import { Channel } from './thread/shared/channel.ts'
+import { MemberHost } from './thread/worker/member-host.ts'
+
+const main: ToMain = new Channel(parentPort as MessagePort, (error) => {
+  // An uncaught exception ends this thread, and the main thread then stops the member.
+  throw error
+})
+main.serve({ start: (setup, waiting) => new MemberHost(main, setup).start(waiting) })

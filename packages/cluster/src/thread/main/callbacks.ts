@@ -1,0 +1,57 @@
+/** Runs the callbacks among the options on behalf of the worker thread. */
+import type { Log } from '@coracle/raft-core/log'
+import type { DiskSpace } from '@coracle/storage-file'
+import { noNetwork } from '../../network/in-process.ts'
+import type { Network } from '../../network/network.ts'
+import type { MemberOptions } from '../../options.ts'
+import type { ToWorker } from '../shared/calls.ts'
+import type { Requests } from './requests.ts'
+
+export function serveEvents(
+  worker: ToWorker,
+  { trace, onWrite }: MemberOptions<unknown>,
+  log: Log,
+): void {
+  worker.serve({
+    ping() {},
+    events(events) {
+      for (const [kind, event, cause] of events)
+        if (kind === 'log') log(event)
+        else if (kind === 'write') onWrite?.(event)
+        else trace?.({ ...event, ...(cause && { cause: worker.errors.decode(cause) }) })
+    },
+  })
+}
+
+export function serveSpace(worker: ToWorker, space: DiskSpace): void {
+  const shortages = new Map<number, () => void>()
+  worker.serve({
+    beginShortage: ({ id, error }) =>
+      void shortages.set(id, space.onFull(worker.errors.decode(error))),
+    endShortage(id) {
+      shortages.get(id)?.()
+      shortages.delete(id)
+    },
+    disposeSpace: () => space[Symbol.dispose](),
+  })
+}
+
+/** Gives `wrapNetwork` the requests of the worker's port, but not its Raft transport. */
+export function serveNetwork(
+  worker: ToWorker,
+  requests: Requests,
+  wrapNetwork: (network: Network) => Network,
+): void {
+  const network = wrapNetwork({
+    attach(endpoint) {
+      worker.serve({ replyToPeer: (text) => endpoint.reply(text) })
+      return {
+        ...noNetwork().attach(endpoint),
+        request: (address, text) =>
+          requests.run('operations', {}, () => worker.call('requestPeer', { address, text })),
+      }
+    },
+  })
+  const reply = (): Promise<string> => Promise.reject(new TypeError('the request is not JSON'))
+  worker.serve({ attach: (endpoint) => void network.attach({ ...endpoint, reply }) })
+}

@@ -1,0 +1,122 @@
+import {
+  type Applied,
+  bindContext,
+  checkWaiting,
+  type NodeStatus,
+  type ProposeOptions,
+  RaftError,
+  type StartedNode,
+  type Waiting,
+  Watchers,
+} from '@coracle/raft-core'
+import { checkBytes, checkFunction } from '@coracle/raft-core/checks'
+import { succeeds } from '../../member/context.ts'
+import type { NodeOperation, ToWorker } from '../shared/calls.ts'
+import type { SharedStatus } from '../shared/shared-status.ts'
+import { clone } from './cloneable.ts'
+import type { Requests } from './requests.ts'
+import type { StateMachineHost } from './state-machine-host.ts'
+
+interface Parts<Result> {
+  readonly worker: ToWorker
+  readonly requests: Requests
+  readonly machine: StateMachineHost<Result>
+  readonly status: SharedStatus
+  readonly stopped: Promise<Error | null>
+}
+
+/** The main thread's handle for the node in the worker thread. */
+export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
+  const { worker, requests, machine } = parts
+  const status = (): NodeStatus => parts.status.read()
+  const watchers = new Watchers(status())
+  worker.serve({ statusChanged: () => watchers.notifyIfChanged(status()) })
+  const stopped = parts.stopped.finally(() => {
+    if (status().removed) watchers.notify()
+    watchers.stop()
+  })
+  const propose = proposer(parts)
+  const operate = <Value>(
+    name: NodeOperation,
+    args: readonly unknown[],
+    waiting: Waiting & { readonly expectedIndex?: number } = {},
+  ): Promise<Value> =>
+    requests.run('operations', waiting, (signal) => {
+      const call = { name, args, options: { expectedIndex: waiting.expectedIndex } }
+      return worker.call('operate', clone(`an argument of ${name}`, call), signal) as Promise<Value>
+    })
+  const close = async (): Promise<void> => void (await succeeds(worker.call('closeNode', null)))
+  return {
+    id: status().id,
+    async propose(command, options = {}) {
+      checkBytes('command', command)
+      return await requests.run(
+        'proposals',
+        options,
+        () => propose(command, options),
+        command.length,
+      )
+    },
+    read: (options = {}) =>
+      requests.run('reads', options, (signal) => {
+        const { consistency = 'linearizable' } = options
+        return worker.call('read', clone('consistency', consistency), signal)
+      }),
+    snapshot: (waiting = {}) =>
+      requests.run('operations', waiting, (signal) =>
+        worker.call('snapshot', machine.appliedIndex, signal),
+      ),
+    reconfigure: (changes, waiting = {}) =>
+      requests.run('operations', waiting, async (signal) => {
+        requests.options = await worker.call('reconfigure', clone('changes', changes), signal)
+        return { ...requests.options }
+      }),
+    transferLeadership: (to, waiting) => operate('transferLeadership', [to], waiting),
+    forgetLeader: (waiting) => operate('forgetLeader', [], waiting),
+    changeMembership: (changes, options) => operate('changeMembership', [changes], options),
+    addMember: (peer, waiting) => operate('addMember', [peer], waiting),
+    replaceMember: (replacement, waiting) => operate('replaceMember', [replacement], waiting),
+    status,
+    watch(waiting = {}) {
+      checkWaiting(waiting)
+      return watchers.watch(status, waiting)
+    },
+    stopped,
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}
+
+/** The main thread's half of `isWanted`. See `ProposalGate` for the other half. */
+function proposer<Result>({
+  worker,
+  requests,
+  machine,
+  status,
+}: Parts<Result>): (command: Uint8Array, options: ProposeOptions) => Promise<Applied<Result>> {
+  const checks = new Map<number, () => boolean>()
+  let lastId = 0
+  const isCancelled = (id: number): boolean => checks.get(id)?.() === false
+  worker.serve({ findUnwanted: (ids) => ids.filter(isCancelled) })
+  return async (command, { signal, isWanted }) => {
+    const id = ++lastId
+    let wantedIn: number | null = null
+    try {
+      if (isWanted !== undefined) {
+        checkFunction('isWanted', isWanted)
+        checks.set(id, bindContext(isWanted))
+        // Callers conclude that a command had no effect if `isWanted` was never called, so defer
+        // the call while the command cannot be sent.
+        const { leader, term } = status.read()
+        wantedIn = leader !== null && command.length <= requests.options.maxCommandBytes ? term : 0
+        if (wantedIn > 0 && isCancelled(id))
+          throw new RaftError('PROPOSAL_DROPPED', 'the proposal was cancelled before it was sent')
+      }
+      const proposal = { id, command: new Uint8Array(command), wantedIn }
+      const { index, term } = await worker.call('propose', proposal, signal)
+      return { index, term, result: machine.resultAt(index) }
+    } finally {
+      checks.delete(id)
+    }
+  }
+}

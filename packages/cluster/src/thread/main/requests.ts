@@ -1,0 +1,56 @@
+import { checkWaiting, type NodeOptions, RaftError, type Waiting } from '@coracle/raft-core'
+
+const LIMITS = {
+  proposals: 'maxPendingProposals',
+  reads: 'maxPendingReads',
+  operations: 'maxPendingOperations',
+} as const
+
+/**
+ * Bounds the requests in flight to the worker thread. The node's own limits are not enough, because
+ * they apply only after the worker has read a request.
+ */
+export class Requests {
+  /** The node's current options. */
+  options: NodeOptions
+  readonly #pending = { proposals: 0, reads: 0, operations: 0 }
+  #bytes = 0
+
+  constructor(options: NodeOptions) {
+    this.options = options
+  }
+
+  /** An aborted request rejects immediately, but counts as pending until the worker responds. */
+  async run<Value>(
+    kind: keyof typeof LIMITS,
+    waiting: Waiting,
+    send: (signal: AbortSignal | undefined) => Promise<Value>,
+    bytes = 0,
+  ): Promise<Value> {
+    checkWaiting(waiting)
+    const { signal } = waiting
+    signal?.throwIfAborted()
+    const isTooLarge =
+      bytes > 0 && this.#bytes > 0 && this.#bytes + bytes > this.options.maxPendingProposalBytes
+    if (isTooLarge || this.#pending[kind] >= this.options[LIMITS[kind]])
+      throw new RaftError(
+        kind === 'proposals' ? 'PROPOSAL_DROPPED' : 'UNAVAILABLE',
+        `${isTooLarge ? `${this.#bytes} bytes of` : this.#pending[kind]} ${kind} are already pending: retry later`,
+      )
+    const response = send(signal).finally(() => {
+      this.#pending[kind] -= 1
+      this.#bytes -= bytes
+    })
+    this.#pending[kind] += 1
+    this.#bytes += bytes
+    return await (signal === undefined ? response : unlessAborted(response, signal))
+  }
+}
+
+function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason)
+    signal.addEventListener('abort', abort)
+    work.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject)
+  })
+}

@@ -1,0 +1,115 @@
+import { checkStateMachine, RaftError } from '@coracle/raft-core'
+import { checkOptional } from '@coracle/raft-core/checks'
+import { Lifetime } from '../../member/lifetime.ts'
+import type { RunningMember } from '../../member/member.ts'
+import { openSpace } from '../../member/open-data.ts'
+import { type MemberOptions, resolveSettings } from '../../options.ts'
+import type { TimedHealth, ToWorker, WorkerSetup } from '../shared/calls.ts'
+import { Channel } from '../shared/channel.ts'
+import { SharedStatus } from '../shared/shared-status.ts'
+import { SharedValue } from '../shared/shared-value.ts'
+import { Streams } from '../shared/streams.ts'
+import { serveEvents, serveNetwork, serveSpace } from './callbacks.ts'
+import { cloneOptions } from './cloneable.ts'
+import { remoteMember } from './remote-member.ts'
+import { remoteNode } from './remote-node.ts'
+import { Requests } from './requests.ts'
+import { spawnWorker } from './spawn.ts'
+import { StateMachineHost } from './state-machine-host.ts'
+
+/** Starts a member in a worker thread. Only the state machine and callbacks stay in this thread. */
+export async function startInWorker<Result>(
+  options: MemberOptions<Result>,
+): Promise<RunningMember<Result>> {
+  const settings = resolveSettings(options)
+  const { stateMachine, signal, wrapNetwork } = options
+  signal?.throwIfAborted()
+  const status = new SharedStatus()
+  const health = new SharedValue<TimedHealth>()
+  const setup = { ...describe(options), status: status.memory, health: health.memory }
+
+  const lifetime = new Lifetime(settings.environment)
+  const { worker, thread, stopped } = connect(lifetime)
+  const streams = lifetime.own(new Streams(worker))
+  const machine = lifetime.own(new StateMachineHost(stateMachine, worker, streams))
+  lifetime.own(thread)
+  const space = openSpace(options, settings, lifetime)
+  const requests = new Requests(settings.node)
+  try {
+    serveEvents(worker, options, settings.log)
+    serveSpace(worker, space)
+    if (wrapNetwork) serveNetwork(worker, requests, wrapNetwork)
+    await worker.call('start', setup, signal)
+  } catch (error) {
+    lifetime.end((signal?.aborted ? signal.reason : error) as Error)
+    throw (await lifetime.stopped) ?? error
+  }
+  const node = remoteNode({ worker, requests, machine, status, stopped })
+  const member = remoteMember(node, {
+    worker,
+    requests,
+    streams,
+    health,
+    space,
+    settings,
+    lifetime,
+  })
+  // The abort may have reached the worker too late.
+  if (signal?.aborted) await member.close()
+  signal?.throwIfAborted()
+  return member
+}
+
+function describe(options: MemberOptions<unknown>): Omit<WorkerSetup, 'status' | 'health'> {
+  const { stateMachine } = options
+  checkStateMachine(stateMachine)
+  checkOptional(options, { trace: 'function' })
+  return {
+    options: cloneOptions(options),
+    durableIndex: 'persist' in stateMachine ? null : (stateMachine.durableIndex ?? 0),
+    has: {
+      snapshotBase: 'persist' in stateMachine && stateMachine.snapshotBase !== undefined,
+      trace: options.trace !== undefined,
+      onWrite: options.onWrite !== undefined,
+      wrapNetwork: options.wrapNetwork !== undefined,
+    },
+  }
+}
+
+interface Connection {
+  readonly worker: ToWorker
+  /** Ends the thread, which closes any sockets, files and directory locks that it still has. */
+  readonly thread: AsyncDisposable
+  /** Resolves when the node stops or the thread ends. */
+  readonly stopped: Promise<Error | null>
+}
+
+function connect(lifetime: Lifetime): Connection {
+  const thread = spawnWorker()
+  let stopNode: (cause: Error | null) => void
+  const stopped = new Promise<Error | null>((resolve) => (stopNode = resolve))
+  const stop = (cause: Error | null): void => {
+    stopNode(cause)
+    lifetime.end(cause)
+  }
+  const crash = (cause: unknown): void => {
+    const message = `the Raft worker thread failed (${String(cause)}). Pending requests may have taken effect: restart the member`
+    stop(new Error(message, { cause }))
+  }
+  thread.on('error', crash).on('messageerror', crash)
+  thread.on('exit', (code) => crash(`exit code ${code}`))
+  const worker: ToWorker = new Channel(thread, stop)
+  worker.serve({
+    // The node has no watchers until startup completes.
+    statusChanged() {},
+    nodeStopped: (cause) => stopNode(cause && worker.errors.decode(cause)),
+    stopped: (cause) => stop(cause && worker.errors.decode(cause)),
+  })
+  const terminate = async (): Promise<void> => {
+    worker.close(
+      new RaftError('STOPPED', 'the member has stopped', { cause: lifetime.signal.reason }),
+    )
+    await thread.terminate()
+  }
+  return { worker, stopped, thread: { [Symbol.asyncDispose]: terminate } }
+}

@@ -1,0 +1,112 @@
+import {
+  assert,
+  beginSnapshot,
+  checkResults,
+  type Command,
+  type DurableStateMachine,
+  type LogIndex,
+  type StateMachine,
+  type Waiting,
+} from '@coracle/raft-core'
+import type { MainCalls, ToWorker } from '../shared/calls.ts'
+import type { Streams } from '../shared/streams.ts'
+
+/** Calls the state machine on behalf of the worker thread, and keeps the results for proposals. */
+export class StateMachineHost<Result> implements AsyncDisposable {
+  /** The index of the last applied command. */
+  appliedIndex: LogIndex = 0
+  readonly #worker: ToWorker
+  readonly #streams: Streams
+  readonly #running = new Set<Promise<unknown>>()
+  /**
+   * The results of the last two batches. The node may start a batch before it resolves the
+   * proposals of the previous batch, but cannot finish it.
+   */
+  #results: ReadonlyMap<LogIndex, Result>[] = []
+
+  constructor(
+    machine: StateMachine<Result> | DurableStateMachine<Result>,
+    worker: ToWorker,
+    streams: Streams,
+  ) {
+    this.#worker = worker
+    this.#streams = streams
+    worker.serve({ apply: (commands) => this.#track(this.#apply(machine, commands)) })
+    if ('persist' in machine) this.#serveDurable(machine)
+    else
+      worker.serve({
+        beginSnapshot: () => this.#track(this.#beginSnapshot(machine)),
+        restore: async (stream) => void (await this.#track(machine.restore(streams.open(stream)))),
+      })
+  }
+
+  resultAt(index: LogIndex): Result {
+    const results = this.#results.find((batch) => batch.has(index))
+    assert(results !== undefined, 'a proposal resolves before two more batches are applied')
+    return results.get(index) as Result
+  }
+
+  /** Waits for calls that outlive a crashed worker, so that the state machine can be disposed. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled(this.#running)
+  }
+
+  async #apply(
+    machine: Pick<StateMachine<Result>, 'apply'>,
+    commands: readonly Command[],
+  ): Promise<void> {
+    const applying = machine.apply(commands)
+    const results = checkResults<Result>(
+      commands,
+      Array.isArray(applying) ? applying : await applying,
+    )
+    const batch = new Map(commands.map(({ index }, at) => [index, results[at] as Result]))
+    this.#results = [batch, ...this.#results.slice(0, 1)]
+    this.appliedIndex = commands.at(-1)?.index ?? this.appliedIndex
+  }
+
+  async #beginSnapshot(
+    machine: StateMachine<Result>,
+  ): Promise<ReturnType<MainCalls['beginSnapshot']>> {
+    const preparing = machine.prepareSnapshot?.()
+    if (preparing !== undefined) {
+      await preparing
+      return undefined
+    }
+    if (machine.canSnapshot?.() === false) return null
+    const { chunks, isLive } = beginSnapshot(machine)
+    return { stream: this.#streams.offer(chunks), isLive }
+  }
+
+  #serveDurable(machine: DurableStateMachine<Result>): void {
+    const streams = this.#streams
+    const withBase = async <Value>(
+      work: Promise<Value>,
+    ): Promise<{ value: Value; base: Uint8Array | undefined }> => ({
+      value: await this.#track(work),
+      base: machine.snapshotBase && new Uint8Array(machine.snapshotBase()),
+    })
+    this.#worker.serve({
+      loadSnapshot: (_, waiting) => withBase(machine.loadSnapshot(waiting as Required<Waiting>)),
+      persist: (meta, waiting) => withBase(machine.persist(meta, waiting as Required<Waiting>)),
+      adopt: (_, waiting) => withBase(machine.adopt(waiting as Required<Waiting>)),
+      writeSnapshot: ({ meta, stream }) =>
+        withBase(machine.writeSnapshot(meta, streams.open(stream))),
+      readSnapshot: async (base) => {
+        const found = await this.#track(machine.readSnapshot(base))
+        return (
+          found && { meta: found.meta, bytes: found.bytes, stream: streams.offer(found.chunks) }
+        )
+      },
+    })
+  }
+
+  async #track<Value>(work: Promise<Value>): Promise<Value> {
+    this.#running.add(work)
+    try {
+      return await work
+    } finally {
+      this.#running.delete(work)
+    }
+  }
+}

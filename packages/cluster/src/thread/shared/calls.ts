@@ -1,0 +1,106 @@
+/** The interface between the main thread and the worker thread. */
+import type {
+  Command,
+  Consistency,
+  LiveOptions,
+  LogIndex,
+  NodeOptions,
+  Position,
+  RaftEvent,
+  SnapshotMeta,
+  Term,
+} from '@coracle/raft-core'
+import type { LogEvent } from '@coracle/raft-core/log'
+import type { Health } from '../../health.ts'
+import type { Endpoint } from '../../network/network.ts'
+import type { ClusterOptions, StorageWrite } from '../../options.ts'
+import type { Channel } from './channel.ts'
+import type { SentError } from './errors.ts'
+import type { StatusMemory } from './shared-status.ts'
+import type { StreamCalls, StreamId } from './streams.ts'
+
+export type ToWorker = Channel<MainCalls, WorkerCalls>
+export type ToMain = Channel<WorkerCalls, MainCalls>
+
+export interface WorkerSetup {
+  readonly options: ClusterOptions
+  /** The `durableIndex` of an in-memory state machine, or null for a durable state machine. */
+  readonly durableIndex: LogIndex | null
+  /** Which optional callbacks the main thread has. */
+  readonly has: Readonly<Record<'snapshotBase' | 'trace' | 'onWrite' | 'wrapNetwork', boolean>>
+  readonly status: StatusMemory
+  readonly health: SharedArrayBuffer
+}
+
+export interface TimedHealth {
+  readonly health: Health
+  /** The process uptime in seconds, which is the same in all threads. */
+  readonly uptime: number
+}
+
+export interface SentProposal {
+  readonly id: number
+  readonly command: Uint8Array
+  /** The term in which `isWanted` returned true, 0 if it was not called, or null without one. */
+  readonly wantedIn: Term | null
+}
+
+export type Event =
+  | readonly ['log', LogEvent]
+  | readonly ['trace', RaftEvent, cause?: SentError]
+  | readonly ['write', StorageWrite]
+
+/** Methods of the node that need no special handling. Their last argument is an options object. */
+export type NodeOperation =
+  | 'transferLeadership'
+  | 'forgetLeader'
+  | 'changeMembership'
+  | 'addMember'
+  | 'replaceMember'
+
+/** The result of `snapshotBase`, which the node reads synchronously. */
+interface Base {
+  readonly base: Uint8Array | undefined
+}
+
+export interface WorkerCalls extends StreamCalls {
+  start(setup: WorkerSetup): void
+  propose(proposal: SentProposal): Position
+  read(consistency: Consistency): LogIndex
+  snapshot(atLeast: LogIndex): SnapshotMeta
+  reconfigure(changes: Partial<LiveOptions>): NodeOptions
+  operate(call: { name: NodeOperation; args: readonly unknown[]; options: object }): unknown
+  closeNode(none: null): void
+  fetchHealth(none: null): Health
+  backup(consistency: Consistency): StreamId
+  remove(id: string): void
+  leave(none: null): void
+  retire(none: null): void
+  close(none: null): void
+  requestPeer(request: { address: string; text: string }): string
+}
+
+export interface MainCalls extends StreamCalls {
+  apply(commands: readonly Command[]): void
+  /** Returns null if the state machine cannot take a snapshot now, or undefined to be called again. */
+  beginSnapshot(none: null): { stream: StreamId; isLive: boolean } | null | undefined
+  restore(stream: StreamId): void
+  loadSnapshot(none: null): Base & { value: SnapshotMeta | null }
+  persist(meta: SnapshotMeta): Base & { value: number }
+  writeSnapshot(snapshot: { meta: SnapshotMeta; stream: StreamId }): Base & { value: void }
+  adopt(none: null): Base & { value: void }
+  readSnapshot(
+    base: Uint8Array | undefined,
+  ): { meta: SnapshotMeta; bytes: number; stream: StreamId } | null
+  findUnwanted(proposals: readonly number[]): readonly number[]
+  ping(none: null): void
+  events(events: readonly Event[]): void
+  statusChanged(none: null): void
+  beginShortage(shortage: { id: number; error: SentError }): void
+  endShortage(id: number): void
+  disposeSpace(none: null): void
+  attach(endpoint: Omit<Endpoint, 'reply'>): void
+  replyToPeer(text: string): string
+  nodeStopped(cause: SentError | null): void
+  stopped(cause: SentError | null): void
+}

@@ -1,0 +1,37 @@
+import type { Membership, NodeStatus } from '@coracle/raft-core'
+import { SharedValue } from './shared-value.ts'
+
+export type StatusMemory = readonly [complete: SharedArrayBuffer, latest: SharedArrayBuffer]
+
+/**
+ * A node's status in shared memory. The membership can list a thousand removed members, so it is
+ * written only when it changes. Readers get the same membership object until then.
+ */
+export class SharedStatus {
+  readonly memory: StatusMemory
+  /** The status at the last membership change. */
+  readonly #complete: SharedValue<readonly [changes: number, NodeStatus]>
+  readonly #latest: SharedValue<readonly [changes: number, Omit<NodeStatus, 'membership'>]>
+  #membership: Membership | undefined
+  #changes = 0
+
+  constructor(memory?: StatusMemory) {
+    this.#complete = new SharedValue(memory?.[0])
+    this.#latest = new SharedValue(memory?.[1])
+    this.memory = [this.#complete.memory, this.#latest.memory]
+  }
+
+  write(status: NodeStatus): void {
+    const { membership, ...rest } = status
+    if (membership !== this.#membership) this.#complete.write([++this.#changes, status])
+    this.#membership = membership
+    this.#latest.write([this.#changes, rest])
+  }
+
+  read(): NodeStatus {
+    const [seen, latest] = this.#latest.read()
+    const [changes, complete] = this.#complete.read()
+    // The counts differ if the membership changed between the two reads.
+    return seen === changes ? { ...latest, membership: complete.membership } : { ...complete }
+  }
+}

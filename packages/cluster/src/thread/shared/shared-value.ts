@@ -1,0 +1,49 @@
+/** Pages that are never written use no physical memory. */
+const SLOT_BYTES = 1 << 20
+/** The version, followed by the length of each slot. */
+const HEADER_WORDS = 3
+const HEADER_BYTES = HEADER_WORDS * Int32Array.BYTES_PER_ELEMENT
+
+/**
+ * A JSON value in shared memory, with one writer. Unlike a value sent in messages, it is current
+ * immediately after the reader's event loop was blocked. Writes alternate between two slots, so the
+ * reader never waits for the writer, even if the writer crashes.
+ */
+export class SharedValue<Value> {
+  readonly memory: SharedArrayBuffer
+  readonly #header: Int32Array
+  readonly #slots: Buffer
+  #version = 0
+  #value: Value | undefined
+
+  constructor(memory: SharedArrayBuffer = new SharedArrayBuffer(HEADER_BYTES + 2 * SLOT_BYTES)) {
+    this.memory = memory
+    this.#header = new Int32Array(memory, 0, HEADER_WORDS)
+    this.#slots = Buffer.from(memory, HEADER_BYTES)
+  }
+
+  write(value: Value): void {
+    const text = JSON.stringify(value)
+    if (Buffer.byteLength(text) > SLOT_BYTES)
+      throw new RangeError('the membership is too large for workerThread: disable the option')
+    const version = Atomics.load(this.#header, 0) + 1
+    const slot = version & 1
+    Atomics.store(this.#header, 1 + slot, this.#slots.write(text, slot * SLOT_BYTES))
+    Atomics.store(this.#header, 0, version)
+  }
+
+  /** Returns the same object until the next write. Must not be called before the first write. */
+  read(): Value {
+    for (;;) {
+      const version = Atomics.load(this.#header, 0)
+      if (version === this.#version) return this.#value as Value
+      const slot = version & 1
+      const start = slot * SLOT_BYTES
+      const text = this.#slots.toString('utf8', start, start + Atomics.load(this.#header, 1 + slot))
+      // A read-modify-write, because the CPU may reorder a plain load with the copy above.
+      if (Atomics.add(this.#header, 0, 0) !== version) continue
+      this.#version = version
+      return (this.#value = JSON.parse(text) as Value)
+    }
+  }
+}

@@ -1,0 +1,178 @@
+import {
+  type RaftNode,
+  type StartedNode,
+  systemEnvironment,
+  type Waiting,
+} from '@coracle/raft-core'
+import type { Health } from '../../health.ts'
+import type { MemberContext } from '../../member/context.ts'
+import type { RunningMember } from '../../member/member.ts'
+import { notReady } from '../../member/monitor.ts'
+import { startInThisThread } from '../../member/start-member.ts'
+import type { MemberOptions } from '../../options.ts'
+import type { TimedHealth, ToMain, WorkerSetup } from '../shared/calls.ts'
+import { SharedStatus } from '../shared/shared-status.ts'
+import { SharedValue } from '../shared/shared-value.ts'
+import { Streams } from '../shared/streams.ts'
+import { EventQueue } from './event-queue.ts'
+import { ProposalGate } from './proposal-gate.ts'
+import { remoteSpace, restoreBuffers, shareNetwork, timeWrites } from './remote-options.ts'
+import { remoteStateMachine } from './remote-state-machine.ts'
+import { Watchdog } from './watchdog.ts'
+
+/** Runs an ordinary member in the worker thread, on behalf of the main thread. */
+export class MemberHost {
+  readonly #main: ToMain
+  readonly #setup: WorkerSetup
+  readonly #streams: Streams
+  readonly #events: EventQueue
+  readonly #health: SharedValue<TimedHealth>
+  #member: RunningMember | undefined
+  #watchdog: Watchdog | undefined
+  #gate: ProposalGate | undefined
+
+  constructor(main: ToMain, setup: WorkerSetup) {
+    this.#main = main
+    this.#setup = setup
+    this.#streams = new Streams(main)
+    this.#events = new EventQueue(main)
+    this.#health = new SharedValue(setup.health)
+  }
+
+  async start(waiting: Waiting): Promise<void> {
+    const member = await startInThisThread(
+      { ...this.#options(), ...waiting },
+      {
+        maySendProposals: (term) => this.#gate?.isOpen(term) ?? true,
+        onNode: (node, context) => this.#serveNode(node, context),
+      },
+    )
+    this.#member = member
+    this.#publishHealth()
+    this.#serveMember(member)
+    const reportStop = (cause: Error | null): void => {
+      this.#events.flush()
+      this.#main.notify('stopped', cause && this.#main.errors.encode(cause))
+    }
+    // Respond to `close` and `leave` first, because the report ends this thread.
+    member.stopped.then((cause) => setImmediate(reportStop, cause), reportStop)
+  }
+
+  #options(): MemberOptions<null> {
+    const main = this.#main
+    const events = this.#events
+    const { options, has } = this.#setup
+    const clock = systemEnvironment()
+    return {
+      ...restoreBuffers(options),
+      stateMachine: remoteStateMachine(main, this.#streams, this.#setup),
+      copyCommands: false,
+      space: remoteSpace(main),
+      log: (event) => events.add(['log', event]),
+      trace(event) {
+        // Publishes the status before the transport sends this iteration's messages. A sole voter
+        // serves reads based on its status, so no peer may learn of an entry earlier.
+        main.requestFlush()
+        if (has.trace) events.trace(event)
+      },
+      ...(has.wrapNetwork && { wrapNetwork: (network) => shareNetwork(network, main) }),
+      ...(has.onWrite && {
+        wrapStorage: (storage) =>
+          timeWrites(
+            storage,
+            () => clock.now(),
+            (write) => events.add(['write', write]),
+          ),
+      }),
+    }
+  }
+
+  #serveNode(node: StartedNode, context: MemberContext): void {
+    const main = this.#main
+    const { lifetime } = context
+    const gate = (this.#gate = new ProposalGate(node, main, lifetime))
+    const watchdog = (this.#watchdog = new Watchdog(node, context, () => this.#events.drain()))
+    const status = new SharedStatus(this.#setup.status)
+    main.beforeFlush = () => status.write(node.status())
+    main.serve({
+      propose: (proposal, waiting) => gate.propose(proposal, waiting),
+      read: (consistency, waiting) => node.read({ consistency, ...waiting }),
+      async snapshot(atLeast, waiting) {
+        // The node may not know yet that the main thread has applied the latest batch.
+        await node.read({ consistency: { atLeast }, ...waiting })
+        return await node.snapshot(waiting)
+      },
+      reconfigure: (changes, waiting) =>
+        watchdog.recovered.then(() => node.reconfigure(changes, waiting)),
+      operate: ({ name, args, options }, waiting) =>
+        (node[name] as (...all: unknown[]) => Promise<unknown>)(...args, {
+          ...options,
+          ...waiting,
+        }).finally(() => this.#publishHealth()),
+      closeNode: () => node.close(),
+    })
+    lifetime.spawn(this.#reportChanges(node))
+    lifetime.spawn(this.#publishEveryTick(context))
+    lifetime.spawn(
+      node.stopped.then((cause) => main.notify('nodeStopped', cause && main.errors.encode(cause))),
+    )
+  }
+
+  #serveMember(member: RunningMember): void {
+    this.#main.serve({
+      fetchHealth: async (_, waiting) => this.#qualify(await member.fetchHealth(waiting)),
+      backup: (consistency) =>
+        this.#streams.offer(abortOnReturn((signal) => member.backup({ consistency, signal }))),
+      remove: (id, waiting) => member.remove(id, waiting).finally(() => this.#publishHealth()),
+      leave: (_, waiting) => member.leave(waiting),
+      retire: () => member.retire?.(),
+      close: () => member.close(),
+    })
+  }
+
+  /** Waits for each response, so that changes do not accumulate while the main thread is blocked. */
+  async #reportChanges(node: RaftNode): Promise<void> {
+    for await (const _ of node.watch()) {
+      this.#publishHealth()
+      await this.#main.call('statusChanged', null)
+    }
+  }
+
+  async #publishEveryTick({ lifetime, settings }: MemberContext): Promise<never> {
+    for (;;) {
+      await lifetime.sleep(settings.node.tickMs)
+      this.#publishHealth()
+      this.#main.requestFlush()
+    }
+  }
+
+  #publishHealth(): void {
+    if (this.#member === undefined) return
+    this.#health.write({ health: this.#qualify(this.#member.health()), uptime: process.uptime() })
+  }
+
+  #qualify(health: Health): Health {
+    const warning = this.#watchdog?.warning
+    return warning ? notReady(health, warning) : health
+  }
+}
+
+/** Lets the reader interrupt a pending read by closing the stream. */
+function abortOnReturn(
+  open: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
+): AsyncIterable<Uint8Array> {
+  return {
+    [Symbol.asyncIterator]() {
+      const closed = new AbortController()
+      const chunks = open(closed.signal)[Symbol.asyncIterator]()
+      return {
+        next: () => chunks.next(),
+        async return() {
+          closed.abort()
+          await chunks.return?.()
+          return { done: true, value: undefined }
+        },
+      }
+    },
+  }
+}

@@ -1,0 +1,74 @@
+/** Worker-side replacements for the options that contain callbacks. */
+import type { Storage } from '@coracle/raft-core'
+import type { DiskSpace } from '@coracle/storage-file'
+import type { Network } from '../../network/network.ts'
+import type { StorageWrite } from '../../options.ts'
+import type { ToMain } from '../shared/calls.ts'
+
+const MAX_PEER_REQUESTS = 256
+
+/** Reports shortages to the main thread, which combines them with those of the state machine. */
+export function remoteSpace(main: ToMain): DiskSpace {
+  const disposed = new AbortController()
+  let lastId = 0
+  return {
+    signal: disposed.signal,
+    isFull: () => false,
+    warnings: () => [],
+    onFull(error) {
+      const id = ++lastId
+      main.notify('beginShortage', { id, error: main.errors.encode(error) })
+      return () => main.notify('endShortage', id)
+    },
+    [Symbol.dispose]() {
+      main.notify('disposeSpace', null)
+      disposed.abort()
+    },
+  }
+}
+
+/** Handles cluster requests, which are JSON, in this thread and passes on all other requests. */
+export function shareNetwork(network: Network, main: ToMain): Network {
+  let pending = 0
+  const passOn = async (text: string): Promise<string> => {
+    if (pending >= MAX_PEER_REQUESTS)
+      throw new Error('the request was not executed, because the main thread is busy: retry later')
+    pending += 1
+    return await main.call('replyToPeer', text).finally(() => (pending -= 1))
+  }
+  return {
+    attach({ reply, ...endpoint }) {
+      const port = network.attach({
+        ...endpoint,
+        reply: (text) => (text.startsWith('{') ? reply(text) : passOn(text)),
+      })
+      main.serve({ requestPeer: ({ address, text }) => port.request(address, text) })
+      main.notify('attach', endpoint)
+      return port
+    },
+  }
+}
+
+export function timeWrites(
+  storage: Storage,
+  now: () => number,
+  onWrite: (write: StorageWrite) => void,
+): Storage {
+  return {
+    ...storage,
+    append(batch) {
+      const startedAt = now()
+      const bytes = batch.entries.reduce((sum, { data }) => sum + data.length, 0)
+      const report = (): undefined => void onWrite({ ms: now() - startedAt, bytes })
+      return storage.append(batch)?.then(report) ?? report()
+    },
+  }
+}
+
+/** Structured cloning turns a Buffer into a Uint8Array, whose `toString` does not return PEM. */
+export function restoreBuffers<Value>(value: Value): Value {
+  if (value instanceof Uint8Array) return Buffer.from(value) as Value
+  if (typeof value === 'object' && value !== null)
+    for (const [key, inner] of Object.entries(value)) Reflect.set(value, key, restoreBuffers(inner))
+  return value
+}

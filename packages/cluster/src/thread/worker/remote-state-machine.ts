@@ -1,0 +1,123 @@
+import {
+  assert,
+  type Command,
+  type DurableStateMachine,
+  type LogIndex,
+  type StateMachine,
+} from '@coracle/raft-core'
+import type { MainCalls, ToMain, WorkerSetup } from '../shared/calls.ts'
+import type { StreamId, Streams } from '../shared/streams.ts'
+
+/**
+ * Represents the main thread's state machine. To the node, it is an ordinary asynchronous state
+ * machine: one batch is in flight, and later entries wait in the log.
+ */
+export function remoteStateMachine(
+  main: ToMain,
+  streams: Streams,
+  { durableIndex, has }: WorkerSetup,
+): StateMachine<null> | DurableStateMachine<null> {
+  return durableIndex === null
+    ? durable(main, streams, has.snapshotBase)
+    : inMemory(main, streams, durableIndex)
+}
+
+function inMemory(main: ToMain, streams: Streams, durableIndex: LogIndex): StateMachine<null> {
+  /** `canSnapshot` and `snapshot` are synchronous, so `prepareSnapshot` fetches their results. */
+  let prepared: ReturnType<MainCalls['beginSnapshot']>
+  const discard = async (): Promise<void> => {
+    const stream = prepared?.stream
+    prepared = undefined
+    if (stream !== undefined) await main.call('closeStream', stream)
+  }
+  const prepare = async (): Promise<void> => {
+    prepared = await main.call('beginSnapshot', null)
+  }
+  return {
+    durableIndex,
+    async apply(commands) {
+      if (prepared !== undefined) await discard()
+      return await apply(main, commands)
+    },
+    prepareSnapshot: () => (prepared === undefined ? prepare() : undefined),
+    canSnapshot() {
+      // A negative result is used only once, so that the next attempt checks again.
+      if (prepared === null) prepared = undefined
+      return prepared !== undefined
+    },
+    snapshot() {
+      assert(prepared !== undefined && prepared !== null, 'prepareSnapshot precedes snapshot')
+      const { stream, isLive } = prepared
+      prepared = undefined
+      const chunks = streams.open(stream)
+      // Given a promise, the node applies no commands until it has read the last chunk.
+      return isLive ? (Promise.resolve(chunks) as unknown as typeof chunks) : chunks
+    },
+    async restore(chunks) {
+      await discard()
+      await lend(streams, chunks, (stream) => main.call('restore', stream))
+    },
+  }
+}
+
+function durable(main: ToMain, streams: Streams, hasBase: boolean): DurableStateMachine<null> {
+  let base: Uint8Array = new Uint8Array()
+  const noteBase = <Value>(result: { base: Uint8Array | undefined; value: Value }): Value => {
+    base = result.base ?? base
+    return result.value
+  }
+  return {
+    apply: (commands) => apply(main, commands),
+    loadSnapshot: ({ signal }) => main.call('loadSnapshot', null, signal).then(noteBase),
+    persist: (meta, { signal }) => main.call('persist', meta, signal).then(noteBase),
+    adopt: ({ signal }) => main.call('adopt', null, signal).then(noteBase),
+    writeSnapshot: (meta, chunks) =>
+      lend(streams, chunks, (stream) =>
+        main.call('writeSnapshot', { meta, stream }).then(noteBase),
+      ),
+    async readSnapshot(receiverBase) {
+      const found = await main.call('readSnapshot', receiverBase && new Uint8Array(receiverBase))
+      return found && { meta: found.meta, bytes: found.bytes, chunks: streams.open(found.stream) }
+    },
+    ...(hasBase && { snapshotBase: () => base }),
+  }
+}
+
+/** The results stay on the main thread, so they need not be cloneable. */
+async function apply(main: ToMain, commands: readonly Command[]): Promise<readonly null[]> {
+  // Cloning a view would copy its entire underlying buffer.
+  const copies = commands.map(({ index, term, data }) => ({
+    index,
+    term,
+    data: new Uint8Array(data),
+  }))
+  await main.call('apply', copies)
+  return commands.map(() => null)
+}
+
+/**
+ * Offers `chunks` for the duration of `use`. If the stream fails, rejects with the stream's own
+ * error, by which the node distinguishes an interrupted transfer from a state machine failure.
+ */
+async function lend(
+  streams: Streams,
+  chunks: AsyncIterable<Uint8Array>,
+  use: (stream: StreamId) => Promise<void>,
+): Promise<void> {
+  let failure: Error | undefined
+  async function* observed(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* chunks
+    } catch (error) {
+      throw (failure = error as Error)
+    }
+  }
+  const stream = streams.offer(observed())
+  try {
+    await use(stream)
+  } catch (error) {
+    throw failure?.message === (error as Error).message ? failure : error
+  } finally {
+    await streams.close(stream)
+  }
+}

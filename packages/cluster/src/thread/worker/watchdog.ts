@@ -1,0 +1,83 @@
+import { RaftError, type RaftNode } from '@coracle/raft-core'
+import { type MemberContext, succeeds } from '../../member/context.ts'
+
+const BLOCKED = 'the main thread of this member is blocked'
+
+/**
+ * Keeps leadership away from a member whose main thread hangs. The worker thread would otherwise
+ * send heartbeats indefinitely, while leader-only work such as lease expiry is not running.
+ */
+export class Watchdog {
+  /** Describes the hang while there is one. */
+  warning: string | null = null
+  /** Resolves once the node has its configured `leaderPriority`. */
+  recovered: Promise<void> = Promise.resolve()
+  readonly #node: RaftNode
+  readonly #context: MemberContext
+  #isWaiting = false
+
+  constructor(node: RaftNode, context: MemberContext, ping: () => Promise<void>) {
+    this.#node = node
+    this.#context = context
+    context.lifetime.spawn(this.#run(ping))
+  }
+
+  /** Counts ticks, not elapsed time, so that a pause of the whole process is not a hang. */
+  async #run(ping: () => Promise<void>): Promise<never> {
+    const { lifetime, settings } = this.#context
+    for (let ticks = 0; ; ticks += 1) {
+      if (!this.#isWaiting) {
+        ticks = 0
+        this.#isWaiting = true
+        lifetime.spawn(ping().then(() => (this.#isWaiting = false)))
+      } else if (ticks * settings.node.tickMs >= settings.stallMs) {
+        this.recovered = this.#avoidLeadership()
+        await this.recovered
+      }
+      await lifetime.sleep(settings.node.tickMs)
+    }
+  }
+
+  async #avoidLeadership(): Promise<void> {
+    const { lifetime, settings } = this.#context
+    const { log, node } = settings
+    this.warning = BLOCKED
+    const message = `${BLOCKED}: it avoids leadership until the thread responds`
+    log({ level: 'warn', type: 'main-thread-blocked', message })
+    const configured = await this.#reconfigure({})
+    await this.#reconfigure({ leaderPriority: 0 })
+    // A member with priority 0 can still be elected, so keep checking.
+    for (let ticks = 0, attempts = 0; this.#isWaiting; ticks += 1) {
+      if (ticks % node.electionTicks === 0 && this.#node.status().role === 'leader')
+        await this.#transfer(attempts++)
+      await lifetime.sleep(node.tickMs)
+    }
+    await this.#reconfigure({ leaderPriority: configured })
+    this.warning = null
+    log({ level: 'info', type: 'main-thread-resumed', message: 'the main thread responds again' })
+  }
+
+  /** Retries while the node has too many pending operations. Returns the resulting priority. */
+  async #reconfigure(changes: { readonly leaderPriority?: number }): Promise<number> {
+    for (;;) {
+      try {
+        return (await this.#node.reconfigure(changes)).leaderPriority
+      } catch (error) {
+        if (!(error instanceof RaftError)) throw error
+      }
+      await this.#context.lifetime.sleep(this.#context.settings.node.tickMs)
+    }
+  }
+
+  /** Later attempts try each responsive voter, because the default successor may hang too. */
+  async #transfer(attempt: number): Promise<void> {
+    const { peers, membership } = this.#node.status()
+    const { electionTicks } = this.#context.settings.node
+    const voters = peers.filter(
+      ({ id, silentTicks }) => membership.voters.includes(id) && silentTicks < electionTicks,
+    )
+    if (voters.length === 0) return
+    const to = attempt === 0 ? undefined : voters[attempt % voters.length]?.id
+    await succeeds(this.#node.transferLeadership(to))
+  }
+}
