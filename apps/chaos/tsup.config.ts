@@ -5,6 +5,7 @@ export default application({
   move: 'src/move/main.ts',
   backup: 'src/archive/main.ts',
   deploy: 'src/deploy/main.ts',
+  'embedded-service': 'src/embedded/service.ts',
   soak: 'src/soak/main.ts',
   'soak-service': 'src/soak/service.ts',
   'soak-probe': 'src/soak/probe.ts',

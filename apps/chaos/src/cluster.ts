@@ -15,12 +15,14 @@ import {
 } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
 import { type Backup, restore, save } from './backups.ts'
+import type { ThreadMode } from './embedded/product.ts'
 import { connect, Member } from './member.ts'
 import { priorityFlag } from './priorities.ts'
 import type { Report } from './report.ts'
 
 export interface Cluster extends AsyncDisposable {
   readonly members: readonly Member[]
+  readonly isEmbedded: boolean
   readonly links: Links
   readonly directory: string
   /** The revision of the empty cluster. */
@@ -60,6 +62,8 @@ export async function withSingleMember<Result>(
 export interface ClusterOptions {
   readonly size: number
   readonly hasPriorities: boolean
+  /** Runs embedded members instead of servers. */
+  readonly embedded: ThreadMode | null
   /** Alternative executable for the first member, for mixed-version tests. */
   readonly otherProgram: string | null
   /** Executable of the release to upgrade from. All members run it initially. */
@@ -67,16 +71,17 @@ export interface ClusterOptions {
 }
 
 export async function startCluster(
-  { size, hasPriorities, otherProgram, earlierProgram }: ClusterOptions,
+  { size, hasPriorities, otherProgram, earlierProgram, embedded }: ClusterOptions,
   report: Report,
 ): Promise<Cluster> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-chaos-'))
   const cluster = await planCluster(directory, { size, flags: FLAGS })
   const listenPorts = await freePorts(size)
   const file = join(directory, 'empty.db')
-  await withSingleMember({ directory }, (client) =>
-    save(client, { program: builtProgram('main'), file }),
-  )
+  if (!embedded)
+    await withSingleMember({ directory }, (client) =>
+      save(client, { program: builtProgram('main'), file }),
+    )
   const links = newLinks()
   const members = await Promise.all(
     cluster.members.map(async (plan, i) => {
@@ -85,9 +90,17 @@ export async function startCluster(
       // Every second member uses LevelDB.
       const flags = i % 2 === 1 ? ['--storage=level'] : []
       const own = hasPriorities ? [...flags, priorityFlag(i)] : flags
-      const member = new Member({ cluster, plan, program, flags: own, listenPort, report })
+      const member = new Member({
+        cluster,
+        plan,
+        program,
+        flags: own,
+        listenPort,
+        report,
+        embedded,
+      })
       const bump = [`--bump-revision=${BUMP}`, '--mark-compacted']
-      await restore({ program, file }, [...member.flags, ...flags, ...bump])
+      if (!embedded) await restore({ program, file }, [...member.flags, ...flags, ...bump])
       // Peers connect to the advertised port, where a proxy forwards to the real listener.
       await links.forward(plan.name, plan.peerPort, listenPort)
       return member
@@ -100,7 +113,8 @@ export async function startCluster(
     members,
     links,
     directory,
-    firstRevision: 1 + BUMP,
+    firstRevision: embedded ? 1 : 1 + BUMP,
+    isEmbedded: embedded !== null,
     anyClient: () => clients[Math.floor(Math.random() * clients.length)] as EtcdClient,
     async keep() {
       isKept = true

@@ -1,5 +1,5 @@
 /** Fault injection. Each fault function resolves once the fault has been cleared. */
-import { rm } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { Members } from '@coracle/etcd-client'
@@ -55,14 +55,29 @@ const COMBINATIONS: readonly (readonly [weight: number, ...together: Faults[]])[
   [2, NETWORK_FAULTS, PROCESS_FAULTS],
 ]
 
+const EMBEDDED_FAULTS: Faults = {
+  'main threads blocked': (context) => markSome(context, 'blocked'),
+  'disks full': (context) => markSome(context, 'full'),
+}
+
+const EMBEDDED_COMBINATIONS: typeof COMBINATIONS = [
+  ...COMBINATIONS,
+  [3, EMBEDDED_FAULTS],
+  [1, EMBEDDED_FAULTS, NETWORK_FAULTS],
+  [1, { 'leader blocked until it is replaced': hangLeader }],
+]
+
 /** Injects one fault or two concurrent faults. `only` filters faults by name substring. */
 export async function injectFaults(context: FaultContext, only: string): Promise<void> {
   const { random, report } = context
-  const lines = COMBINATIONS.map(([weight, ...together]) => ({
-    weight,
-    names: together.map((faults) => Object.keys(faults).filter((name) => name.includes(only))),
-    together,
-  })).filter(({ names }) => names.every((each) => each.length > 0))
+  const combinations = context.cluster.isEmbedded ? EMBEDDED_COMBINATIONS : COMBINATIONS
+  const lines = combinations
+    .map(([weight, ...together]) => ({
+      weight,
+      names: together.map((faults) => Object.keys(faults).filter((name) => name.includes(only))),
+      together,
+    }))
+    .filter(({ names }) => names.every((each) => each.length > 0))
   if (lines.length === 0) throw new RangeError(`no fault has a name with "${only}"`)
   const { names, together } = random.pick(
     lines.flatMap((line) => Array.from({ length: line.weight }, () => line)),
@@ -99,6 +114,40 @@ async function pauseSome({ cluster, random, report }: FaultContext, count: numbe
   await setTimeout(forMs)
   for (const member of victims) member.resume()
   report.log(`${namesOf(victims)} resumed`)
+}
+
+/** Creates the file that triggers a fault in an embedded member, until the result is disposed. */
+async function mark({ plan }: Member, fault: 'blocked' | 'full'): Promise<AsyncDisposable> {
+  const file = `${plan.dataDir}.${fault}`
+  await writeFile(file, '')
+  return { [Symbol.asyncDispose]: () => rm(file) }
+}
+
+async function markSome(
+  { cluster, random, report }: FaultContext,
+  fault: 'blocked' | 'full',
+): Promise<void> {
+  const victims = random.shuffled(cluster.members).slice(random.between(0, cluster.members.length))
+  await Promise.all(
+    victims.map(async (member) => {
+      const forMs = random.between(200, 10_000)
+      report.log(`${member.name} ${fault} for ${forMs} ms`)
+      await using _ = await mark(member, fault)
+      await setTimeout(forMs)
+    }),
+  )
+}
+
+async function hangLeader({ cluster, report }: FaultContext): Promise<void> {
+  const findLeader = (members: readonly Member[]): Promise<Member> =>
+    until(`one of ${namesOf(members)} leads`, async () => {
+      const statuses = await Promise.all(members.map(({ client }) => client.status()))
+      return members[statuses.findIndex(({ leader, memberId }) => leader === memberId)] ?? null
+    })
+  const leader = await findLeader(cluster.members)
+  report.log(`the leader ${leader.name} blocked`)
+  await using _ = await mark(leader, 'blocked')
+  await findLeader(cluster.members.filter((member) => member !== leader))
 }
 
 async function stopOne({ cluster, random, report }: FaultContext): Promise<void> {
@@ -197,6 +246,11 @@ async function replaceOne({ cluster, random, report }: FaultContext): Promise<vo
   await member.kill()
   await rm(member.plan.dataDir, { recursive: true })
   const elsewhere = (): Members => random.pick(others).client.members
+  if (cluster.isEmbedded) {
+    // The cluster replaces the old member automatically.
+    member.start()
+    return
+  }
   // A failed request may still have been applied, so check the member list before retrying.
   await until(`${name} is removed`, async () => {
     const { members } = await elsewhere().list()

@@ -2,6 +2,7 @@
 /** Fault injection on a cluster of real processes under load. */
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { THREAD_MODES } from './embedded/product.ts'
 import { run, type RunOptions } from './run.ts'
 import { newReport, type Report, Violation } from './report.ts'
 
@@ -16,6 +17,8 @@ Exits with code 1 if an invariant is violated.
   --seed N              seed for the fault sequence (default: random)
   --members N           cluster size, 3 or 5 (default: 3)
   --priorities          assign different leader priorities, including 0
+  --embedded MODE       run embedded members, with Raft in the main or worker thread, or mixed;
+                        also blocks main threads, fills disks and restores the cluster
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
   --other FILE          run a different server version on the first member
   --upgrade-from FILE   start on an earlier release and perform a rolling upgrade`
@@ -67,6 +70,7 @@ function parse(): RunOptions | null {
       members: { type: 'string', default: '3' },
       only: { type: 'string', default: '' },
       priorities: { type: 'boolean', default: false },
+      embedded: { type: 'string' },
       other: { type: 'string' },
       'upgrade-from': { type: 'string' },
       help: { type: 'boolean', default: false },
@@ -74,7 +78,13 @@ function parse(): RunOptions | null {
   })
   if (values.help) return null
   const { other, 'upgrade-from': earlier } = values
+  const embedded = THREAD_MODES.find((mode) => mode === values.embedded) ?? null
+  if (values.embedded !== undefined && (embedded === null || other || earlier))
+    throw new RangeError(
+      '--embedded must be main, worker or mixed, without --other or --upgrade-from',
+    )
   return {
+    embedded,
     seconds: 60 * numberIn('minutes', values.minutes, (value) => value > 0),
     seed: numberIn('seed', values.seed, (value) => Number.isSafeInteger(value) && value >= 0),
     size: numberIn('members', values.members, (value) => value === 3 || value === 5),

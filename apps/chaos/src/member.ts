@@ -10,6 +10,7 @@ import {
   Member as PlainMember,
   type StartOptions,
 } from '@coracle/tooling-processes'
+import { embeddedService, type ThreadMode } from './embedded/product.ts'
 import type { Report } from './report.ts'
 
 export interface MemberOptions {
@@ -20,6 +21,7 @@ export interface MemberOptions {
   /** The peer listener port behind the proxy. */
   readonly listenPort: number
   readonly report: Report
+  readonly embedded: ThreadMode | null
 }
 
 const STOP_TIMEOUT_MS = 60_000
@@ -34,20 +36,23 @@ export function connect(endpoints: readonly string[]): EtcdClient {
 
 export class Member extends PlainMember {
   readonly name: string = this.plan.name
-  /** Plaintext and TLS client URLs. */
-  readonly urls: Readonly<Record<'plain' | 'secure', string>> = {
-    plain: this.url,
-    secure: `https://${this.address}`,
-  }
+  /** Plaintext and TLS client URLs. Both are plaintext for an embedded member, which has no TLS. */
+  readonly urls: Readonly<Record<'plain' | 'secure', string>>
   /** A client connected only to this member. */
   readonly client: EtcdClient = connect([this.url])
   readonly #ownFlags: readonly string[]
   readonly #report: Report
+  readonly #embedded: ThreadMode | null
+  #isInWorker: boolean
   /** The process that is expected to be running, or null after a deliberate stop. */
   #mustRun: Child | null = null
 
-  constructor({ cluster, plan, program, flags, listenPort, report }: MemberOptions) {
+  constructor({ cluster, plan, program, flags, listenPort, report, embedded }: MemberOptions) {
     super(coracle(program), cluster, plan)
+    this.urls = { plain: this.url, secure: embedded ? this.url : `https://${this.address}` }
+    this.#embedded = embedded
+    this.#isInWorker =
+      embedded === 'mixed' ? cluster.members.indexOf(plan) % 2 === 0 : embedded === 'worker'
     this.#ownFlags = [
       `--listen-peer-urls=http://127.0.0.1:${listenPort}`,
       `--listen-client-urls=${this.urls.plain},${this.urls.secure}`,
@@ -58,9 +63,13 @@ export class Member extends PlainMember {
   }
 
   override start({ flags = [] }: Pick<StartOptions, 'flags'> = {}): this {
+    if (this.#embedded) this.product = embeddedService(this.#isInWorker)
+    if (this.#embedded === 'mixed') this.#isInWorker = !this.#isInWorker
     super.start({
       flags: [...this.#ownFlags, ...flags],
-      onLine: ({ msg }) => {
+      onLine: ({ msg, fields: { type } }) => {
+        if (type === 'shortage' || type === 'main-thread-blocked')
+          this.#report.count(`${type} events`)
         if (msg === TRANSFERRED) this.#report.count('snapshots installed from a leader')
       },
     })

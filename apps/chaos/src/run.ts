@@ -2,6 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, startCluster } from './cluster.ts'
+import { restoreCluster } from './embedded/restore.ts'
 import {
   type FaultContext,
   injectFaults,
@@ -50,6 +51,9 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
     await restoreElsewhere(context)
     await expectGivenBack(cluster, levels, report)
     if (options.hasPriorities) await expectPreferredLeader(cluster.members[0] as Member, report)
+    // This comes last, because restarts hide leaks.
+    if (cluster.isEmbedded)
+      await restoreCluster(cluster.members, context.random.pick(cluster.members), report)
   } catch (error) {
     fail(report, error)
   }
@@ -127,6 +131,8 @@ async function settle({ cluster, report }: FaultContext): Promise<void> {
     const { memberId } = await until(`${name} returns its id`, () => client.status())
     cluster.links.identify(name, memberId.toString(16))
   }
+  // An embedded member handles signals only once its startup is complete.
+  if (cluster.isEmbedded) for (const member of cluster.members) await member.ready()
   report.log('all members serve')
   await setTimeout(500)
 }

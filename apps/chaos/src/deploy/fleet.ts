@@ -37,14 +37,21 @@ export class Fleet implements AsyncDisposable {
   readonly #processes = new Set<Process>()
 
   /** `app` is this package's directory, which is used to resolve the examples' dependencies. */
-  static async create(app: string, drawPort: () => Promise<number>): Promise<Fleet> {
+  static async create(
+    app: string,
+    drawPort: () => Promise<number>,
+    { workerThread = false }: { readonly workerThread?: boolean } = {},
+  ): Promise<Fleet> {
     const page = await readFile(join(app, '../docs/operate/replicas.md'), 'utf8')
     const folder = await mkdtemp(join(tmpdir(), 'coracle-deploy-'))
     await symlink(join(app, 'node_modules'), join(folder, 'node_modules'))
     // Only complete programs start with an import; the other blocks are fragments.
     const programs = [...page.matchAll(/^```ts\n(import .*?)^```/gms)]
     for (const [at, [, example = '']] of programs.entries()) {
-      const source = example.replace('secret: SECRET,', '$& tickMs: 40,')
+      const source = example.replace(
+        'secret: SECRET,',
+        `$& tickMs: 40, workerThread: ${workerThread},`,
+      )
       const { code } = await transform(source, { loader: 'ts', target: 'node20' })
       await writeFile(join(folder, PROGRAMS[at] ?? ''), code)
     }

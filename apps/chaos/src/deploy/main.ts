@@ -1,6 +1,6 @@
 /**
  * Runs random deployment scenarios on a replicated service:
- * `pnpm chaos:deploy --runs 30 --seed 1 --port 21000`.
+ * `pnpm chaos:deploy --runs 30 --seed 1 --port 21000 [--worker-thread]`.
  */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -13,6 +13,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '30' },
     seed: { type: 'string', default: '1' },
     port: { type: 'string', default: '21000' },
+    'worker-thread': { type: 'boolean', default: false },
   },
 })
 const [runs = 0, seed = 0, firstPort = 0] = [values.runs, values.seed, values.port].map((text) => {
@@ -25,6 +26,7 @@ let port = firstPort
 await using fleet = await Fleet.create(
   fileURLToPath(new URL('..', import.meta.url)),
   async () => port++,
+  { workerThread: values['worker-thread'] },
 )
 await found(fleet)
 // Run every scenario once before repeating any.
