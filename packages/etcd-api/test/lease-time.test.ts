@@ -199,6 +199,21 @@ describe('a leader that was paused', () => {
     expect(exists(cluster, 1)).toBe(true)
   })
 
+  test('waits for renewals that arrived during a block shorter than an election timeout', async () => {
+    await using cluster = await led()
+    await grant(cluster, 1, 5)
+    await cluster.pass(4_600)
+    await cluster.freeze(3 * LOOK_MS)
+    expect(await renew(cluster, 1)).toBe(5)
+  })
+
+  test('expires leases even if every check is late', async () => {
+    await using cluster = await led()
+    await grant(cluster, 1, 5)
+    for (let blocks = 0; blocks < 11; blocks++) await cluster.freeze(3 * LOOK_MS)
+    expect(exists(cluster, 1)).toBe(false)
+  })
+
   test('reconfirms leadership if paused while revoking leases', async () => {
     await using cluster = await led(['a'])
     for (let id = 1; id <= 100; id++) await grant(cluster, id, 5)

@@ -19,6 +19,7 @@ export const STACK_TRIALS = [
   { name: 'copies of a package in one process', run: inShared(tryCopies) },
   { name: 'Jest and Vitest', run: inShared(tryTestRunners) },
   { name: 'esbuild', run: inShared(tryEsbuild) },
+  { name: 'Raft in a worker thread', run: inShared(tryWorkerThread) },
   { name: 'TypeScript', isRare: true, run: inShared(tryTypeScript) },
   { name: 'Jest 29 with ts-jest', isRare: true, run: tryTsJest },
   { name: 'Bun as the runtime', isRare: true, run: inShared(tryBun) },
@@ -209,6 +210,34 @@ async function tryEsbuild(project, home) {
     copyFileSync(join(project.folder, bundle), join(elsewhere.folder, bundle))
     equal(await elsewhere.run(`node ${bundle}`), 'accepted\nrefused\n')
   }
+}
+
+/** Each program must also exit by itself once its member is closed. */
+async function tryWorkerThread(project) {
+  const body = `
+    const machine = defineMachine({ initial: () => ({}), commands: { greet: () => 'hello' } })
+    startReplica(machine, { location: './data', workerThread: true }).then(async (replica) => {
+      console.log(await replica.commands.greet())
+      if (process.env.EXIT) process.exit()
+      await replica.close()
+    }, (error) => console.log(error.message))`
+  const names = '{ defineMachine, startReplica }'
+  project.write('thread.mjs', `import ${names} from '@coracle/replica'${body}`)
+  project.write('thread.cjs', `const ${names} = require('@coracle/replica')${body}`)
+  const bundled = (flags) =>
+    `npx esbuild thread.mjs --bundle --platform=node --log-level=error --outfile=out.cjs ${flags} && node out.cjs`
+  for (const command of [
+    'node --max-old-space-size=512 thread.mjs',
+    'EXIT=1 node thread.mjs',
+    'node --no-experimental-require-module thread.cjs',
+    'node -e "$(cat thread.cjs)"',
+    'node --input-type=module -e "$(cat thread.mjs)"',
+    bundled("'--external:@coracle/*'"),
+  ]) {
+    removeData(project)
+    equal(await project.run(command), 'hello\n')
+  }
+  match(await project.run(bundled('')), /exclude the @coracle packages from the bundle/)
 }
 
 async function tryNextJs({ home }) {

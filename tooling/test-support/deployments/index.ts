@@ -91,13 +91,21 @@ export function testDeployments<Network>(product: Product<Network>): void {
       // The member that still has its old data must not start. Its startup either fails, or hangs
       // until the test aborts it.
       const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
-      const restored = fleet.start(others)
+      const joined = fleet.start(others.slice(1))
+      // Depending on the start order, the restored member rejects the conflict too, and must be
+      // started again once the conflict is resolved.
+      const restored = fleet.start([fleet.first]).catch((error: unknown) => error)
       await until(`${forgotten} is named`, () =>
         fleet.messages.some((message) => message.includes(forgotten) && message.includes('aside')),
       )
       await Promise.all([fleet.stop([forgotten]), refused])
       await fleet.wipe([forgotten])
-      await Promise.all([fleet.start([forgotten]), restored])
+      const retried = restored.then(async (error) => {
+        if (error === undefined) return
+        expect(error).toMatchObject({ code: 'WRONG_STORAGE' })
+        await fleet.start([fleet.first])
+      })
+      await Promise.all([fleet.start([forgotten]), joined, retried])
     },
   )
 

@@ -61,7 +61,7 @@ export class Watchdog {
   async #reconfigure(changes: { readonly leaderPriority?: number }): Promise<number> {
     for (;;) {
       try {
-        return (await this.#node.reconfigure(changes)).leaderPriority
+        return (await this.#node.reconfigure(changes)).leaderPriority as number
       } catch (error) {
         if (!(error instanceof RaftError)) throw error
       }

@@ -1,0 +1,212 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import type { Worker } from 'node:worker_threads'
+import { RaftError, type StateMachine, StorageError } from '@coracle/raft-core'
+import { eventually, freeAddresses, until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { type LogEvent, type MemberOptions, readBackup } from '../src/index.ts'
+import { COMMAND, startInRealTime } from './support.ts'
+
+type Options = Partial<MemberOptions<number>>
+
+async function newDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'coracle-worker-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  return directory
+}
+
+async function start(options: Options = {}) {
+  return await startInRealTime({ workerThread: true, location: await newDirectory(), ...options })
+}
+
+/** Returns the options of the initial members of a cluster. */
+async function plan(size: number, options: Options = {}): Promise<Options[]> {
+  const founders = await freeAddresses(size)
+  const shared = { founders, secret: 's'.repeat(32), ...options }
+  return await Promise.all(
+    founders.map(async (address) => ({ ...shared, address, location: await newDirectory() })),
+  )
+}
+
+function machine(overrides: Partial<StateMachine<number>>): StateMachine<number> {
+  return {
+    durableIndex: 0,
+    apply: (commands) => commands.map(({ index }) => index),
+    async *snapshot() {},
+    async restore() {},
+    ...overrides,
+  }
+}
+
+/** Blocks this thread until the condition holds. */
+function blockUntil(condition: () => boolean): void {
+  const never = new Int32Array(new SharedArrayBuffer(4))
+  for (let polls = 0; !condition(); polls++) {
+    if (polls === 10_000) throw new Error(`timed out waiting until ${String(condition)}`)
+    Atomics.wait(never, 0, 0, 5)
+  }
+}
+
+test('each proposal gets its own result, even with one entry per batch', async () => {
+  const { node } = await start({ stateMachine: machine({}), maxApplyBytes: 1 })
+  const applied = await Promise.all(Array.from({ length: 300 }, () => node.propose(COMMAND)))
+  expect(applied.map(({ result }) => result)).toEqual(applied.map(({ index }) => index))
+  expect(node.status().appliedIndex).toBe(applied.at(-1)!.index)
+})
+
+test('errors keep their class and code, and do not stop the member', async () => {
+  const location = await newDirectory()
+  const { node } = await start({ location, maxCommandBytes: 10, maxPendingProposals: 1 })
+  const isWanted = vi.fn(() => true)
+  await expect(node.propose(new Uint8Array(11), { isWanted })).rejects.toMatchObject({
+    constructor: RaftError,
+    code: 'PROPOSAL_TOO_LARGE',
+  })
+  expect(isWanted).not.toHaveBeenCalled()
+  await expect(node.reconfigure({ tickMs: -1 })).rejects.toThrow(RangeError)
+  await expect(node.transferLeadership(isWanted as never)).rejects.toThrow(TypeError)
+  await expect(start({ location })).rejects.toMatchObject({
+    constructor: StorageError,
+    code: 'LOCKED',
+    location,
+  })
+  expect(await Promise.allSettled([node.propose(COMMAND), node.propose(COMMAND)])).toMatchObject([
+    { value: { result: 1 } },
+    { reason: { code: 'PROPOSAL_DROPPED' } },
+  ])
+})
+
+test('a signal aborts startup and requests with its own reason', async () => {
+  const [options] = await plan(2)
+  const starting = new AbortController()
+  const log = ({ type }: LogEvent) => type === 'waiting' && starting.abort('reason')
+  await expect(start({ ...options, log, signal: starting.signal })).rejects.toBe('reason')
+  const { node } = await start({ location: options!.location! })
+  const reading = new AbortController()
+  const read = node.read({ consistency: { atLeast: 1_000 }, signal: reading.signal })
+  reading.abort('reason')
+  await expect(read).rejects.toBe('reason')
+})
+
+test('a state machine failure stops the member with the original error', async () => {
+  const error = new (class extends Error {})('broken')
+  const member = await start({ stateMachine: machine({ apply: () => Promise.reject(error) }) })
+  await expect(member.node.propose(COMMAND)).rejects.toMatchObject({ code: 'STOPPED' })
+  expect(await member.stopped).toBe(error)
+})
+
+test('a worker crash stops the member and releases its port and directory', async () => {
+  const [options] = await plan(1)
+  const spawned = new Promise<Worker>((resolve) => process.once('worker', resolve))
+  const member = await start(options)
+  await member.node.propose(COMMAND)
+  const leading = member.lead(({ signal }) => until(() => signal.aborted))
+  const read = member.node
+    .read({ consistency: { atLeast: 1_000 } })
+    .catch((error: unknown) => error)
+  await (await spawned).terminate()
+  expect((await member.stopped)?.message).toMatch(/worker thread failed/)
+  expect(await read).toMatchObject({ code: 'STOPPED' })
+  expect(await member.fetchHealth()).toMatchObject({ isReady: false, leader: null })
+  await leading
+  expect((await (await start(options)).node.propose(COMMAND)).result).toBe(2)
+})
+
+test('no command is applied while a snapshot reads live state', async () => {
+  let last = 0
+  const stateMachine = machine({
+    apply: (commands) => commands.map(({ index }) => (last = index)),
+    async *snapshot() {
+      for (let at = 0; at < 40; at++) yield new Uint8Array(200_000).fill(last)
+    },
+  })
+  const member = await start({ stateMachine })
+  const write = async () => {
+    for (let at = 0; at < 100; at++) await member.node.propose(COMMAND)
+  }
+  const [backup] = await Promise.all([buffer(member.backup()), write()])
+  let state: Buffer = Buffer.alloc(0)
+  await readBackup(
+    backup,
+    machine({ restore: async (chunks) => void (state = await buffer(chunks)) }),
+  )
+  expect(state.equals(Buffer.alloc(8_000_000, state[0]))).toBe(true)
+  // An abandoned backup must not block shutdown.
+  await member.backup()[Symbol.asyncIterator]().next()
+  await member.close()
+  expect(await member.stopped).toBeNull()
+})
+
+test('commands are applied while the state machine rejects snapshots', async () => {
+  let canSnapshot = false
+  const stateMachine = machine({ canSnapshot: () => canSnapshot })
+  const { node } = await start({ stateMachine, snapshotEntries: 1 })
+  const { index } = await node.propose(COMMAND)
+  await expect(node.snapshot()).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+  canSnapshot = true
+  await until(() => node.status().snapshotIndex === index)
+})
+
+test.each([true, false])(
+  'a member with workerThread: %s joins the other kind from a snapshot, and leaves',
+  async (workerThread) => {
+    const [options] = await plan(1, { keepEntries: 0, voters: 1 })
+    const { node } = await start({ ...options, workerThread: !workerThread })
+    await node.propose(COMMAND)
+    await node.snapshot()
+    const [address = ''] = await freeAddresses(1)
+    const joined = await start({
+      ...options,
+      address,
+      location: await newDirectory(),
+      workerThread,
+    })
+    expect(joined.node.status().snapshotIndex).toBeGreaterThan(0)
+    expect((await joined.node.propose(COMMAND)).result).toBe(2)
+    await joined.leave()
+    expect(await joined.stopped).toMatchObject({ code: 'REMOVED' })
+  },
+)
+
+test('isWanted is not called without a leader, and can cancel a proposal until there is one', async () => {
+  const options = await plan(2, { handOver: false })
+  const [first, second] = await Promise.all(options.map(start))
+  const { node } = first!
+  await second!.close()
+  await until(() => node.status().leader === null)
+  const isWanted = vi.fn(() => false)
+  const outcomes = Promise.allSettled(
+    [{ isWanted }, { isWanted: () => true }, {}].map((how) => node.propose(COMMAND, how)),
+  )
+  await node.reconfigure({})
+  expect(isWanted).not.toHaveBeenCalled()
+  await start(options[1])
+  expect(await outcomes).toMatchObject([
+    { reason: { code: 'PROPOSAL_DROPPED' } },
+    { value: { result: 1 } },
+    { value: { result: 2 } },
+  ])
+})
+
+test('a leader whose main thread hangs is not ready and gives up leadership until it recovers', async () => {
+  const [one, two] = await plan(2)
+  const types: string[] = []
+  const log = ({ type }: LogEvent) => types.push(type)
+  // Both members share this thread, but only the first has a timeout short enough to notice.
+  const [preferred, other] = await Promise.all([
+    start({ ...one, log, leaderPriority: 5, requestTimeoutTicks: 80 }),
+    start(two),
+  ])
+  await until(() => preferred.node.status().role === 'leader')
+  const warning = 'the main thread of this member is blocked'
+  blockUntil(() => preferred.health().warnings.includes(warning))
+  expect(preferred.health().isReady).toBe(false)
+  blockUntil(() => other.node.status().role === 'leader')
+  await until(() => types.includes('main-thread-resumed'))
+  await eventually(async () => {
+    expect(await preferred.node.reconfigure({})).toMatchObject({ leaderPriority: 5 })
+    expect(preferred.health()).toMatchObject({ isReady: true, leader: preferred.node.id })
+  })
+})
