@@ -1,7 +1,9 @@
 /**
- * Services store per-request data, such as the user, tenant or trace, in `AsyncLocalStorage`. Node
- * propagates that context to asynchronous work, so a shared loop would inherit the context of
- * whichever caller triggered it.
+ * Helpers for running callbacks in the correct async context.
+ *
+ * Applications keep per-request data, such as a user id, in `AsyncLocalStorage`. Node.js passes
+ * that data on to any asynchronous work that the request starts. Without these helpers, a
+ * background loop would see the data of the request that happened to start the loop.
  */
 import { builtinModule } from './builtin.ts'
 

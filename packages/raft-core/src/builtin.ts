@@ -3,8 +3,8 @@ interface Host {
 }
 
 /**
- * Loads a Node built-in module, or returns undefined in a browser. Unlike an import, this is
- * invisible to bundlers.
+ * Loads a Node.js built-in module, or returns undefined in a browser. A regular import cannot be
+ * used, because browser bundlers would try to resolve it.
  */
 export function builtinModule(name: `node:${string}`): unknown {
   return (globalThis as Host).process?.getBuiltinModule?.(name)

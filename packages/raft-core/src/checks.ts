@@ -33,7 +33,10 @@ export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== 'function') throw wrongType(name, 'a function', value)
 }
 
-/** Checks the `typeof` of each option, unless it is undefined or null. */
+/**
+ * Checks that each option has the type listed in `types`. Options that are undefined or null are
+ * skipped.
+ */
 export function checkOptional<Options extends object>(
   options: Options,
   types: { readonly [name in keyof Options]?: 'boolean' | 'function' | 'number' | 'string' },
@@ -77,7 +80,10 @@ export function checkSignal(name: string, signal: unknown): void {
     throw wrongType(name, 'an AbortSignal', signal)
 }
 
-/** Describes a value's type. Omits the value itself, which may be large or sensitive. */
+/**
+ * Returns the name of a value's type, for use in error messages. The value itself is not included,
+ * because it may be large or sensitive.
+ */
 function typeOf(value: unknown): string {
   if (value === null) return 'null'
   if (typeof value !== 'object') return typeof value

@@ -74,7 +74,7 @@ function describeAction(event: RaftEvent): string {
   }
 }
 
-/** Events that occur with every command. */
+/** High-volume event types, which are emitted for every command. */
 const PER_COMMAND: readonly RaftEvent['type'][] = [
   'message-sent',
   'message-received',

@@ -6,13 +6,17 @@ export interface Environment {
   /** Monotonic time in milliseconds, with an arbitrary origin. */
   now(): number
   /**
-   * Wall-clock time in milliseconds since the Unix epoch. Used only by layers above Raft, for
-   * example to avoid reusing counter values after restoring a backup.
+   * Returns the wall-clock time in milliseconds since the Unix epoch. Raft itself never reads this
+   * clock. Higher layers use it, for example, to pick counter values that were not used before a
+   * backup was restored.
    */
   timeOfDay?(): number
   /** Returns a uniformly distributed number in [0, 1). */
   random(): number
-  /** Runs the callback once in a later macrotask, after pending input has been delivered. */
+  /**
+   * Runs the callback in a later event-loop iteration, after pending I/O events, like
+   * `setImmediate`.
+   */
   schedule(turn: () => void): void
   /**
    * Runs the callback approximately every `intervalMs`. Returns a function that cancels the timer.
@@ -20,7 +24,10 @@ export interface Environment {
   every(intervalMs: number, beat: () => void): () => void
 }
 
-/** System time and randomness, for Node, browsers and workers. */
+/**
+ * Creates an {@link Environment} that uses the real clock and `Math.random`. Works in Node.js,
+ * browsers and workers.
+ */
 export function systemEnvironment(): Environment {
   return {
     now: () => performance.now(),
@@ -38,8 +45,8 @@ export function systemEnvironment(): Environment {
 const MAX_DELAY_MS = 2 ** 31 - 1
 
 /**
- * Caps a delay at 24.8 days, the maximum that platform timers support. Use it only where firing
- * early is acceptable. `Environment.every` supports longer intervals.
+ * Limits a delay to 24.8 days, the maximum that `setTimeout` supports. A longer timer therefore
+ * fires early. If that is not acceptable, use `Environment.every`, which has no limit.
  *
  * @internal
  */
@@ -71,8 +78,8 @@ interface Port {
 }
 
 /**
- * Schedules a macrotask rather than a microtask, so that messages that arrive together are batched
- * into one iteration and one disk write.
+ * Returns `setImmediate`, or an equivalent for browsers. A microtask would run too early: waiting
+ * for pending I/O lets the node handle several incoming messages with one disk write.
  */
 function createSchedule(): Schedule {
   const { setImmediate } = globalThis as { setImmediate?: Schedule }

@@ -4,24 +4,25 @@ import type { NodeId } from './types.ts'
 /**
  * Error codes, and whether the failed operation took effect.
  *
- * | code | took effect | action |
+ * | code | took effect | meaning or action |
  * |---|---|---|
- * | `NOT_LEADER` | no | retry at `leader`, if it is known |
+ * | `NOT_LEADER` | no | retry on the node named in `leader`, if known |
  * | `PROPOSAL_DROPPED` | no | retry later |
  * | `PROPOSAL_TOO_LARGE` | no | send a smaller command |
- * | `MEMBERSHIP_CHANGE_PENDING` | no | wait for the change in progress; with a new leader, wait for
- * a `read` |
- * | `MEMBERSHIP_CHANGE_REFUSED` | no | correct the change: the message says what is invalid |
+ * | `MEMBERSHIP_CHANGE_PENDING` | no | retry after the current membership change completes |
+ * | `MEMBERSHIP_CHANGE_REFUSED` | no | the change is invalid; see the message |
  * | `OUTCOME_UNKNOWN` | unknown | retry only if the command is idempotent |
- * | `UNAVAILABLE` | not applicable | no quorum, or a limit is reached: retry later |
- * | `COMPACTED` | not applicable | the log no longer contains these entries |
- * | `RECOVERY_REFUSED` | no | correct the recovery: the message says what is unsafe |
- * | `WRONG_STORAGE` | not applicable | the storage belongs to another node, is an incomplete copy,
- * or cannot be copied: see the message |
- * | `STATE_MISSING` | not applicable | no snapshot covers the compacted log: pass the node's
- * durable state machine, or replace the member |
- * | `REMOVED` | unknown | the node was removed from the cluster; also the `cause` of `STOPPED` |
- * | `STOPPED` | unknown | the node was disposed, or failed for the reason in `cause` |
+ * | `UNAVAILABLE` | n/a | there is no quorum, or a limit was reached; retry later |
+ * | `COMPACTED` | n/a | the log no longer contains the requested entries |
+ * | `RECOVERY_REFUSED` | no | the requested recovery is unsafe; see the message |
+ * | `WRONG_STORAGE` | n/a | the storage belongs to another node, or copying it failed |
+ * | `STATE_MISSING` | n/a | the log is compacted, but the snapshot is missing |
+ * | `REMOVED` | unknown | the node was removed from the cluster |
+ * | `STOPPED` | unknown | the node was disposed, failed or was removed; see `cause` |
+ *
+ * A newly elected leader also returns `MEMBERSHIP_CHANGE_PENDING` until it has committed an entry.
+ * In that case, retry after a successful `read`. To fix `STATE_MISSING`, start the node with its
+ * durable state machine, or replace the member.
  */
 export type RaftErrorCode =
   | 'NOT_LEADER'
@@ -38,11 +39,14 @@ export type RaftErrorCode =
   | 'REMOVED'
   | 'STOPPED'
 
-/** An operational error. The `code` is part of the API; the message may change. */
+/**
+ * The error thrown when a Raft operation fails. Match on `code`, because the message may change
+ * between releases.
+ */
 export class RaftError extends Error {
   /**
-   * Matches errors from any loaded copy of this package. Compares by name, for compatibility with
-   * version 0.2.
+   * Makes `instanceof` work even if several copies of this package are loaded. The check uses the
+   * error name, so that it also recognizes errors from version 0.2.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return value instanceof Error && value.name === 'RaftError'
@@ -65,7 +69,7 @@ export class RaftError extends Error {
 }
 
 /**
- * A violated invariant. The node stops (fail-stop), so that it does not continue from an invalid
+ * Thrown when an internal invariant is violated. The node stops rather than continuing with invalid
  * state.
  */
 export class InvariantError extends Error {

@@ -5,7 +5,7 @@
  */
 import { bindContext } from './async-context.ts'
 
-/** An event for operators. The `type` and the `fields` are part of the API; the message may change. */
+/** A log event. `type` and `fields` are stable, but `message` may change between releases. */
 export interface LogEvent {
   /** The severity. `warn` and `error` events may require operator action. */
   readonly level: 'info' | 'warn' | 'error'

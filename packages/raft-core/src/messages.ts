@@ -35,8 +35,8 @@ interface WithAddress extends WithClusterId {
 }
 
 /**
- * Confirms that the leader appended the first `accepted` commands of a {@link Propose}, starting at
- * position `first`.
+ * Records where the leader appended a batch of commands that a follower forwarded. `accepted` is
+ * the number of appended commands, and `first` is the log position of the first command.
  */
 export interface Receipt {
   /** The follower that forwarded the batch. */
@@ -52,23 +52,24 @@ export interface Receipt {
  */
 export interface Receipts {
   /**
-   * `batches` lists every forwarded batch at or after this log index. Earlier batches may be
-   * missing from the list.
+   * The first log index that `batches` is guaranteed to cover. Batches appended before this index
+   * may be missing.
    */
   readonly completeFrom: LogIndex
   readonly batches: readonly Receipt[]
   /**
-   * Set if the leader deduplicates resent batches (see {@link BatchCopy}). Omitted by earlier
-   * versions.
+   * True if the leader detects duplicate batches, so that followers can safely resend them (see
+   * {@link BatchCopy}). Older releases omit this field.
    */
   readonly recognizesCopies?: true
 }
 
 interface WithReceipts {
   /**
-   * The log positions of proposal batches forwarded by followers. Added by the node rather than the
-   * protocol layer, and omitted by older releases. The presence of this field also guarantees that
-   * the leader rejects {@link Propose} messages from other terms.
+   * The log positions at which the leader appended forwarded proposals. Older releases omit this
+   * field. A leader that sends it also rejects {@link Propose} messages from other terms.
+   *
+   * The node layer sets this field; the protocol layer does not.
    */
   readonly receipts?: Receipts
 }
@@ -119,7 +120,10 @@ export interface RequestVoteReply extends Header<'request-vote-reply'> {
 
 /** Sent by the leader to replicate entries (Fig. 2). */
 export interface AppendEntries extends Header<'append-entries'>, WithClusterId, WithReceipts {
-  /** The position just before `entries`. */
+  /**
+   * The term and index of the entry that precedes `entries` (prevLogTerm and prevLogIndex in the
+   * paper).
+   */
   readonly prevLog: Position
   readonly entries: readonly Entry[]
   readonly commitIndex: LogIndex
@@ -137,7 +141,10 @@ export interface AppendEntriesReply extends Header<'append-entries-reply'>, With
    * rejection, the `prevLog.index` of the rejected request.
    */
   readonly index: LogIndex
-  /** On rejection, the last position at which the logs may match (end of §5.3). */
+  /**
+   * If the request was rejected, the last position at which the follower's log may match the
+   * leader's. The leader retries from there (§5.3).
+   */
   readonly hint: Position
   readonly round: number
 }
@@ -178,7 +185,8 @@ export interface InstallSnapshot extends Header<'install-snapshot'>, WithCluster
 }
 
 /**
- * Makes the receiver campaign immediately: the last step of a leadership transfer (thesis 3.10).
+ * Instructs the receiver to start an election immediately. This is the last step of a leadership
+ * transfer (thesis 3.10).
  */
 export interface TimeoutNow extends Header<'timeout-now'> {}
 
@@ -191,19 +199,19 @@ export interface ReadIndex extends Header<'read-index'> {
 export interface ReadIndexReply extends Header<'read-index-reply'> {
   readonly id: number
   /**
-   * The index to apply before serving the read, or -1 if the responder is not the leader or has too
-   * many pending reads.
+   * The read index. The follower can serve the read once it has applied this index. The value is -1
+   * if the request failed because the responder is not the leader or has too many pending reads.
    */
   readonly index: LogIndex
 }
 
-/** Identifies one attempt to send a forwarded batch. */
+/** Retry metadata for a batch of forwarded proposals. The leader uses it to detect duplicates. */
 export interface BatchCopy {
   /** The attempt number, starting at 1. */
   readonly number: number
   /**
-   * The follower's commit index when it first sent the batch. The leader only needs to search for a
-   * duplicate after this index.
+   * The follower's commit index when it first sent the batch. If an earlier attempt reached the
+   * log, its entries must come after this index.
    */
   readonly after: LogIndex
 }
@@ -234,8 +242,8 @@ export interface ProposeReply extends Header<'propose-reply'> {
 }
 
 /**
- * Notifies a node that it was removed from the cluster. The node may have been down at the time, so
- * this message is sent in reply to any request from a removed node.
+ * Notifies a node that it was removed from the cluster. Members send this message in reply to any
+ * request from a removed node, because that node may have missed its removal.
  */
 export interface Removed extends Header<'removed'> {
   /** The index of the committed log entry that contains `membership`. */

@@ -1,4 +1,4 @@
-/** The options of a node with their defaults, units and ranges. */
+/** Defines and validates the node options. */
 import { checkObject } from './checks.ts'
 
 /**
@@ -69,28 +69,30 @@ export interface ProtocolOptions {
    */
   readonly maxInflightBytes: number
   /**
-   * The target size of a replication batch under load, in bytes. If messages to a follower are
-   * already in flight, the leader waits up to one tick for more entries. The more messages are in
-   * flight, the larger the batch it waits for, up to this size. Default 16 KiB.
+   * The target size of an AppendEntries message under load, in bytes. When several messages to a
+   * follower are unacknowledged, the leader waits up to one tick to collect a larger batch. The
+   * batch size grows with the number of unacknowledged messages, up to this value. Default 16 KiB.
    */
   readonly minBatchBytes: number
   /**
-   * Maximum bytes of entries that are uncommitted or not yet durable on the leader. Further
-   * proposals are rejected (backpressure). A single proposal may exceed the limit. Default 64 MiB.
+   * Limits the total size of the leader's pending entries, in bytes. An entry is pending until it
+   * is both committed and on the leader's disk. At the limit, new proposals are rejected. If
+   * nothing is pending, a proposal larger than the limit is accepted. Default 64 MiB.
    */
   readonly maxUncommittedBytes: number
   /**
-   * Size in bytes of the in-memory cache of durable, committed entries. The cache avoids storage
-   * reads for up-to-date followers and state machines. Default 16 MiB.
+   * The size of the in-memory cache of recent log entries, in bytes. Cached entries can be
+   * replicated and applied without reading from storage. Entries are evicted only once they are
+   * committed and durable. Default 16 MiB.
    */
   readonly maxWindowBytes: number
   /**
-   * The maximum number of linearizable reads that wait for a heartbeat round; more are rejected.
-   * Default 65536.
+   * The maximum number of linearizable reads waiting for leadership confirmation. Further reads are
+   * rejected. Default 65536.
    */
   readonly maxPendingReads: number
   /**
-   * The maximum number of entries by which a learner may lag behind the leader when it is promoted.
+   * A learner can be promoted to voter only if it is at most this many entries behind the leader.
    * Default 1000.
    */
   readonly maxPromotionLag: number
@@ -117,8 +119,8 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly requestTimeoutTicks: number
   /**
-   * The maximum number of proposals that wait for a leader or for their outcome; more are rejected.
-   * Default 100000.
+   * The maximum number of pending proposals, including those waiting for a leader to be elected.
+   * Further proposals are rejected. Default 100000.
    */
   readonly maxPendingProposals: number
   /**
@@ -137,9 +139,7 @@ export interface NodeOptions extends ProtocolOptions {
    * Default 65536.
    */
   readonly maxPendingMessages: number
-  /**
-   * The maximum size of entries applied in one call of the state machine, in bytes. Default 1 MiB.
-   */
+  /** The maximum total size of the entries passed to one `apply` call, in bytes. Default 1 MiB. */
   readonly maxApplyBytes: number
   /**
    * A snapshot is taken after this many bytes of commands have been applied. Default 16 MiB.
@@ -226,7 +226,10 @@ const MAY_BE_ZERO: readonly Name[] = [
 ]
 /** These options cannot change at runtime, because other nodes rely on them. */
 const FIXED = ['preVote', 'checkQuorum', 'reads'] as const
-/** Changing these options on any node would invalidate leases that were already granted. */
+/**
+ * These options cannot change at runtime if lease reads are enabled, because they determine the
+ * duration of leases that were already granted.
+ */
 const FIXED_BY_LEASES = ['electionTicks', 'tickMs', 'maxClockDrift'] as const
 
 /** The options that may change while a node runs. */

@@ -14,7 +14,8 @@ interface Event<Type extends string> {
 }
 
 /**
- * Events emitted by a node, in order. Used for logs, metrics, timelines and specification checks.
+ * A trace event emitted by a node. Events are emitted in the order in which they occur, and can be
+ * used for logging, metrics and verification.
  */
 export type RaftEvent =
   | (Event<'election-started'> & { readonly preVote: boolean })
@@ -26,8 +27,8 @@ export type RaftEvent =
     })
   | (Event<'role-changed'> & { readonly role: Role; readonly leader: NodeId | null })
   /**
-   * The leader stalled for an election timeout. After a `disk` stall, it transfers leadership.
-   * After a `process` pause, it reconfirms its leadership.
+   * The leader was stalled for at least an election timeout. If its disk stalled, it transfers
+   * leadership. If its process was paused, it checks that it is still the leader.
    */
   | (Event<'leader-stalled'> & { readonly why: 'disk' | 'process' })
   | (Event<'entries-appended'> & { readonly from: LogIndex; readonly last: Position })
@@ -47,13 +48,13 @@ export type RaftEvent =
   /** A snapshot transfer to a follower failed, or was aborted because it stalled. It is retried with backoff. */
   | (Event<'snapshot-send-failed'> & { readonly peer: NodeId; readonly cause: unknown })
   /**
-   * A follower catching up from a snapshot cannot keep up with writes, so the leader stopped
-   * retaining log entries for it.
+   * The leader stopped retaining log entries for a follower that is catching up from a snapshot,
+   * because the follower cannot keep up with new writes.
    */
   | (Event<'peer-fell-behind'> & { readonly peer: NodeId; readonly limitBytes: number })
   /** A member has a different cluster id, and cannot participate in this cluster. */
   | (Event<'peer-is-foreign'> & { readonly peer: NodeId })
-  /** The committed membership at `index` has removed this node from the cluster. */
+  /** This node was removed from the cluster by the log entry at `index`. */
   | (Event<'node-removed'> & { readonly index: LogIndex })
   | (Event<'node-failed'> & { readonly cause: unknown })
 

@@ -27,7 +27,7 @@ export interface Position {
   readonly index: LogIndex
 }
 
-/** The position before the first entry of a log that was never compacted. */
+/** The position of an empty log: term 0, index 0. */
 export const ORIGIN: Position = Object.freeze({ term: 0, index: 0 })
 
 /**
@@ -113,11 +113,17 @@ export interface SnapshotMeta {
   readonly position: Position
   /** The membership in effect at `position`. */
   readonly membership: Membership
-  /** The log index of `membership`, at most `position.index`; 0 if it was never in the log. */
+  /**
+   * The index of the log entry that contains `membership`, or 0 if there is no such entry. Never
+   * greater than `position.index`.
+   */
   readonly membershipIndex: LogIndex
 }
 
-/** A range of entries with the same term, starting at `from` and ending before the next run. */
+/**
+ * A run of consecutive log entries with the same term. `from` is the index of the first entry. The
+ * run ends where the next run starts.
+ */
 export interface TermRun {
   readonly from: LogIndex
   readonly term: Term

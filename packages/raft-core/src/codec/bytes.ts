@@ -79,9 +79,9 @@ export class Reader {
   }
 
   /**
-   * Reads a u32 item count. Throws if the remaining input is too short for that many items, which
-   * prevents oversized allocations. `leastBytes` is the minimum size of one item, and must be
-   * positive.
+   * Reads the length of a list as a u32. Throws if the remaining input is too short to hold that
+   * many items, so that a corrupted length cannot cause a huge allocation. `leastBytes` is the
+   * minimum encoded size of one item, and must be positive.
    */
   count(leastBytes: number): number {
     const count = this.u32()
@@ -210,7 +210,10 @@ export class Writer {
     }
   }
 
-  /** Overwrites the u32 at `offset`, for a length or checksum that is known only later. */
+  /**
+   * Overwrites a previously written u32 at `offset`. Use this method to fill in a length or
+   * checksum placeholder.
+   */
   patchU32(offset: number, value: number): void {
     checkInteger(value, TWO_32 - 1)
     if (offset + 4 > this.#length) throw new RangeError(`offset ${offset} is not written yet`)
@@ -253,7 +256,7 @@ export class Writer {
 }
 
 const encoder = new TextEncoder()
-// Without `ignoreBOM` the decoder would remove a leading byte order mark and so change the text.
+// `ignoreBOM` preserves a leading byte order mark, which TextDecoder strips by default.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 function checkInteger(value: number, most: number): void {

@@ -7,7 +7,9 @@ type Crc32 = (bytes: Uint8Array, continued: number) => number
 
 /** The native zlib implementation, if available. It is tens of times faster on large inputs. */
 const native = (builtinModule('node:zlib') as { readonly crc32?: Crc32 } | undefined)?.crc32
-/** Below this size, the native call overhead outweighs the speedup. */
+/**
+ * Inputs smaller than this are checksummed in JavaScript, which is faster than calling into zlib.
+ */
 const MIN_NATIVE_BYTES = 32
 
 /**

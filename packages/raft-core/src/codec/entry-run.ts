@@ -95,7 +95,10 @@ export function readEntryRun(bytes: Uint8Array, count: number, after: Position):
   return { entries, length: at }
 }
 
-/** Indexes are consecutive, and terms never decrease along a log (§5.3). */
+/**
+ * Checks that `entry` can directly follow the given index and term. Its index must be one higher,
+ * and its term must not be lower (§5.3).
+ */
 function follows(entry: Position, index: number, term: number): boolean {
   return (
     entry.index === index + 1 &&

@@ -2,8 +2,8 @@ import type { HeldSnapshot } from '../contracts/transport.ts'
 import type { Reader, Writer } from './bytes.ts'
 
 /**
- * Encodes how much of a snapshot the receiver already has. These fields must come last in the
- * frame.
+ * Encodes the state needed to resume a snapshot transfer. Nothing may be written after it, because
+ * the optional `base` field is detected by checking for remaining bytes.
  */
 export function writeHeldSnapshot(writer: Writer, { bytes, checksum, base }: HeldSnapshot): void {
   writer.u64(bytes)

@@ -64,7 +64,10 @@ const MESSAGE_TYPES = [
 
 const TYPE_BYTES = new Map<MessageType, number>(MESSAGE_TYPES.map((type, byte) => [type, byte]))
 
-/** Buffer size that fits any message without entries, commands or a membership. */
+/**
+ * The initial buffer size for encoding a message. Entries, commands and memberships need additional
+ * space.
+ */
 const FIXED_BYTES = 64
 const COMMAND_OVERHEAD_BYTES = 4
 const NO_RUN = { entries: Object.freeze([]) as readonly Entry[], length: 0 }
@@ -93,7 +96,7 @@ export function encodeMessage(
 
 /**
  * Like {@link encodeMessage}, but returns a list of buffers, so that large commands are not copied.
- * The first buffer starts with the reserved bytes.
+ * The `reserveBytes` header space is at the start of the first buffer.
  */
 export function encodeMessageParts(
   message: Message,
@@ -142,7 +145,10 @@ function hasLargeCommand(message: Message): boolean {
   return message.type === 'append-entries' && message.entries.some(({ data }) => isLarge(data))
 }
 
-/** Writes the message fields. For AppendEntries, stops before the entries. */
+/**
+ * Writes the message header and fields. For an AppendEntries message, the caller must then write
+ * the entries and the trailing fields.
+ */
 function writeHead(writer: Writer, message: Message): void {
   writer.u8(MESSAGE_VERSION)
   writer.u8(TYPE_BYTES.get(message.type) ?? MESSAGE_TYPES.length)
@@ -205,15 +211,15 @@ function writeFields(writer: Writer, message: Message): void {
   }
 }
 
-/** The first version with cluster ids. */
+/** The message format version that added cluster ids. */
 const CLUSTERS_SINCE = 4
-/** The first version with incremental snapshots. */
+/** The message format version that added incremental snapshots. */
 const INCREMENTAL_SINCE = 5
-/** The first message version that reports where forwarded commands were appended (`receipts`). */
+/** The message format version that added the `receipts` field. */
 const RECEIPTS_SINCE = 6
-/** The first version with batch retransmission. */
+/** The message format version that added retransmission of forwarded proposals. */
 const COPIES_SINCE = 7
-/** The first version with priorities. */
+/** The message format version that added leader priorities. */
 const PRIORITIES_SINCE = 8
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
@@ -274,7 +280,10 @@ function readTail(reader: Reader, version: number): Tail {
   return { ...cluster, receipts: recognizesCopies ? { ...receipts, recognizesCopies } : receipts }
 }
 
-/** A message's sender and receiver, and whether it may have unknown trailing fields. */
+/**
+ * Context for decoding a message. `isLater` is true if the message uses a newer format version, and
+ * may therefore have unknown trailing fields.
+ */
 interface Source extends Ends {
   readonly version: number
   readonly isLater: boolean
@@ -324,7 +333,7 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
     }
     case 'heartbeat-reply': {
       const round = reader.u64()
-      // Version 1 has no leases.
+      // The `promiseMs` field was added in message format version 2.
       const promiseMs = version < 2 ? 0 : reader.u64()
       return { type, from, to, term, round, promiseMs, ...readPriority(reader, version) }
     }

@@ -70,7 +70,7 @@ export function decodeSnapshotMeta(bytes: Uint8Array): SnapshotMeta {
   return decode(bytes, readSnapshotMeta, { isForwardCompatible: true })
 }
 
-/** Encodes a cluster id, as stored in the cluster's first no-op entry. */
+/** Encodes a cluster id. The first leader of a cluster stores the result in its no-op log entry. */
 export function encodeClusterId(clusterId: ClusterId): Uint8Array {
   return encode(clusterId, (writer, id) => writer.u64(id), 16)
 }
@@ -269,7 +269,7 @@ function areSorted(ids: readonly NodeId[]): boolean {
   return ids.every((id, i) => i === 0 || (ids[i - 1] as NodeId) < id)
 }
 
-/** Checks that both the start index and the term increase from each run to the next (§5.3). */
+/** Checks that the runs are in strictly ascending order of both start index and term (§5.3). */
 function areAscending(runs: readonly TermRun[]): boolean {
   return runs.every((run, i) => {
     const previous = runs[i - 1]

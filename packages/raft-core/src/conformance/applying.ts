@@ -13,9 +13,11 @@ export interface ApplyBench<Machine extends Applying> {
   /** Creates a state machine and applies the first `count` commands one at a time. */
   after(count: number): Promise<Machine>
   /**
-   * Asserts that both state machines have the same state and return the same results for the
-   * remaining commands. `from` is the offset of the first remaining command. `last` is the log
-   * position of the preceding entry, whose index defaults to `from`.
+   * Asserts that two state machines are equivalent. Compares their states, then applies more
+   * commands to both and compares the results.
+   *
+   * `from` is the offset in `commands` at which to continue. `last` is the log position of the last
+   * applied entry; its index defaults to `from`.
    */
   checkEquivalent(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
@@ -68,7 +70,8 @@ export async function applyEach(
 /** Registers the `apply` tests. */
 export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): void {
   const { commands } = bench
-  // Copy the commands before any test runs, so that a modification by any test is detected.
+  // Keep a copy of the original commands, to check later that the state machine did not modify
+  // them.
   const copies = commands.map((command) => command.data.slice())
 
   test('applies committed commands in order and returns one result for each', async () => {
@@ -143,8 +146,8 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
 }
 
 /**
- * Takes a snapshot as a node would. If the snapshot reads live state, buffers all chunks before
- * returning.
+ * Takes a snapshot of the state machine. If the chunks are generated from its live state, reads
+ * them all immediately, so that later commands cannot affect the snapshot.
  */
 export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
   await machine.prepareSnapshot?.()

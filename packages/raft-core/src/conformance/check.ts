@@ -94,7 +94,10 @@ export function seededBytes(length: number, seed: number): Uint8Array {
   return bytes
 }
 
-/** Copies the bytes into a larger buffer and returns a view, to mimic decoded message data. */
+/**
+ * Returns a copy of `bytes` that is a view into a larger buffer. The message decoder returns such
+ * views, so implementations must respect `byteOffset`.
+ */
 export function embedded(bytes: Uint8Array): Uint8Array {
   const buffer = new Uint8Array(bytes.length + 2).fill(0xff)
   buffer.set(bytes, 1)

@@ -2,17 +2,17 @@ import { systemEnvironment } from '../environment.ts'
 import { abandon } from './disk-bench.ts'
 
 /**
- * Waits until it is time to simulate a crash. Resolves with true if the write completed in the
- * meantime.
+ * Waits for the point at which the test should simulate a crash. Resolves with true if the write
+ * finished before that point.
  */
 type CrashPoint = (writing: Promise<unknown> | undefined) => Promise<boolean>
 
 const MICROTASKS = 40
 
 /**
- * Yields increasing delays between the start of a write and a simulated crash. Stops once a write
- * completes before the crash. The delays grow exponentially, first in microtasks and then in
- * event-loop iterations.
+ * Generates crash points for testing that a write is atomic. Each crash point waits longer after
+ * the start of the write than the previous one, first in microtasks and then in event-loop
+ * iterations. The sequence ends once the write finishes before the crash point.
  */
 export function* crashPoints(): Generator<CrashPoint> {
   const { schedule } = systemEnvironment()

@@ -9,17 +9,20 @@ export interface DiskSuite<Disk, Part> {
   readonly test: TestFunction
   /** Creates an empty disk. Called once per test. */
   readonly createDisk: () => Disk | Promise<Disk>
-  /** Opens the component on the disk. Any previous instance was disposed or crashed. */
+  /**
+   * Opens the component under test on the given disk. The suite never uses two instances on one
+   * disk at the same time.
+   */
   readonly open: (disk: Disk) => Part | Promise<Part>
-  /** Cleans up the disk after a test, once its components are disposed. */
+  /** Deletes the disk. Called after each test, once the component under test has been disposed. */
   readonly removeDisk?: (disk: Disk) => void | Promise<void>
 }
 
-/** Test fixture that opens components on one disk. */
+/** Test fixture for opening and reopening the component under test on the same disk. */
 interface DiskBench<Part> {
   /** Opens the component, runs `body`, and disposes the component. */
   session<Value>(body: (part: Part) => Promise<Value>): Promise<Value>
-  /** Opens the component. The test must dispose it or simulate a crash. */
+  /** Opens the component under test. The caller must either dispose it or call `crash`. */
   open(): Promise<Part>
   crash(): Promise<void>
 }
@@ -57,7 +60,7 @@ export function diskTest<Disk, Part extends Partial<AsyncDisposable>>(
   }
 }
 
-/** Ignores the outcome of a call that a crash will interrupt. */
+/** Suppresses the unhandled rejection of a promise that the test will not await. */
 export function abandon(work: Promise<unknown> | undefined): void {
   work?.catch(() => {})
 }

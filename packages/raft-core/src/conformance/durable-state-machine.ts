@@ -19,14 +19,14 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**
-   * At least twelve command payloads, in a valid order. The suite detects state differences by
-   * comparing command results, so each result should depend on earlier commands. Include some
-   * commands that fail.
+   * At least twelve sample commands, which the suite applies in order. Choose commands whose
+   * results depend on earlier commands, because the suite compares results to detect incorrect
+   * state. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
   /**
-   * Returns a value, or a promise of a value, that describes the state. The suite compares these
-   * values in addition to command results.
+   * Returns the contents of a state machine, so that the suite can compare two state machines
+   * directly. May be async. If omitted, the suite compares only command results.
    */
   readonly observe?: (machine: DurableStateMachine<Result>) => unknown
 }
@@ -47,7 +47,7 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
 export function durableStateMachineConformance<Disk, Result>(
   suite: DurableStateMachineConformance<Disk, Result>,
 ): void {
-  // Each test uses one node under test, plus reference nodes for comparison.
+  // All nodes created by the current test. They are removed when the test ends.
   const nodes: Node<Disk, Result>[] = []
   const create = (): Node<Disk, Result> => {
     const node = new Node(suite)
@@ -85,10 +85,14 @@ interface Bench extends ApplyBench<Machine> {
   create(): Member
 }
 
-/** A state machine with its own disk, which persists across crashes and restarts. */
+/**
+ * A test node, consisting of a state machine and its disk. The disk survives crashes and restarts.
+ */
 interface Member {
   readonly machine: Machine
-  /** Disposes any open state machine, opens the disk, and resolves with the loaded snapshot. */
+  /**
+   * Starts or restarts the state machine, and returns the metadata of the snapshot that it loaded.
+   */
   open(): Promise<SnapshotMeta | null>
   /** Simulates a power loss, then reopens the disk. */
   crash(): Promise<SnapshotMeta | null>
@@ -115,7 +119,7 @@ class Node<Disk, Result> implements Member {
     return this
   }
 
-  /** Replaces the state machine with a new instance, and leaves `loadSnapshot` to the caller. */
+  /** Opens a new state machine instance without calling `loadSnapshot`. */
   async openUnloaded(): Promise<Machine> {
     await this.#close()
     this.#disk ??= { disk: await this.#suite.createDisk() }
@@ -292,7 +296,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     check(snapshot !== null, 'there is a snapshot')
     return await collect(snapshot.chunks)
   }
-  /** A node that has persisted the first few commands. */
+  /** Creates a lagging node, which has applied and persisted only the first two commands. */
   const behind = async (): Promise<Member> => {
     const node = bench.create()
     await node.open()
@@ -463,7 +467,10 @@ function historyTests(test: TestFunction, bench: Bench): void {
     })
 }
 
-/** Creates a new node from the state machine's latest snapshot, which ends at `index`. */
+/**
+ * Sends the latest snapshot of `machine` to a new node, and returns that node. `index` is the
+ * expected log index of the snapshot.
+ */
 async function copied(bench: Bench, machine: Machine, index: number): Promise<Member> {
   const snapshot = await machine.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')

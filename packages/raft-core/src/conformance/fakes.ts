@@ -8,7 +8,10 @@ import { stream } from './applying.ts'
 import { check, collect, joined } from './check.ts'
 import { StorageModel } from './storage-model.ts'
 
-/** A fake storage that keeps its data after disposal and can be reloaded. Ignores `maxBytes`. */
+/**
+ * Creates an in-memory storage that keeps its data when disposed, so that a node can restart from
+ * it. Its `entries` method ignores the `maxBytes` limit.
+ */
 export function fakeStorage(): Storage {
   const model = new StorageModel()
   return {
@@ -33,7 +36,7 @@ export function fakeStorage(): Storage {
   }
 }
 
-/** The outbound half of a transport. */
+/** The transport methods that a node needs for sending. */
 export type Sender = Pick<Transport, 'setPeers' | 'send' | 'sendSnapshot'>
 
 /** Creates a fake sender that delivers messages by calling the recipient's handlers directly. */

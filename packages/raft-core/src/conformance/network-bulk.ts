@@ -18,7 +18,7 @@ import { collect, each, forever, NOTHING, opening, whole } from './transport-str
 interface Pair {
   readonly a: NetworkNode
   readonly b: NetworkNode
-  /** The latest connection from a to b. */
+  /** Returns the most recently opened connection from node a to node b. */
   readonly newest: () => ProxiedConnection
   readonly connections: readonly ProxiedConnection[]
 }
@@ -73,7 +73,8 @@ function deliveryTests(test: PairTest): void {
     { maxQueuedBytes: 65_536 },
     async (pair) => {
       const { a, b } = pair
-      // Empties the queues, so that the large message is accepted.
+      // Wait for the send queue to drain. Only an empty queue accepts a message larger than its
+      // limit.
       await deliver(pair, 1)
       a.transport.send(proposal(1 << 20))
       a.count('b', 1, 1)

@@ -15,11 +15,12 @@ export interface Certified {
 
 /** The TLS options that the suite uses, with the same meaning as in Node's `tls`. */
 export interface SuiteTls extends Certified {
-  /** The concatenated trusted certificates. */
+  /** The trusted CA certificates, concatenated in PEM format. */
   readonly ca: string
   readonly checkServerIdentity?: (host: string) => Error | undefined
   /**
-   * Authorizes an inbound connection after the TLS handshake. A rejection closes the connection.
+   * Authorizes an inbound connection after the TLS handshake. If the returned promise rejects, the
+   * connection is closed.
    */
   readonly checkCaller?: (caller: SecureCaller) => Promise<void>
   /** The certificate for outbound connections. */
@@ -40,17 +41,18 @@ export interface NetworkTransportConformance {
   readonly open: OpenNetworkTransport
   /** Returns an unused address on 127.0.0.1. */
   readonly vacantAddress: () => Promise<string>
-  /** An unused path for a Unix socket. */
+  /** Returns an unused path for a Unix socket. */
   readonly vacantPath: () => Promise<string>
   readonly isThere: (path: string) => boolean
   /** Whether the transport supports `onDown`. Default false. */
   readonly reportsDown?: boolean
-  /** A new key with a self-signed certificate for `name` at this IPv4 address. */
+  /** Generates a key and a self-signed certificate for the given name and IPv4 address. */
   readonly certify: (name: string, ip: string) => Certified
   /**
    * Starts a TCP proxy to the given address. The proxy must list its connections, oldest first.
-   * Provide this function if the transport supports `onDown` and sends log entries on a separate
-   * connection.
+   *
+   * This option enables additional tests. They require a transport that supports `onDown` and sends
+   * log entries on a separate connection.
    */
   readonly startProxy?: (
     address: string,
@@ -59,7 +61,10 @@ export interface NetworkTransportConformance {
   >
 }
 
-/** A proxied connection. The suite sets the bandwidth in each direction, from 0 to Infinity. */
+/**
+ * A connection through the test proxy. Tests throttle each direction by setting `bytesPerMs`: 0
+ * blocks all data, and Infinity removes the limit.
+ */
 export type ProxiedConnection = Readonly<Record<'toServer' | 'toClient', { bytesPerMs: number }>>
 
 export const ANY_PORT = { host: '127.0.0.1', port: 0 }
@@ -85,7 +90,7 @@ export class NetworkNode extends Member<NetworkTransport<SuiteTls>> {
     return this.events.some((event) => event.type === type)
   }
 
-  /** Waits until a peer is reported as unreachable, and returns the first reason. */
+  /** Tries to connect to `peer`, waits for the attempt to fail, and returns the error message. */
   async whyUnreachable(peer: Peer): Promise<string> {
     this.meet(peer)
     await eventually('the peer is unreachable', () => this.has('peer-unreachable'))
@@ -96,7 +101,7 @@ export class NetworkNode extends Member<NetworkTransport<SuiteTls>> {
   }
 }
 
-/** Creates the nodes of one test, and disposes them after it. */
+/** Creates nodes for a test and shuts them down when the test ends. */
 class NetworkNodes implements AsyncDisposable {
   readonly #open: OpenNetworkTransport
   readonly #nodes: NetworkNode[] = []

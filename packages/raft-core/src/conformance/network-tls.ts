@@ -12,7 +12,7 @@ import { collect, each, forever, opening } from './transport-streams.ts'
 
 type Suite = Pick<NetworkTransportConformance, 'certify' | 'vacantPath'>
 
-/** `ca` contains all trusted certificates. */
+/** TLS options for the test nodes. All nodes trust the same set of certificates. */
 interface Identities {
   readonly a: SuiteTls
   readonly b: SuiteTls
@@ -202,7 +202,7 @@ function mixedTests(
         await a.reaches(b)
         await a.transport[Symbol.asyncDispose]()
       }
-      // A Unix socket has no host name: its certificate must be for localhost.
+      // A Unix socket has no host name, so its certificate is verified against "localhost".
       checkEqual([...hosts], ['127.0.0.1', 'localhost'], 'the verified host names')
     },
   )

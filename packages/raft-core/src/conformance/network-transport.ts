@@ -137,7 +137,7 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
     )
     const c = await nodes.start('c')
     a.meet(nowhere, c)
-    // Connecting to c gives node a time to retry the unreachable peer.
+    // Wait for a connection to node c. In the meantime, node a keeps retrying the unreachable peer.
     await a.reaches(c)
     const told = a.events.filter(({ type }) => type === 'peer-unreachable')
     checkEqual(told, [{ type: 'peer-unreachable', peer: 'b', address: nowhere.address, why }], 'it')

@@ -18,7 +18,10 @@ export interface Components {
    * Opens a node's state machine. On a restart, `previous` is the instance from before the restart.
    */
   readonly openMachine?: (id: NodeId, previous: Machine | undefined) => Machine | Promise<Machine>
-  /** Connected transports, which stay open while their nodes restart. */
+  /**
+   * The transports under test, already connected to each other. They stay open when a node
+   * restarts.
+   */
   readonly network?: Cluster
 }
 
@@ -28,7 +31,8 @@ const OPTIONS = {
   electionTicks: 1_000_000,
   requestTimeoutTicks: 1_000_000,
   maxCommandBytes: 2 ** 30,
-  // These options disable the entry cache, and make each snapshot compact the entire log.
+  // Disable the in-memory entry cache, and compact the entire log after each snapshot. This forces
+  // the nodes to read from storage and to send snapshots.
   maxWindowBytes: 0,
   keepEntries: 0,
   handOver: false,

@@ -15,8 +15,8 @@ export const REPLICATION_TEST =
   'three Raft nodes agree after restarts, snapshot transfers and leader changes'
 
 /**
- * Rotates the nodes through three roles: leader, follower that forwards proposals, and follower
- * that needs a snapshot.
+ * The role of each node in each round of the test. The lagging node is stopped during the round, so
+ * it must catch up from a snapshot.
  */
 const ROLES = [
   { leader: 'a', follower: 'c', lagging: 'b' },
@@ -76,7 +76,8 @@ export async function checkReplication(
     await proposeBatch(follower)
     await cluster.converge(leader)
     const snapshot = cluster.node(leader).snapshot()
-    // A state machine with `canSnapshot` may postpone the snapshot indefinitely.
+    // Do not wait for the snapshot if the state machine implements `canSnapshot`, because that
+    // method can postpone the snapshot indefinitely.
     if ('canSnapshot' in cluster.machines.get(leader)!) abandon(snapshot)
     else await cluster.wait('taking a snapshot', snapshot)
     await cluster.start(lagging)

@@ -31,7 +31,10 @@ const OPTIONAL_FIELDS: Record<OptionalField<Message>, true> = {
   recognizesCopies: true,
 }
 
-/** A joint membership. Its ids include a numeric string, separators and non-ASCII characters. */
+/**
+ * A sample membership in joint consensus. The node ids are chosen to expose encoding bugs: they
+ * include a numeric string, punctuation and non-ASCII characters.
+ */
 export const MEMBERSHIP: Complete<Membership> = {
   voters: ['a', 'b'],
   outgoing: ['007', 'a'],
@@ -52,14 +55,15 @@ export const MEMBERSHIP: Complete<Membership> = {
 export const SAMPLE_TERM: number = Number.MAX_SAFE_INTEGER
 
 /**
- * Creates sample messages of every type, from node a to node b. The variants have all fields set,
- * all fields zeroed, one optional field omitted, or all optional fields omitted.
+ * Creates sample messages of every type, from node a to node b. Each type has several variants, to
+ * cover large values, zero values and missing optional fields.
  */
 export function sampleMessages(): Message[] {
   const complete = completeMessages()
   const optional = Object.keys(OPTIONAL_FIELDS)
   const omissions = [[], ...optional.map((field) => [field]), optional]
-  // The cluster id is required in `other-cluster`.
+  // Create no variants of the `other-cluster` message, because its `clusterId` field is not
+  // optional.
   const { 'other-cluster': otherCluster, ...others } = complete
   const variants = Object.values(others)
     .flatMap((message) => [message, zeroed(message)])
@@ -68,7 +72,10 @@ export function sampleMessages(): Message[] {
   return [...distinct.values(), otherCluster, { ...complete['read-index-reply'], index: -1 }]
 }
 
-/** Numbers are large and distinct, so that truncated and swapped fields are detected. */
+/**
+ * Creates one message of each type with every field set. The numbers are large and distinct, so
+ * that tests detect truncated or swapped fields.
+ */
 function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, { type: Type }>> } {
   const large = (offset: number): number => Number.MAX_SAFE_INTEGER - offset
   const head = { from: 'a', to: 'b', term: SAMPLE_TERM }
@@ -155,7 +162,10 @@ const NEVER_ZERO = new Set([
   'recognizesCopies',
 ])
 
-/** Sets the fields to 0, false or empty, which some encodings confuse with a missing field. */
+/**
+ * Returns a copy of the message with its fields set to 0, false or empty. Some encodings confuse
+ * these values with missing fields.
+ */
 function zeroed({ type, from, to, term, ...fields }: Message): object {
   const zero = (value: unknown): unknown => {
     if (typeof value === 'number') return 0

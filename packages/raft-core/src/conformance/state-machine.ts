@@ -18,14 +18,14 @@ export interface StateMachineConformance<Result> {
   /** Creates an empty state machine. */
   readonly create: () => StateMachine<Result> | Promise<StateMachine<Result>>
   /**
-   * At least twelve command payloads, in a valid order. The suite detects state differences by
-   * comparing command results, so each result should depend on earlier commands. Include some
-   * commands that fail.
+   * At least twelve sample commands, which the suite applies in order. Choose commands whose
+   * results depend on earlier commands, because the suite compares results to detect incorrect
+   * state. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
   /**
-   * Returns a value, or a promise of a value, that describes the state. The suite compares these
-   * values in addition to command results.
+   * Returns the contents of a state machine, so that the suite can compare two state machines
+   * directly. May be async. If omitted, the suite compares only command results.
    */
   readonly observe?: (machine: StateMachine<Result>) => unknown
   /**

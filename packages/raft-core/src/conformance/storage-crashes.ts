@@ -148,8 +148,8 @@ function compactionTests(test: BenchTest): void {
     }
 
     /**
-     * Checks that the log starts at or before the compaction index, and that the remaining entries
-     * are intact.
+     * Checks that the log is intact. The compaction may have been lost in the crash, but no entries
+     * after the compaction index may be missing.
      */
     async function checkSuffix(storage: Storage, stored: Stored): Promise<void> {
       check(

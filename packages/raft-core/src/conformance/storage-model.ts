@@ -26,7 +26,10 @@ import {
 import { MEMBERSHIP } from './samples.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 
-/** An entry whose data contains its index, term and type, so that all entries differ. */
+/**
+ * Creates a test entry. Its data is derived from the index, term and type, so that tests can tell
+ * entries apart.
+ */
 export function entryOf(index: LogIndex, term: Term, type: EntryType = 'command'): Entry {
   const data =
     type === 'membership'
@@ -229,7 +232,8 @@ export function randomBatch(random: Random, model: StorageModel): AppendBatch {
       : null
   const compacted = reset ?? model.compacted
   const last = reset?.index ?? model.lastIndex
-  // Mostly appends; sometimes replaces existing entries in a later term.
+  // Usually append to the end of the log, but sometimes overwrite existing entries with entries
+  // from a later term.
   const from = random(4) === 0 ? compacted.index + 1 + random(last - compacted.index + 1) : last + 1
   let term = Math.max(1, reset?.term ?? model.lastTerm) + (from <= last ? 1 : 0)
   const entries: Entry[] = []

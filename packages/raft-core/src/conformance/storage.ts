@@ -16,7 +16,10 @@ import { NODE_IDS } from './transport-cluster.ts'
 export interface StorageConformance<Disk> {
   /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
-  /** Creates an empty disk. Called once per test, unless `multipleDisks` is set. */
+  /**
+   * Creates an empty disk. Each test creates one disk, except that the cluster test creates three
+   * if `multipleDisks` is set.
+   */
   readonly createDisk: () => Promise<Disk>
   /**
    * Opens a storage on the disk. Any storage previously opened on that disk has already been
@@ -37,8 +40,9 @@ export interface StorageConformance<Disk> {
    */
   readonly exclusive?: boolean
   /**
-   * Set to true if several disks can exist at once. The cluster test then uses this storage on all
-   * three nodes instead of only one. Default false.
+   * Set to true if `createDisk` can create several independent disks. The three-node cluster test
+   * then runs every node on the storage under test. Otherwise, two of the nodes use a fake storage.
+   * Default false.
    */
   readonly multipleDisks?: boolean
 }

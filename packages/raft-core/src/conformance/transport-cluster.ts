@@ -64,7 +64,10 @@ export class Member<Kind extends Transport = Transport> {
     this.transport.send({ type: 'timeout-now', from: this.id, to, term: number })
   }
 
-  /** Waits until this node can reach the peer. Ignores delayed probes from earlier calls. */
+  /**
+   * Sends probe messages to the peer until one arrives. Probes are numbered, so that a delayed
+   * probe from an earlier call does not count.
+   */
   async reaches(to: Member): Promise<void> {
     const number = ++to.#greetingsAwaited
     await eventually(`${this.id} can reach ${to.id}`, () => {
@@ -152,8 +155,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until no connectivity probe is in flight. Probes are TimeoutNow messages, which would
-   * make a Raft node start an election.
+   * Waits until all probe messages sent by `reaches` have arrived. Call this before starting Raft
+   * nodes. The probes are TimeoutNow messages, so a late probe would trigger an election.
    */
   async drain(): Promise<void> {
     for (const from of this.#members.values())
@@ -199,7 +202,10 @@ export function pause(delayMs: number = 5): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, delayMs))
 }
 
-/** Resolves with the reason of a rejection; fails if the promise resolves or times out. */
+/**
+ * Waits for the promise to reject, and returns the error. Throws if the promise resolves or times
+ * out.
+ */
 export async function rejection(what: string, promise: Promise<unknown>): Promise<unknown> {
   return settled(
     what,

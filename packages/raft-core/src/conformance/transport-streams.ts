@@ -5,7 +5,7 @@ import { bootstrapMembership } from '../types.ts'
 import { seededBytes } from './check.ts'
 import { type Member, pause } from './transport-cluster.ts'
 
-/** The resume state of a receiver that has no snapshot data yet. */
+/** Describes a receiver that has no part of the snapshot yet. */
 export const NOTHING: HeldSnapshot = { bytes: 0, checksum: 0 }
 
 export function opening(): InstallSnapshot {
@@ -63,7 +63,9 @@ export interface Tracked extends AsyncIterable<Uint8Array> {
   readonly released: boolean
 }
 
-/** Counts the bytes read, and records when the reader releases the source. */
+/**
+ * Creates a snapshot stream that records how many bytes were read and whether the reader closed it.
+ */
 export function tracked(chunks: Iterable<Uint8Array>): Tracked {
   const iterator = chunks[Symbol.iterator]()
   const source = {

@@ -26,7 +26,8 @@ export interface TransportConformance {
   /** The number of 64 KiB messages needed to overflow one peer's send queue. */
   readonly floodMessages: number
   /**
-   * Returns an unused address. Provide it if the transport supports comma-separated address lists.
+   * Returns an unused address. This option enables the tests for peers with several comma-separated
+   * addresses.
    */
   readonly vacantAddress?: () => Promise<string>
   /** Whether the transport supports `onDown`. Default false. */

@@ -11,12 +11,12 @@ export interface BegunSnapshot {
 }
 
 /**
- * Calls the state machine's `snapshot` method, and detects whether the result reads live state.
- * Code that wraps a state machine should use this function, because the node cannot inspect the
- * wrapped method.
+ * Calls the state machine's `snapshot` method, and reports whether commands must be paused while
+ * the chunks are read (`isLive`). If you wrap a state machine, use this function to snapshot the
+ * inner state machine, because the node can inspect only your wrapper.
  *
- * A generator function is assumed to read live state, because its body runs only after the call
- * returns. The same is assumed if the method returns bytes, a synchronous iterable or a promise.
+ * `isLive` is true if `snapshot` is a generator function, because a generator reads the state
+ * lazily. It is also true if `snapshot` returns bytes, a synchronous iterable or a promise.
  */
 export function beginSnapshot(machine: {
   readonly snapshot: StateMachine['snapshot']

@@ -3,18 +3,22 @@ import type { StateMachine } from './state-machine.ts'
 import type { StoredSnapshot } from './storage.ts'
 
 /**
- * A state machine that keeps its state on disk (§7), identified by its `persist` method. It stores
- * snapshots itself, and on restart the node replays the log from the latest one. Commands therefore
- * need not be durable when `apply` returns, and a snapshot can reference files that are already on
- * disk.
+ * A state machine that keeps its state on disk and stores its own snapshots (§7). The node treats
+ * any state machine with a `persist` method as durable.
  *
- * `apply` follows the rules of {@link StateMachine}: it is deterministic, and calls never overlap.
- * `persist`, `readSnapshot` and `writeSnapshot` can run concurrently with `apply`. `persist` and
- * `writeSnapshot` are mutually exclusive. `adopt` runs exclusively, although snapshot readers may
- * still be open. The caller must dispose the state machine after the node.
+ * After a restart, the node replays the log from the latest snapshot, so `apply` does not need to
+ * sync its changes to disk. A snapshot may reference existing files instead of copying them.
  *
- * Any rejection stops the node, except when `writeSnapshot` propagates a stream error. When the
- * node stops, `signal` is aborted and long-running calls should reject promptly.
+ * Concurrency rules:
+ *
+ * - As in {@link StateMachine}, `apply` must be deterministic, and its calls never overlap.
+ * - `persist`, `readSnapshot` and `writeSnapshot` can run concurrently with `apply`.
+ * - `persist` and `writeSnapshot` never run at the same time.
+ * - No other method runs during `adopt`, but snapshot streams may still be open.
+ *
+ * If a method rejects, the node stops. The only exception is `writeSnapshot` rethrowing an error
+ * from its input stream. When the node stops, `signal` is aborted and long-running calls should
+ * reject promptly. Dispose the node first, then the state machine.
  */
 export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine<Result>, 'apply'> {
   /**
@@ -45,11 +49,13 @@ export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine
   readSnapshot(base?: Uint8Array): Promise<StoredSnapshot | null>
 
   /**
-   * Implement this method to receive incremental snapshots. It returns up to 1 KiB that describes
-   * this node's latest snapshot, or the empty state if there is no snapshot.
+   * Describes this node's latest snapshot in at most 1 KiB, so that the leader can skip data that
+   * this node already has. If there is no snapshot, describe the empty state. Implement this method
+   * to receive incremental snapshots.
    *
-   * The description is passed to `readSnapshot` on the sending node, which may run a different
-   * version and may ignore it. This node stores no other snapshot until `writeSnapshot` completes.
+   * The leader passes the description to its own `readSnapshot`. The leader may run a different
+   * version, and may ignore the description. This node stores no other snapshot until
+   * `writeSnapshot` completes.
    */
   snapshotBase?(): Uint8Array
 

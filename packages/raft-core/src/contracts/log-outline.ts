@@ -24,7 +24,7 @@ export class LogOutline {
   #termRuns: TermRun[]
   #memberships: Entry[]
 
-  /** Creates an outline from stored log metadata, or an empty outline by default. */
+  /** Initializes the metadata from a stored log. Defaults to an empty log. */
   constructor(
     stored: StoredLog = { compacted: ORIGIN, lastIndex: 0, termRuns: [], memberships: [] },
   ) {
@@ -34,7 +34,7 @@ export class LogOutline {
     this.#memberships = [...stored.memberships]
   }
 
-  /** The position just before the first entry. */
+  /** The position of the last compacted entry. The log starts after this position. */
   get compacted(): Position {
     return this.#compacted
   }
@@ -59,8 +59,8 @@ export class LogOutline {
   }
 
   /**
-   * Throws a RangeError if the entries of a batch are not consecutive or leave a gap after the log,
-   * and a TypeError if the batch is malformed.
+   * Validates a batch before it is appended. Throws a RangeError if its entries are not consecutive
+   * or would leave a gap in the log. Throws a TypeError if the batch is malformed.
    */
   checkBatch(batch: AppendBatch): void {
     checkTypes(batch)
@@ -78,7 +78,10 @@ export class LogOutline {
         throw new RangeError(`entry ${first.index + i} is missing from a batch`)
   }
 
-  /** Validates the range for `entries(from, to)`. Throws if it is invalid or compacted. */
+  /**
+   * Validates the arguments of `Storage.entries`. Throws if the range is invalid or includes
+   * compacted entries.
+   */
   checkRange(from: LogIndex, to: LogIndex): void {
     checkInteger('from', from)
     checkInteger('to', to)

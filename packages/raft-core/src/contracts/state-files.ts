@@ -1,8 +1,8 @@
 import { checkString } from '../checks.ts'
 
 /**
- * An immutable file store for durable state machines, with the same interface on disk, in memory
- * and in simulation.
+ * Stores write-once files for a durable state machine. There are implementations for disk, memory
+ * and simulation.
  *
  * File names consist of 1 to 64 lower-case letters, digits and hyphens, and start with a letter.
  * Invalid names cause a RangeError. Contents are not checksummed, so include your own checksum.
@@ -24,12 +24,12 @@ export interface StateFiles extends AsyncDisposable {
   write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>
 
   /**
-   * Reads up to `length` bytes at `offset`, stopping at the end of the file. Returns synchronously
-   * while disk latency is low, and otherwise returns a promise. Throws or rejects if the file does
-   * not exist. The result must not be modified.
+   * Reads up to `length` bytes at `offset`, stopping at the end of the file. The read is
+   * synchronous if the disk is fast, and returns a promise if the disk is slow. Throws or rejects
+   * if the file does not exist. The result must not be modified.
    *
-   * `into` is a buffer that can hold `length` bytes. An implementation may fill and return it to
-   * avoid a copy.
+   * To avoid a copy, pass a buffer of at least `length` bytes as `into`. The implementation may
+   * read into that buffer and return it.
    */
   read(
     name: string,

@@ -25,10 +25,12 @@ export interface StateMachine<Result = unknown> {
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 
   /**
-   * Does asynchronous work that must precede a snapshot, such as an encoding step that may fail.
-   * Called before `canSnapshot`. Return undefined if there is nothing to prepare. If you return a
-   * promise, the node stops applying commands until the promise resolves, then calls this method
-   * again if a snapshot is still due.
+   * An optional hook for asynchronous work that must finish before a snapshot is taken. It is
+   * called before `canSnapshot`.
+   *
+   * Return undefined if the state machine is ready. Otherwise, return a promise. The node stops
+   * applying commands until the promise resolves, and then calls this hook again if it still needs
+   * a snapshot.
    */
   prepareSnapshot?(): Promise<void> | undefined
 
@@ -40,15 +42,14 @@ export interface StateMachine<Result = unknown> {
   canSnapshot?(): boolean
 
   /**
-   * Returns a point-in-time snapshot of the current state. To avoid blocking, serialize lazily as
-   * the chunks are read.
+   * Returns a point-in-time snapshot of the current state. To avoid blocking the event loop,
+   * serialize the state lazily as the chunks are read. There are two ways to implement this method:
    *
-   * If declared as `async *snapshot()`, the method may read live state. The node then applies no
-   * commands until the last chunk is read, which delays proposals and reads.
-   *
-   * A regular function must capture the state before returning, even if it returns a generator. A
-   * returned generator starts immediately, but the state may change after its first `await` or
-   * `yield`.
+   * - As an async generator (`async *snapshot()`). The node applies no commands until the last
+   *   chunk is read, so the state cannot change. Proposals and reads are delayed in the meantime.
+   * - As a regular function. The node keeps applying commands, so the function must capture the
+   *   state before it returns. If it returns a generator, the state may change after that
+   *   generator's first `await` or `yield`.
    */
   snapshot(): AsyncIterable<Uint8Array>
 

@@ -6,11 +6,10 @@ import { recognizeCopies } from '../copies.ts'
  * | code | action |
  * |---|---|
  * | `LOCKED` | stop the other process that uses the directory, or use another directory |
- * | `NOT_A_STORAGE` | use another directory: this one contains other files |
+ * | `NOT_A_STORAGE` | use another directory, because this one contains unrelated files |
  * | `NEWER_FORMAT` | run the newer version that wrote the directory |
- * | `CORRUPT` | replace this member of the cluster: votes and acknowledged entries may be lost |
- * | `IO_FAILED` | fix the problem in `cause` (full disk, missing permissions, failing device), then
- * restart |
+ * | `CORRUPT` | replace this member, because it may have lost votes and log entries |
+ * | `IO_FAILED` | fix the `cause` (full disk, permissions, failing device), then restart |
  */
 export type StorageErrorCode = 'LOCKED' | 'NOT_A_STORAGE' | 'NEWER_FORMAT' | 'CORRUPT' | 'IO_FAILED'
 

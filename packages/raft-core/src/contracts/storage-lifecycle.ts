@@ -1,8 +1,8 @@
 import { RaftError } from '../errors.ts'
 
 /**
- * Enforces the lifecycle of a storage: it is loaded, then used, then closed. `Opened` holds the
- * resources that loading acquires, such as files and a lock.
+ * Helper for storage implementations that rejects calls made before `load` or after `close`.
+ * `Opened` is the type of the resources acquired by `load`, such as file handles and a lock.
  */
 export class StorageLifecycle<Opened> {
   readonly #release: (opened: Opened) => Promise<void>
@@ -44,7 +44,7 @@ export class StorageLifecycle<Opened> {
   }
 
   async #dispose(): Promise<void> {
-    // Wait for any pending load to finish, so that its lock is released too.
+    // A pending `load` may still acquire resources. Wait for it, so that they are released too.
     await this.#loading
     if (this.#opened !== null) await this.#release(this.#opened)
   }

@@ -31,10 +31,11 @@ export interface Storage extends AsyncDisposable {
   load(): Promise<Stored>
 
   /**
-   * Writes a batch atomically. Resolves once it is durable, or returns undefined if the write
-   * completed synchronously, so that the node can continue immediately. An acknowledged batch must
-   * survive a crash. Rejects with a RangeError, without writing, if the entries leave a gap or
-   * start at or before `compacted`. Never throws synchronously.
+   * Writes a batch atomically. Returns a promise that resolves once the batch is durable, or
+   * undefined if the batch is already durable when the call returns.
+   *
+   * If the entries would leave a gap in the log or overwrite compacted entries, rejects with a
+   * RangeError and writes nothing. Never throws synchronously.
    */
   append(batch: AppendBatch): Promise<void> | undefined
 
@@ -59,13 +60,14 @@ export interface Storage extends AsyncDisposable {
   compact(position: Position): Promise<void>
 
   /**
-   * Replaces the snapshot atomically, and resolves once it is durable. The log is unchanged. If
-   * `chunks` throws, rejects with that error and keeps the old snapshot; this is not fatal.
+   * Replaces the snapshot atomically, and resolves once the new snapshot is durable. The log is
+   * unchanged. If `chunks` throws, rejects with that error and keeps the old snapshot. Such an
+   * error does not stop the node.
    *
-   * The storage keeps the partial data of one interrupted write. To resume, set `after` to the
-   * number of bytes kept. Any other offset rejects with a RangeError and has no effect. The partial
-   * data is discarded by any other `writeSnapshot`, by `dropUnfinished`, or when the storage is
-   * reopened.
+   * The storage keeps the data written before the error, so that the write can be resumed. To
+   * resume, call this method again with `after` set to the number of bytes already written. A wrong
+   * offset rejects with a RangeError and has no effect. The partial data is discarded when a new
+   * snapshot write starts, when `dropUnfinished` is called, or when the storage is reopened.
    */
   writeSnapshot(
     meta: SnapshotMeta,
@@ -74,7 +76,8 @@ export interface Storage extends AsyncDisposable {
   ): Promise<void>
 
   /**
-   * Discards the bytes kept from a failed `writeSnapshot`. Must not run during a `writeSnapshot`.
+   * Discards the partial data of an interrupted snapshot write. Must not be called while
+   * `writeSnapshot` is running.
    */
   dropUnfinished(): Promise<void>
 
@@ -95,11 +98,11 @@ export interface AsyncStorage extends Storage {
 export interface Stored {
   readonly hardState: HardState
   /**
-   * The latest snapshot, or null. The snapshot's last entry may be missing from the log if the node
-   * crashed after storing the snapshot but before resetting the log.
+   * The metadata of the latest snapshot, or null if there is none. The snapshot can be ahead of the
+   * log if the node crashed while installing it.
    */
   readonly snapshot: SnapshotMeta | null
-  /** The position just before the first entry; `ORIGIN` if the log was never compacted. */
+  /** The position of the last compacted entry, or `ORIGIN` if the log was never compacted. */
   readonly compacted: Position
   /** The last entry's index, or `compacted.index` if the log is empty. */
   readonly lastIndex: LogIndex
@@ -118,11 +121,14 @@ export interface Stored {
   readonly owner?: Owner | null
 }
 
-/** One atomic write. The fields are applied in this order. */
+/**
+ * A set of changes to write atomically. The fields are applied in the order in which they are
+ * declared.
+ */
 export interface AppendBatch {
   /**
-   * If set, discards the entire log and restarts it after this position. Used when installing a
-   * snapshot.
+   * If set, the storage discards the entire log, and the next entry follows this position. Used
+   * when installing a snapshot.
    */
   readonly reset: Position | null
   /**
@@ -138,7 +144,7 @@ export interface AppendBatch {
 /** A stored snapshot. `chunks` can be read only once. */
 export interface StoredSnapshot {
   readonly meta: SnapshotMeta
-  /** The total size of the chunks. */
+  /** The snapshot size in bytes. */
   readonly bytes: number
   readonly chunks: AsyncIterable<Uint8Array>
 }

@@ -2,11 +2,11 @@ import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
 
 /**
- * Carries messages between nodes. Message loss is not an error, because Raft retries.
+ * Sends messages between nodes. Each node has its own transport.
  *
- * Each node has its own transport, which delivers messages from members of the same cluster
- * unmodified and in per-sender order. It may drop any message, and must do so rather than queue
- * without bound. A receiver can relax ordering with {@link TransportHandlers.acceptsReordering}.
+ * Messages from other members of the cluster must be delivered unmodified, and in the order in
+ * which each member sent them. {@link TransportHandlers.acceptsReordering} relaxes this ordering.
+ * The transport may drop any message, because Raft retries. Its queues must be bounded.
  *
  * Addressing, security, reconnection and batching are implementation-specific. The caller must
  * dispose the transport. After disposal, no messages are delivered and `send` is a no-op.
@@ -42,8 +42,8 @@ export interface Transport extends AsyncDisposable {
 }
 
 /**
- * The resume state of an interrupted snapshot transfer: the number of bytes already received, and
- * their CRC-32.
+ * Describes how much of a snapshot the receiver already has, as a byte count and a CRC-32. The
+ * sender uses this information to resume an interrupted transfer.
  */
 export interface HeldSnapshot {
   readonly bytes: number
@@ -62,9 +62,9 @@ export interface SnapshotRest {
 }
 
 /**
- * Opens or resumes a snapshot stream. The receiver calls `open` with its resume state. The
- * transport passes that state to the sender's `open`, and returns the result to the receiver. This
- * lets interrupted transfers resume, and avoids sending a snapshot that the receiver does not need.
+ * Opens a snapshot stream. The receiver calls this function and passes the amount of data that it
+ * already has. The transport forwards the call to the sender, which returns the remaining data. A
+ * receiver that does not need the snapshot never calls this function, so no data is sent.
  */
 export type OpenSnapshot = (held: HeldSnapshot) => Promise<SnapshotRest>
 
@@ -79,9 +79,9 @@ export interface TransportHandlers {
   readonly acceptsReordering?: boolean
   onMessage(message: Message): void
   /**
-   * Called when a peer offers a snapshot. Call `open` at most once to receive the stream, which
-   * either yields exactly the bytes sent or fails. Resolve to acknowledge that the snapshot is
-   * stored, or reject to report failure to the sender.
+   * Called when a peer wants to send a snapshot. To receive the data, call `open` once. The stream
+   * either delivers the data intact or throws. Resolve once the snapshot is stored, or reject to
+   * report a failure to the sender.
    */
   onSnapshot(message: InstallSnapshot, open: OpenSnapshot): Promise<void>
   /**
@@ -102,8 +102,8 @@ export interface TransportHandlers {
    */
   onDown?(peer: NodeId): void
   /**
-   * Called when a peer becomes reachable. This hint lets newly started nodes elect or discover a
-   * leader without waiting for a tick.
+   * Called when a connection to a peer is established. A newly started node uses this notification
+   * to find or elect a leader sooner.
    */
   onUp?(peer: NodeId): void
 }

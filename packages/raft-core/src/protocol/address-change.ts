@@ -5,9 +5,9 @@ import { changeMembership } from './membership-change.ts'
 import { membership, type RaftState } from './state.ts'
 
 /**
- * Handles members that restart at a new address. Addresses are part of the membership, so an
- * address change requires a log entry. The member keeps reporting its address to the leader until
- * the membership is updated. See addresses.ts for how peers reach the member until then.
+ * Updates the membership when a member restarts with a new address. Only the leader can change the
+ * membership, so the member sends its address to the leader on every tick until the change is made.
+ * Until then, peers reach the member as described in node/addresses.ts.
  */
 
 /**

@@ -15,8 +15,9 @@ import { continueTransfer, extendTransfer } from './transfer.ts'
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
 /**
- * A leader has every committed entry (§5.4.3). A conflict at a committed index therefore means that
- * data was lost or that the nodes belong to different clusters.
+ * The error message for a leader that tries to overwrite committed entries. Raft guarantees that a
+ * leader has every committed entry (§5.4.3), so this can happen only after data loss or
+ * misconfiguration.
  */
 const LOG_CONFLICT =
   'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data'
@@ -59,7 +60,7 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
   peer.matchIndex = index
   peer.nextIndex = Math.max(peer.nextIndex, index + 1)
   if (peer.state === 'probe') becomeReplicate(peer)
-  // The leader's log still contains the next entry, so no snapshot is needed any more.
+  // Resume normal replication if the follower no longer needs any compacted entries.
   else if (peer.state === 'snapshot' && index >= raft.log.compacted.index) becomeReplicate(peer)
   if (!grown) return
   peer.losses = null
@@ -69,15 +70,20 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
   continueTransfer(raft)
 }
 
-/** Handles a log mismatch at `message.index` by probing the last index that may match (§5.3). */
+/**
+ * Handles a rejected AppendEntries request. Moves `nextIndex` back to where the two logs may match,
+ * so that the leader retries from there (§5.3).
+ */
 function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index, hint } = message
-  // Ignore stale rejections. While probing, only the reply to the latest probe counts. Otherwise, a
-  // rejection is stale if the follower has since accepted that index.
+  // Ignore rejections of outdated requests. In the `probe` state, every request except the latest
+  // is outdated. In other states, a request is outdated if the follower has already acknowledged
+  // its index.
   const late = peer.state === 'probe' ? index !== peer.nextIndex - 1 : index <= peer.matchIndex
   if (late || peer.state === 'snapshot') return ignore(raft, message, 'the rejection is outdated')
   const start = Math.min(hint.index, index - 1)
-  // The leader cannot compare terms in the compacted range, so the follower needs a snapshot.
+  // If the leader has compacted the entry at `start`, it cannot search further back for a match.
+  // The follower will be sent a snapshot instead.
   const isCompacted = start < raft.log.compacted.index
   const agreed = isCompacted ? start : raft.log.agreementBefore(start, hint.term).index
   becomeProbe(peer, agreed + 1)
@@ -92,8 +98,8 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return refuse(raft, message)
-    // Committed entries are identical in all logs, so the consistency check can fail at a committed
-    // index only if this node has compacted that entry.
+    // The preceding entry is committed, so it must be identical in both logs. The only valid reason
+    // for not finding it is that this node has compacted it.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
   const fresh = dropKnown(raft, entries)
@@ -109,9 +115,8 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
 }
 
 /**
- * Skips entries that are already in the log, and returns the rest from the first missing or
- * conflicting entry (steps 3 and 4). A delayed or duplicate message therefore never truncates the
- * log.
+ * Removes the leading entries that this node already has, and returns the rest (Fig. 2, steps 3 and
+ * 4). Without this step, a delayed or duplicate message could truncate newer entries from the log.
  */
 function dropKnown(raft: RaftState, entries: readonly Entry[]): readonly Entry[] {
   const { log } = raft

@@ -5,15 +5,17 @@ import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Detects links that deliver heartbeats but not log entries, such as a network path that drops
- * large packets. The heartbeats prevent elections, although nothing can be replicated. A timeout
- * would also fire on a link that is merely slow, so detection relies on message loss that continues
- * across reconnects.
+ * Makes a leader step down if its heartbeats reach the followers but its log entries do not. This
+ * can happen on a network that drops large packets. The cluster would otherwise be stuck: nothing
+ * commits, and the heartbeats prevent a new election.
+ *
+ * A timeout cannot tell a blocked link from a slow link. Instead, a link counts as blocked if the
+ * transport keeps reporting message loss.
  */
 
 /**
- * Replication counts as blocked only if message loss continues for this many election timeouts. A
- * single brief outage can cause several loss reports.
+ * How long message loss must continue before replication counts as blocked, in election timeouts.
+ * Counting loss reports would not work, because one brief outage can cause several reports.
  */
 const BLOCKED_TIMEOUTS = 3
 /**
@@ -22,7 +24,10 @@ const BLOCKED_TIMEOUTS = 3
  */
 const CAMPAIGN_DELAY_TIMEOUTS = 3
 
-/** Records message loss to a peer. Snapshot transfers have their own stall detection. */
+/**
+ * Records that the transport lost messages to a follower that is waiting for entries. Followers
+ * that need a snapshot are skipped, because stalled snapshot transfers are detected separately.
+ */
 export function noteLoss({ log, options }: RaftState, peer: Progress): void {
   const awaitsEntries = peer.matchIndex < log.lastIndex && peer.nextIndex > log.compacted.index
   if (!awaitsEntries || !isResponsive(peer, options)) return

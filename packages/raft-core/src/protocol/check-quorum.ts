@@ -26,8 +26,9 @@ export function isRecentlyActive(raft: RaftState, peer: Progress): boolean {
 }
 
 /**
- * Whether the peer replied within the last `ticks` ticks. Ticks stop during a process pause, so
- * after a pause the peer must also have answered a new heartbeat.
+ * Returns whether the peer replied within the last `ticks` ticks. No ticks are counted while this
+ * process is paused, so an old reply can look recent. After a pause, the peer must therefore also
+ * have acknowledged a new heartbeat.
  */
 function hasRepliedWithin(raft: RaftState, peer: Progress, ticks: number): boolean {
   return peer.silentTicks <= ticks && peer.ackedRound >= raft.confirmingRound

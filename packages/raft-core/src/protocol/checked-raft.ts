@@ -13,10 +13,9 @@ import {
 } from './raft.ts'
 
 /**
- * A protocol variant that validates the state and the state transition after every input, and
- * throws {@link InvariantError} on a violation.
- *
- * Intended for tests and simulations, where it detects bugs at their source.
+ * A subclass of {@link Raft} that checks all invariants after every input, and throws
+ * {@link InvariantError} on a violation. Use it in tests and simulations to detect bugs as early as
+ * possible.
  */
 export class CheckedRaft extends Raft {
   #before: Summary

@@ -17,21 +17,27 @@ const CLUSTER_ID_INDEX: LogIndex = 2
 
 const NO_DATA = new Uint8Array(0)
 
-/** Returns the payload of a new leader's no-op. A cluster's first no-op contains the cluster id. */
+/**
+ * Returns the payload for the no-op entry that a new leader appends. The cluster's first leader
+ * stores a newly generated cluster id there. For later leaders, the payload is empty.
+ */
 export function noOpData(raft: RaftState): Uint8Array {
   if (raft.log.lastIndex + 1 !== CLUSTER_ID_INDEX) return NO_DATA
   return encodeClusterId(1 + Math.floor(raft.random() * (Number.MAX_SAFE_INTEGER - 1)))
 }
 
-/** Reads the cluster id from an appended entry. The id takes effect once the entry is committed. */
+/**
+ * Records the cluster id if the given entry contains it. The id is not used until the entry is
+ * committed.
+ */
 export function readClusterId(raft: RaftState, { index, type, data }: Entry): void {
   if (index === CLUSTER_ID_INDEX && type === 'no-op')
     setClusterId(raft, data.length === 0 ? null : decodeClusterId(data))
 }
 
 /**
- * Discards the cluster id if its entry was truncated, because another leader may have written a
- * different id.
+ * Clears the cluster id if the entry that contains it is being truncated. The new leader may have
+ * generated a different id.
  */
 export function dropClusterId(raft: RaftState, from: LogIndex): void {
   if (from <= CLUSTER_ID_INDEX) setClusterId(raft, null)
@@ -73,8 +79,8 @@ function clusterIdIn(message: Message): ClusterId | null {
 }
 
 /**
- * Drops a message from another cluster and notifies the sender. The mismatch is not fatal, because
- * this node may be a healthy member of its own cluster.
+ * Drops a message from another cluster and notifies the sender. This node keeps running, because
+ * the sender may be the node that is misconfigured.
  */
 export function rejectForeign(raft: RaftState, message: Message): void {
   const { id, term } = raft

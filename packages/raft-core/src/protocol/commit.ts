@@ -7,16 +7,15 @@ import { quorumValue } from './quorum.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Commits entries that are durable on a majority (Fig. 2, Rules for Servers, last rule).
- *
- * The index is recomputed from every matchIndex on each call. This takes a few nanoseconds, and
- * avoids keeping derived state in sync.
+ * Advances the commit index to the highest entry that a majority has stored (Fig. 2, Rules for
+ * Servers). The index is recomputed on every call, because the computation is too cheap to be worth
+ * caching.
  */
 export function advanceCommitIndex(raft: RaftState): void {
   assert(raft.role === 'leader', 'only a leader advances the commit index by counting replicas')
   const index = quorumValue(membership(raft), (id) => durableIndexOf(raft, id))
-  // Count replicas only for entries from the current term. Committing such an entry also commits
-  // all earlier entries (§5.4.2, Fig. 8).
+  // A leader may directly commit only entries from its own term. Entries from earlier terms are
+  // committed indirectly, along with a later entry (§5.4.2, Fig. 8).
   if (index >= raft.termStart) commitUpTo(raft, index)
 }
 
@@ -34,9 +33,12 @@ export function commitUpTo(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Sends a new commit index to followers, with a delay of one run loop iteration. The delay lets
- * client replies go out first, and lets the index piggyback on an AppendEntries message. Returns
- * whether any follower still needs the update.
+ * Sends the commit index to followers that do not have it yet. Returns true if sending was
+ * postponed.
+ *
+ * If the commit index has just advanced, sending is postponed until the next run loop iteration.
+ * Clients then get their responses first, and the next AppendEntries may make a separate message
+ * unnecessary.
  */
 export function sendCommitIndex(raft: RaftState): boolean {
   const isFresh = raft.commitIndex > raft.commitAtLastTurn
@@ -57,8 +59,8 @@ export function commitIndexFor(raft: RaftState, peer: Progress): LogIndex {
 }
 
 /**
- * Advances to the commit index sent by the leader. The leader has already capped that index at this
- * node's last acknowledged entry.
+ * Updates this follower's commit index from a leader message. No log consistency check is needed,
+ * because the leader never sends an index beyond this follower's last acknowledged entry.
  */
 export function adoptCommitIndex(raft: RaftState, { commitIndex }: Commit | Heartbeat): void {
   assert(

@@ -15,10 +15,14 @@ export interface Effects {
   /** Messages to send immediately, in order. */
   readonly messages: readonly Message[]
   /**
-   * A batch to persist; call `appendDone` once it is durable. Null while a write is in progress.
+   * The next batch to write to storage. Call `appendDone` once it is durable. Null if there is
+   * nothing to write or the previous write has not finished.
    */
   readonly append: AppendBatch | null
-  /** Entries to read from the storage for a follower. Pass the result to `entriesFetched`. */
+  /**
+   * Ranges of log entries to read from storage for lagging followers. Pass each result to
+   * `entriesFetched`.
+   */
   readonly fetches: readonly FetchWork[]
   /** Followers that need the latest snapshot. Report each outcome with `snapshotSent`. */
   readonly snapshots: readonly NodeId[]
@@ -54,8 +58,8 @@ export function sendWhenDurable(raft: RaftState, message: Message): void {
 }
 
 /**
- * Queues a message until the disk write completes. Earlier replies that the message makes redundant
- * are dropped, so the queue stays bounded on a slow disk.
+ * Queues a message to be sent after a disk write. If the message supersedes a queued message, the
+ * older message is removed. This keeps the queue bounded when the disk is slow.
  */
 function hold(held: Message[], message: Message): void {
   const at = held.findIndex((earlier) => supersedes(message, earlier))
@@ -95,8 +99,8 @@ export function takeEffects(raft: RaftState, rest: Pick<Effects, 'peers' | 'more
 }
 
 /**
- * Group commit: all changes since the last write become one batch, so under load many entries share
- * one fsync.
+ * Collects all changes since the last disk write into one batch, so that they share a single fsync
+ * (group commit).
  */
 function takeWrite(raft: RaftState): AppendBatch {
   const { effects, log } = raft
@@ -151,8 +155,8 @@ function isUnsaved(raft: RaftState): boolean {
 }
 
 /**
- * Whether the new message makes the earlier one redundant. Terms only increase, so the newer reply
- * is also valid for the earlier request.
+ * Returns whether `message` makes `earlier` redundant. For example, acknowledging index 10 also
+ * acknowledges index 8. Terms need not be compared, because a newer message never has a lower term.
  */
 function supersedes(message: Message, earlier: Message): boolean {
   if (message.type !== earlier.type || message.to !== earlier.to) return false

@@ -45,8 +45,9 @@ export function tickPeer(raft: RaftState, peer: Progress, isHeartbeatDue: boolea
 }
 
 /**
- * Whether the follower received and acknowledged entries during the last tick, and has no backlog.
- * With a backlog, heartbeats are still needed to deliver the commit index promptly.
+ * Returns whether replication to the follower is running smoothly: entries were sent and
+ * acknowledged during the last tick, and little data is in flight. If much data is in flight,
+ * heartbeats are still needed, because they deliver the commit index sooner.
  */
 function isFlowing({ options }: RaftState, peer: Progress): boolean {
   return (
@@ -55,13 +56,13 @@ function isFlowing({ options }: RaftState, peer: Progress): boolean {
 }
 
 /**
- * Returns whether heartbeats are required even during steady replication. AppendEntries can replace
- * a heartbeat only if all of the following hold:
+ * Returns whether heartbeats must be sent even to followers that are receiving entries. That is
+ * necessary in three cases:
  *
- * - No leadership confirmation is pending (for example, for a read), because AppendEntries replies
- *   wait for the follower's disk.
- * - `heartbeatTicks + 1 < electionTicks`, because the last append may be one tick old.
- * - Leases are disabled, because only heartbeats renew them.
+ * - The leader needs to confirm its leadership, for example for a read. Heartbeat replies are
+ *   faster, because they do not wait for the follower's disk.
+ * - Leases are enabled. Only heartbeats renew a lease.
+ * - The election timeout is so short that skipping a heartbeat could trigger an election.
  */
 function needsHeartbeat({ reads, confirmingRound, options }: RaftState): boolean {
   if (reads.pending.length > 0 || confirmingRound > 0) return true

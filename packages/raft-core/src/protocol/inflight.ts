@@ -51,7 +51,7 @@ export class Inflight {
     this.#totalBytes += bytes
   }
 
-  /** Frees the in-flight messages acknowledged up to `index`. */
+  /** Removes the messages whose entries are all at or before `index`. */
   acknowledge(index: LogIndex): void {
     while (this.#count > 0 && (this.#lastIndex[this.#start] as LogIndex) <= index) {
       this.#totalBytes -= this.#bytes[this.#start] as number

@@ -37,8 +37,8 @@ export function announceSnapshot(
 }
 
 /**
- * Handles the outcome of a snapshot transfer. After a failure, the follower is paused in the
- * `probe` state, and its next heartbeat reply triggers a retry.
+ * Updates a follower's progress when a snapshot transfer ends. If the transfer failed, replication
+ * is paused until the follower next replies to a heartbeat.
  */
 export function handleSnapshotSent(raft: RaftState, to: NodeId, received: boolean): void {
   const peer = progressOf(raft, to)
@@ -49,8 +49,8 @@ export function handleSnapshotSent(raft: RaftState, to: NodeId, received: boolea
 }
 
 /**
- * The highest index that can be compacted without dropping entries that a snapshot receiver will
- * need.
+ * Returns the highest index that is safe to compact. A follower that is receiving a snapshot will
+ * next need the entries after that snapshot, so those entries must be kept.
  */
 export function compactableIndex(raft: RaftState): LogIndex {
   let index = Number.POSITIVE_INFINITY
@@ -62,8 +62,8 @@ export function compactableIndex(raft: RaftState): LogIndex {
 // Follower side.
 
 /**
- * Returns whether this node needs the offered snapshot. If its entries are already committed here,
- * acknowledges the snapshot without receiving it.
+ * Returns whether this node needs the leader's snapshot. If this node has already committed all
+ * entries in the snapshot, it sends an acknowledgement and skips the transfer.
  */
 export function wantsSnapshot(raft: RaftState, message: InstallSnapshot): boolean {
   if (message.term < raft.term || isForeign(raft, message)) return false
@@ -92,7 +92,7 @@ export function installSnapshot(raft: RaftState, message: InstallSnapshot): bool
   return restore
 }
 
-/** Acknowledges that the log matches the leader's at least up to the snapshot. */
+/** Acknowledges a snapshot by sending the leader a successful AppendEntries reply. */
 function acknowledgeSnapshot(raft: RaftState, message: InstallSnapshot): void {
   answer(raft, message, { accepted: true, index: raft.commitIndex, hint: ORIGIN, round: 0 })
 }

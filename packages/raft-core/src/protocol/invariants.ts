@@ -4,12 +4,14 @@ import type { LogIndex, NodeId, Position, Term } from '../types.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * State and transition invariants from Figure 3 that a single node can check. Tests check all of
- * them after every input. In production, individual invariants are asserted where they could be
- * violated.
+ * Checks the Raft invariants that can be verified on a single node (Fig. 3). Tests run these checks
+ * after every input. Production code does not run them, and relies on inline assertions instead.
  */
 
-/** The state fields needed to validate the next transition. */
+/**
+ * A copy of selected state fields, taken before an input. `checkStep` compares the copy with the
+ * state after the input.
+ */
 export interface Summary {
   readonly term: Term
   readonly votedFor: NodeId | null
@@ -126,7 +128,10 @@ function checkLease({ lease, reads, now, options, transfer }: Readonly<RaftState
     assert(isDisabled, 'the lease ends before TimeoutNow is sent')
 }
 
-/** Throws an InvariantError unless `after` is a valid initial state for the stored data. */
+/**
+ * Checks that a node's state after startup is consistent with its stored data. Throws an
+ * InvariantError if not.
+ */
 export function checkStart(stored: Stored, after: Readonly<RaftState>): void {
   const { hardState, snapshot } = stored
   assert(after.term >= hardState.term, 'a term survives a restart')

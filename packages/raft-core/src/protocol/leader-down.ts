@@ -34,9 +34,9 @@ export function handlePeerDown(raft: RaftState, peer: NodeId): void {
 }
 
 /**
- * Handles a report that a peer is reachable. If this node has seen no leader since startup, it
- * assumes that the whole cluster restarted, and campaigns. A term change since startup means that
- * an election has already begun, so the node does not campaign in that case.
+ * Speeds up the first election after a cluster restart. When a voter becomes reachable, this node
+ * starts an election without waiting for its election timeout. Does nothing if this node has seen a
+ * leader or a new term since startup.
  */
 export function handlePeerUp(raft: RaftState, peer: NodeId): void {
   if ((raft.options.initialElectionTickAdvance ?? 0) === 0) return
@@ -52,8 +52,8 @@ function campaignByRank(raft: RaftState): void {
 }
 
 /**
- * Falls back from fast failover to normal elections after one election timeout, because the
- * preferred candidate may be unable to win.
+ * Ends fast failover after one election timeout. The highest-ranked candidate may be unable to win,
+ * so the node then returns to normal randomized elections.
  */
 export function tickLeaderDown(raft: RaftState): void {
   if (raft.leaderDown === null) return
@@ -62,8 +62,9 @@ export function tickLeaderDown(raft: RaftState): void {
 }
 
 /**
- * Breaks the tie when two nodes campaign during fast failover. The lower-ranked node becomes a
- * follower, and the higher-ranked node resends its pre-vote request.
+ * Handles a pre-vote request. After a leader crash, several nodes campaign at the same time. To
+ * avoid a split vote, this node abandons its own campaign unless it is a better candidate than the
+ * sender (see `outranks`).
  */
 export function handleRankedPreVote(raft: RaftState, message: PreVote): void {
   if (raft.leaderDown?.term !== message.term || message.term !== raft.term)
@@ -80,8 +81,9 @@ export function handleRankedPreVote(raft: RaftState, message: PreVote): void {
 }
 
 /**
- * Whether this node is a better candidate than the sender. Both nodes must reach the same
- * conclusion, so priorities are compared only if the message includes the sender's priority.
+ * Returns whether this node is a better candidate than the sender. Compares the logs first, then
+ * the priorities, then the node ids. Priorities are skipped if the message has none, so that both
+ * nodes reach the same result.
  */
 export function outranks(raft: RaftState, message: PreVote | RequestVote): boolean {
   const { log } = raft

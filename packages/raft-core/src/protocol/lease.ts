@@ -17,23 +17,24 @@ import { electionMs, membership, progressOf, type RaftState } from './state.ts'
 // Leader side.
 
 /**
- * Starts a new heartbeat round if leases are enabled, and returns whether it did. The round number
- * in a reply lets the leader look up when the heartbeat was sent.
+ * Starts a new heartbeat round and records its send time, from which the lease is measured. Does
+ * nothing and returns false if leases are disabled.
  */
 export function startLeaseRound(raft: RaftState): boolean {
   const { lease, reads, options } = raft
   if (options.reads !== 'lease') return false
   reads.round += 1
   lease.rounds.push({ round: reads.round, sentAt: raft.now })
-  // Keep only the last `electionTicks` heartbeat rounds. At most one round starts per tick, so
-  // older rounds can no longer extend the lease.
+  // Discard the oldest heartbeat round. It started at least an election timeout ago, so any lease
+  // based on it has expired.
   if (lease.rounds.length > options.electionTicks) lease.rounds.shift()
   return true
 }
 
 /**
- * Whether the leader may serve reads now without a heartbeat round. The caller has checked that an
- * entry from the current term is committed (§8).
+ * Returns whether the leader's lease is valid, so that reads can be served without contacting
+ * followers. The caller must first check that the leader has committed an entry in its current term
+ * (§8).
  */
 export function holdsLease(raft: RaftState): boolean {
   const { lease, now, options } = raft
@@ -42,8 +43,8 @@ export function holdsLease(raft: RaftState): boolean {
 }
 
 /**
- * Returns when the lease started: the send time of the latest heartbeat for which a majority
- * granted a lease.
+ * Returns the start time of the lease. This is the send time of the latest heartbeat that a
+ * majority acknowledged with a lease grant.
  */
 function leaseStart(raft: RaftState): number {
   const promised = quorumValue(membership(raft), (id) =>
@@ -53,8 +54,9 @@ function leaseStart(raft: RaftState): number {
 }
 
 /**
- * Counts a heartbeat reply towards the lease. Followers with a shorter election timeout are
- * ignored, because they could vote before the lease expires.
+ * Records that a follower granted a lease in its heartbeat reply. The grant is ignored if it is
+ * shorter than the leader's election timeout, because that follower could vote while the leader
+ * still relies on the lease.
  */
 export function extendLease(raft: RaftState, peer: Progress, message: HeartbeatReply): void {
   const { round } = message
@@ -63,9 +65,9 @@ export function extendLease(raft: RaftState, peer: Progress, message: HeartbeatR
 }
 
 /**
- * Disables the lease before TimeoutNow is sent, because nodes vote for the transferee regardless of
- * the lease (thesis 3.10). TimeoutNow can be delayed arbitrarily, so the lease stays disabled for
- * the rest of the term.
+ * Disables lease reads for the rest of the term. Must be called before sending TimeoutNow, because
+ * its recipient can be elected while the lease is still valid (thesis 3.10). The lease is never
+ * re-enabled, because the message could be delayed for any length of time.
  */
 export function disableLease(raft: RaftState): void {
   raft.lease.isDisabled = true

@@ -48,8 +48,9 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Discards the log and restarts it after the snapshot's position. Any write in progress belongs to
- * the old log, so its completion must not advance the durable index.
+ * Discards the entire log when a snapshot is installed. The next entry will follow `position`. A
+ * disk write that is still in progress contains discarded entries, so it is prevented from
+ * advancing the durable index.
  */
 export function resetLog(raft: RaftState, position: Position): void {
   raft.log.reset(position)

@@ -4,8 +4,8 @@ import type { Entry, LogIndex, Position, Term } from '../types.ts'
 import { TermRuns } from './term-runs.ts'
 
 /**
- * Estimated memory overhead per entry. Every size limit includes it, so that empty commands cannot
- * use unbounded memory.
+ * The estimated memory overhead of one entry. It is added to each entry's size, so that size limits
+ * also bound the number of empty entries.
  */
 const ENTRY_OVERHEAD_BYTES = 160
 
@@ -34,20 +34,23 @@ export class Log {
    */
   readonly #entries: Entry[] = []
   /**
-   * Cumulative entry sizes. Element `i` is the total size up to and including `#entries[i]`,
-   * counting evicted entries too.
+   * Prefix sums of the entry sizes, for computing the size of any range in constant time. Element
+   * `i` covers all entries up to and including `#entries[i]`, including evicted entries.
    */
   readonly #bytesUpTo: number[] = []
   #head = 0
   #windowStart: LogIndex
   #bytesEvicted = 0
 
-  /** The first entry not yet passed to the storage. */
+  /** The index of the first entry that has not been submitted to storage. */
   #unsavedFrom: LogIndex
-  /** The last entry that is durable on this node. */
+  /** The index of the last entry that is durable on this node. */
   #stableIndex: LogIndex
 
-  /** Caches the last slice, because up-to-date followers all request the same range. */
+  /**
+   * The last result of `slice`. It is cached because the leader usually sends the same entries to
+   * every follower.
+   */
   #slice: readonly Entry[] = NO_ENTRIES
 
   constructor(stored: Stored) {
@@ -96,7 +99,10 @@ export class Log {
     return this.#terms.termAt(index)
   }
 
-  /** The consistency check: whether this log contains the entry at `position` (§5.3). */
+  /**
+   * Returns whether the log contains an entry with the given index and term. This is the
+   * AppendEntries consistency check (§5.3).
+   */
   matches(position: Position): boolean {
     const { index } = position
     if (index < this.#compacted.index || index > this.#lastIndex) return false
@@ -131,7 +137,10 @@ export class Log {
     this.#lastIndex = entry.index
   }
 
-  /** Removes the entry at `index` and all that follow it (§5.3: the leader's log wins). */
+  /**
+   * Removes the entry at `index` and all later entries. Used when they conflict with the leader's
+   * log (§5.3).
+   */
   truncate(index: LogIndex): void {
     assert(index > this.#compacted.index, 'compacted entries are never truncated')
     const keep = Math.max(0, index - this.#windowStart)
@@ -145,7 +154,7 @@ export class Log {
     this.#slice = NO_ENTRIES
   }
 
-  /** Replaces the entire log with a snapshot at `position`. */
+  /** Discards all entries. The next entry will follow `position`. */
   reset(position: Position): void {
     this.#entries.length = 0
     this.#bytesUpTo.length = 0
@@ -192,8 +201,8 @@ export class Log {
   }
 
   /**
-   * Returns the in-memory entries in [from, to), limited to `maxBytes` but always at least one
-   * entry.
+   * Returns the cached entries in [from, to), up to a total size of `maxBytes`. The first entry is
+   * returned even if it exceeds the limit.
    */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     assert(from >= this.#windowStart && to <= this.#lastIndex + 1, 'slices are within the window')

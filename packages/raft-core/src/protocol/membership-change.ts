@@ -44,8 +44,9 @@ export function changeMembership(
 }
 
 /**
- * Completes a committed membership change, even if a previous leader started it. Leaves joint
- * consensus, and transfers leadership if this leader was removed.
+ * Performs the next step after a membership change commits. If the cluster is in joint consensus,
+ * appends the final membership. Otherwise, if this leader is no longer a voter, gives up
+ * leadership. The change may have been started by a previous leader.
  */
 export function continueChange(raft: RaftState): void {
   if (!hasCommittedInTerm(raft) || raft.memberships.currentIndex > raft.commitIndex) return
@@ -55,9 +56,8 @@ export function continueChange(raft: RaftState): void {
 }
 
 /**
- * A leader that is no longer a voter stays leader until the change commits, but does not count
- * towards the quorum (thesis 4.2.2). It then transfers leadership, or steps down if there is no
- * successor.
+ * Transfers leadership to another voter, or steps down if no voter is available. Called once this
+ * leader's own removal or demotion has been committed (thesis 4.2.2).
  */
 function leaveLeadership(raft: RaftState): void {
   if (startTransfer(raft, null) === null) becomeFollower(raft, raft.term, null)
@@ -73,9 +73,9 @@ function appendMembership(raft: RaftState, next: Membership): LogIndex {
 }
 
 /**
- * Whether a learner has caught up enough to be promoted (thesis 4.2.1). The learner must have
- * acknowledged at least one entry. Otherwise, with a short log, even a node that is not running
- * would qualify.
+ * Returns whether a learner is close enough to the leader to be promoted (thesis 4.2.1). The
+ * learner must also have acknowledged at least one entry. Without that check, a learner with no
+ * data would qualify whenever the log is shorter than `maxPromotionLag`.
  */
 export function hasCaughtUp(raft: RaftState, id: NodeId): boolean {
   const peer = progressOf(raft, id)

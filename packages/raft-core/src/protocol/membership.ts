@@ -33,7 +33,10 @@ export class MembershipHistory {
     return this.#newest.membership
   }
 
-  /** The log index of the current membership; 0 if it is not from the log. */
+  /**
+   * The index of the log entry that contains the current membership, or 0 if there is no such
+   * entry.
+   */
   get currentIndex(): LogIndex {
     return this.#newest.index
   }
@@ -73,7 +76,7 @@ export class MembershipHistory {
     this.#memberships.push({ index, membership })
   }
 
-  /** Discards the memberships of all truncated entries. */
+  /** Discards the memberships at or after log index `index`. */
   truncate(index: LogIndex): void {
     while (this.currentIndex >= index) {
       assert(this.#memberships.length > 1, 'a committed membership is never truncated')
@@ -81,7 +84,7 @@ export class MembershipHistory {
     }
   }
 
-  /** Discards memberships that were superseded at or before the applied `index`. */
+  /** Discards all memberships older than the one in effect at log index `index`. */
   forgetBefore(index: LogIndex): void {
     while (
       this.#memberships.length > 1 &&

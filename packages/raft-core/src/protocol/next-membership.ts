@@ -54,8 +54,8 @@ function refusalOf(change: MembershipChange, state: Current): string | null {
     case 'add-learner': {
       const { id } = change.peer
       if (voters.has(id) || learners.has(id)) return `${id} is already a member`
-      // Removed ids cannot be reused. The new node would not know how the old node voted, and could
-      // receive the old node's messages.
+      // The id of a removed node cannot be reused. A new node with the same id could vote a second
+      // time in a term, or receive messages meant for the old node.
       return removed.has(id) ? `${id} was removed, and node ids cannot be reused` : null
     }
     case 'promote-learner':
@@ -103,10 +103,7 @@ export function removedFrom(current: Membership, members: ReadonlySet<NodeId>): 
     : [...current.removed, ...leaving].slice(-MAX_REMOVED)
 }
 
-/**
- * Returns the final membership without the outgoing voters, for use once the joint membership is
- * committed (§6).
- */
+/** Returns the membership that ends joint consensus, by dropping the old voter set (§6). */
 export function leaveJoint(joint: Membership): Membership {
   const members = new Set([...joint.voters, ...joint.learners])
   const peers = joint.peers.filter((peer) => members.has(peer.id))

@@ -6,9 +6,9 @@ import { acknowledgeRound } from './read-index.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Maintains one {@link Progress} per peer in the current membership, sorted by id. Existing peers
- * keep their progress. Replication to removed peers continues briefly, so that they receive their
- * removal entry.
+ * Updates the leader's list of followers to match the current membership. Existing followers keep
+ * their {@link Progress}. Removed followers stay in the list for a short time, so that they receive
+ * the log entry that removes them.
  */
 export function trackPeers(raft: RaftState): void {
   const next = raft.log.lastIndex + 1
@@ -38,8 +38,9 @@ export function tickLeaving(raft: RaftState): void {
 }
 
 /**
- * Marks the sender as active. Any reply in the current term shows that the follower still
- * recognizes this leader.
+ * Records that a follower replied, and returns its {@link Progress}. Returns null if the reply
+ * should be ignored. Even a rejection counts, because it shows that the follower still recognizes
+ * this leader.
  */
 export function recordReply(
   raft: RaftState,

@@ -2,12 +2,12 @@ import type { Message } from '../messages.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
 
 /**
- * Effects accumulated between run loop iterations.
+ * The side effects that the protocol has queued since the last `effects()` call.
  *
- * A vote or acknowledgement must not be sent until the corresponding state is durable (thesis 3.8).
- * The protocol holds such messages here until the write completes, so that a driver cannot send
- * them early. This also applies to rejections and RequestVote, because a candidate whose term is
- * not durable could campaign twice in the same term.
+ * Votes and acknowledgements must not be sent before the state that they report is on disk (thesis
+ * 3.8). These messages are kept here until the write completes. Rejections and vote requests are
+ * delayed in the same way. Otherwise, a candidate could crash, lose its new term, and campaign
+ * twice in that term.
  */
 export interface PendingEffects {
   messages: Message[]
@@ -39,8 +39,8 @@ interface Writing {
   lastIndex: LogIndex
   readonly held: readonly Message[]
   /**
-   * Messages queued after this write started. They need no further write, so they are sent when
-   * this write completes.
+   * Messages that were queued during this write and depend only on the data in it. They are sent
+   * when the write completes.
    */
   readonly late: Message[]
 }

@@ -16,23 +16,23 @@ import { priorityAsSuccessor, rankSuccessors, startTransfer } from './transfer.t
  */
 
 /**
- * Probation period, in election timeouts: how long a follower must be stable before leadership is
- * transferred to it.
+ * How long a higher-priority follower must stay healthy before the leader transfers leadership to
+ * it, in election timeouts.
  */
 const PROBATION_TIMEOUTS = 5
 /**
- * How long a leader with priority 0 waits for a follower to prove stable before transferring
- * leadership, in election timeouts.
+ * Replaces `PROBATION_TIMEOUTS` if the leader has priority 0, so that such a leader gives up
+ * leadership sooner.
  */
 const SHORT_PROBATION_TIMEOUTS = 1
 /**
- * Maximum wait before transferring leadership to a higher-priority node, in election timeouts. The
- * wait doubles with each recent transfer to that node.
+ * The maximum backoff between attempts to transfer leadership to the same node, in election
+ * timeouts. The backoff doubles after each attempt.
  */
 const MAX_PROBATION_TIMEOUTS = 320
 /**
- * How long leadership transfer attempts are remembered, in election timeouts. Longer than the
- * maximum backoff between attempts.
+ * How long to remember a leadership transfer attempt, in election timeouts. Must exceed
+ * `MAX_PROBATION_TIMEOUTS`, or the backoff would be reset before it elapsed.
  */
 const MEMORY_TIMEOUTS = 600
 /**
@@ -65,8 +65,8 @@ function isFollowing({ options }: RaftState, { state, silentTicks }: Progress): 
 }
 
 /**
- * A leadership transfer must wait for any membership change to complete. Otherwise, the change
- * would fail with `OUTCOME_UNKNOWN`.
+ * Returns whether the leader is ready to start a leadership transfer. No membership change may be
+ * in progress, because the transfer would make that change fail with `OUTCOME_UNKNOWN`.
  */
 function isSettled(raft: RaftState): boolean {
   if (refusesProposals(raft) !== null || !hasCommittedInTerm(raft)) return false
@@ -80,17 +80,18 @@ function probation(raft: RaftState, { id }: Progress): number {
   return Math.min(timeouts, MAX_PROBATION_TIMEOUTS) * raft.options.electionTicks
 }
 
-// Functions used in every role.
+// Functions used by both leaders and followers.
 
 /**
- * Records a leadership transfer attempt, so that retries back off if the target keeps failing as
- * leader. Every node keeps this history, because any node may become the next leader.
+ * Records an attempt to transfer leadership to node `id`. The number of recent attempts determines
+ * the backoff before the next attempt. Followers also keep count, because any of them may become
+ * the next leader.
  */
 export function noteTakeOver(raft: RaftState, id: NodeId): void {
   if (!isVoter(membership(raft), id)) return
   const earlier = raft.takeOvers.get(id)
-  // Count attempts within one election timeout only once. The old leader observes each transfer
-  // twice: at the start, and when the target requests a vote.
+  // Avoid counting the same transfer twice. The old leader calls this function when it starts the
+  // transfer, and again when the target requests its vote.
   if (earlier !== undefined && earlier.ticksAgo <= raft.options.electionTicks) return
   raft.takeOvers.set(id, { count: (earlier?.count ?? 0) + 1, ticksAgo: 0 })
 }
@@ -106,13 +107,14 @@ export function tickTakeOvers({ takeOvers, leader, options }: RaftState): void {
 // Follower side.
 
 /**
- * Nodes with priority 0 normally delay campaigning. This function skips the delay if another
- * candidate has an outdated log, because this node may then be the only electable node.
+ * Makes a node with priority 0 campaign on its next tick if it receives a vote request with an
+ * outdated log. Such a node normally lets other nodes campaign first. In this case, however, it may
+ * be the only node whose log is recent enough to win.
  */
 export function noteOutdatedCandidate(raft: RaftState, { lastLog }: PreVote | RequestVote): void {
   if (ownPriority(raft) > 0 || raft.role === 'candidate' || hasActiveLeader(raft)) return
-  // A request with index 0 comes from a learner checking whether it was removed, not from a
-  // candidate (see `probeForRemoval`).
+  // Ignore requests with an empty log. Learners send them only to find out whether they were
+  // removed (see `probeForRemoval`).
   if (lastLog.index === 0) return
   if (!raft.log.isUpToDate(lastLog)) raft.electionElapsed = raft.electionTimeout
 }

@@ -15,9 +15,9 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 export interface Progress {
   readonly id: NodeId
   state: ProgressState
-  /** The highest entry known to be in the follower's log. `matchIndex < nextIndex`. */
+  /** The highest log index known to be replicated to the follower. Always less than `nextIndex`. */
   matchIndex: LogIndex
-  /** The next entry to send. */
+  /** The index of the next entry to send to the follower. */
   nextIndex: LogIndex
   /** The highest commit index sent to the follower. */
   sentCommit: LogIndex
@@ -27,12 +27,12 @@ export interface Progress {
   probing: boolean
   readonly inflight: Inflight
   /**
-   * The id of the pending storage read for this follower, or 0. Results with any other id are
-   * stale.
+   * The id of the storage read that is loading entries for this follower, or 0 if there is none.
+   * Used to discard the results of outdated reads.
    */
   fetching: number
   /**
-   * In the `snapshot` state, the index of the snapshot being sent, or 0 before the transfer starts.
+   * The log index of the snapshot being sent to the follower, or 0 if no transfer is in progress.
    */
   snapshotIndex: LogIndex
   /** The latest heartbeat round that the follower has acknowledged. */
@@ -44,8 +44,8 @@ export interface Progress {
   /** Ticks since `matchIndex` last advanced. */
   stalledTicks: number
   /**
-   * The values of `stalledTicks` at the first and the latest report of message loss (see
-   * blocked-replication.ts).
+   * When the transport first and last reported message loss to this follower, or null if it has
+   * not. Both times are in ticks since `matchIndex` last advanced (see blocked-replication.ts).
    */
   losses: { readonly first: number; readonly last: number } | null
   /** Ticks since AppendEntries was last sent to the follower. */
@@ -55,15 +55,21 @@ export interface Progress {
    * heartbeat.ts).
    */
   wasFlowing: boolean
-  /** The priority reported in the follower's last reply. */
+  /** The follower's leader election priority, taken from its last reply. */
   priority: number
-  /** Consecutive ticks for which the follower has been stable (see priority.ts). */
+  /**
+   * How long the follower has been continuously responsive and in the `replicate` state, in ticks
+   * (see priority.ts).
+   */
   steadyTicks: number
-  /** Remaining ticks of replication to a removed peer, or 0 for a current member. */
+  /**
+   * For a removed peer, the number of ticks until the leader stops replicating to it. Always 0 for
+   * a current member.
+   */
   leavingTicks: number
 }
 
-/** The status of a peer, as its leader sees it. */
+/** A peer's replication status, as tracked by the leader. */
 export interface PeerStatus {
   readonly id: NodeId
   /**
@@ -84,9 +90,15 @@ export interface PeerStatus {
    * Ticks since the peer last replied. Starts at 0 when this node becomes leader or the peer joins.
    */
   readonly silentTicks: number
-  /** Whether the peer replied within the last one to two election timeouts. */
+  /**
+   * Whether the peer replied recently. A peer that stops replying becomes inactive after one to two
+   * election timeouts.
+   */
   readonly active: boolean
-  /** True if the peer belongs to another cluster. A new member must start with empty storage. */
+  /**
+   * True if the peer reported a different cluster id, which means that its storage comes from
+   * another cluster. New members must start with empty storage.
+   */
   readonly foreign?: boolean
 }
 

@@ -4,7 +4,10 @@ import { entryBytes } from './log.ts'
 import { isUnconfirmed } from './stalled-leader.ts'
 import type { RaftState } from './state.ts'
 
-/** The outcome of a proposal: the first `accepted` commands were appended. */
+/**
+ * The result of proposing a batch of commands. `accepted` is the number of commands appended to the
+ * log, counted from the start of the batch.
+ */
 export interface ProposeOutcome {
   readonly accepted: number
   /** The log position of the first command. */
@@ -29,7 +32,8 @@ export function propose(raft: RaftState, commands: readonly Uint8Array[]): Propo
   const settled = Math.min(raft.commitIndex, log.stableIndex)
   let bytes = log.bytesBetween(settled + 1, log.lastIndex + 1)
   for (const data of commands) {
-    // Allow a lone command to exceed the limit. Otherwise, a large command could never be proposed.
+    // If no entries are pending, accept the command regardless of its size. Otherwise, a command
+    // larger than the limit could never be proposed.
     const size = entryBytes(data)
     if (bytes > 0 && bytes + size > options.maxUncommittedBytes) break
     bytes += size

@@ -1,11 +1,9 @@
 import type { Membership, NodeId } from '../types.ts'
 
 /**
- * Returns the highest value reached by a quorum: a majority of voters or, during joint consensus,
- * majorities of both the old and new voters (§5.2; §6). Used for commits, read confirmation and
- * CheckQuorum.
- *
- * An empty voter set counts as infinity, so it does not affect the result.
+ * Returns the highest value that a majority of voters have reached (§5.2). For example, if three
+ * voters have match indexes 9, 7 and 4, the result is 7. During joint consensus, both the old and
+ * the new voters must have such a majority (§6). Returns Infinity if there are no voters.
  */
 export function quorumValue(membership: Membership, valueOf: (id: NodeId) => number): number {
   const incoming = majorityValue(membership.voters, valueOf)
@@ -33,7 +31,9 @@ export function isOnlyVoter({ voters, outgoing }: Membership, id: NodeId): boole
   return voters.length === 1 && voters[0] === id && outgoing.length === 0
 }
 
-/** A scratch array shared between calls. `valueOf` must therefore not call the quorum functions. */
+/**
+ * A sort buffer that is reused to avoid allocations. As a result, `majorityValue` is not reentrant.
+ */
 const scratch: number[] = []
 
 function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => number): number {

@@ -67,12 +67,14 @@ export function stateOf(raft: Raft): RaftState {
 }
 
 /**
- * The Raft protocol for one node, as a pure, synchronous state machine that turns inputs into
- * effects. It performs no I/O, and has no clock or randomness of its own.
+ * Implements the Raft protocol for one node as a synchronous state machine. It performs no I/O, and
+ * the caller supplies time and randomness.
  *
- * The driver calls input methods in any order, executes the result of `effects()`, and reports
- * completion through further inputs. A peer's message never causes an exception by itself. Inputs
- * throw {@link InvariantError} if this node's state is invalid, in which case the node must stop.
+ * The caller feeds in events with methods such as `step` and `tick`, in any order. It then calls
+ * `effects()`, performs the returned I/O, and reports completion with methods such as `appendDone`.
+ *
+ * Unexpected messages are ignored. A method throws {@link InvariantError} if this node's own state
+ * is invalid, in which case the node must stop.
  */
 export class Raft {
   readonly #raft: RaftState
@@ -95,7 +97,7 @@ export class Raft {
     if (isOnlyVoter(membership(this.#raft), init.id)) campaignNow(this.#raft)
   }
 
-  // Timer and network events.
+  // Methods that handle timer and network events.
 
   /** Updates the monotonic time, in milliseconds. Used for leases and to detect process pauses. */
   clock(now: number): void {
@@ -133,8 +135,8 @@ export class Raft {
   }
 
   /**
-   * Reports that a peer became reachable. If this node is the leader, it resends any pending
-   * replication probe. If this node has just started, it may begin an election.
+   * Reports that a peer became reachable. A leader immediately retries replication to the peer. A
+   * node that has just started may begin an election.
    */
   peerUp(id: NodeId): void {
     const peer = progressOf(this.#raft, id)
@@ -142,7 +144,7 @@ export class Raft {
     handlePeerUp(this.#raft, id)
   }
 
-  // Application requests.
+  // Methods that handle requests from the application.
 
   /** Appends as many commands to the leader's log as `maxUncommittedBytes` allows. */
   propose(commands: readonly Uint8Array[]): ProposeOutcome {
@@ -157,7 +159,10 @@ export class Raft {
     requestRead(this.#raft, id)
   }
 
-  /** Starts a leadership transfer. Returns the transferee, or null if no voter can take over. */
+  /**
+   * Starts a leadership transfer. Returns the id of the target node, or null if no voter is
+   * eligible.
+   */
   transferLeadership(to: NodeId | null): NodeId | null {
     return startTransfer(this.#raft, to)
   }
@@ -179,8 +184,8 @@ export class Raft {
   }
 
   /**
-   * Clears a follower's known leader, so that the follower can vote immediately. Returns true if a
-   * leader was cleared.
+   * Makes a follower forget its current leader, so that it can vote for another node immediately.
+   * Returns false if the call had no effect.
    */
   forgetLeader(): boolean {
     return forgetLeader(this.#raft)
@@ -240,8 +245,9 @@ export class Raft {
   }
 
   /**
-   * Returns whether the driver should store the offered snapshot and call `installSnapshot`. Call
-   * this after `step`.
+   * Returns whether this node needs the leader's snapshot. If so, the caller should store the
+   * snapshot and then call `installSnapshot`. Pass the message to `step` before calling this
+   * method.
    */
   wantsSnapshot(message: InstallSnapshot): boolean {
     return wantsSnapshot(this.#raft, message)
@@ -270,7 +276,8 @@ export class Raft {
   // Methods that return the protocol's output.
 
   /**
-   * Returns and clears all pending effects. On the leader, first generates replication messages.
+   * Returns the pending side effects and clears the queue. On a leader, this call also creates the
+   * AppendEntries messages for any new entries.
    */
   effects(): Effects {
     const raft = this.#raft
@@ -294,7 +301,10 @@ export class Raft {
     return from < log.windowStart ? null : log.slice(from, this.applicableIndex + 1, maxBytes)
   }
 
-  /** The last index that may be applied. */
+  /**
+   * The highest index that is ready to be applied, because it is both committed and durable on this
+   * node.
+   */
   get applicableIndex(): LogIndex {
     return Math.min(this.#raft.commitIndex, this.#raft.log.stableIndex)
   }
@@ -315,7 +325,10 @@ export class Raft {
     return this.#raft.leader
   }
 
-  /** True if `peerDown` or `peerUp` triggered a campaign within the last election timeout. */
+  /**
+   * True while this node is in an early election, started by `peerDown` or `peerUp` rather than by
+   * a timeout. Becomes false once a leader is known, or after one election timeout.
+   */
   get isLeaderDown(): boolean {
     return this.#raft.leaderDown !== null
   }
@@ -383,7 +396,7 @@ export class Raft {
     return this.#raft.peers.some((peer) => peer.fetching === id)
   }
 
-  /** Whether this peer's log is close enough to the leader's for a promotion. */
+  /** Returns whether a learner has replicated enough of the log to be promoted to voter. */
   hasCaughtUp(id: NodeId): boolean {
     return hasCaughtUp(this.#raft, id)
   }
@@ -400,7 +413,8 @@ export class Raft {
   }
 
   /**
-   * Responsive voters, ranked with the best successor first. Empty unless this node is the leader.
+   * The responsive voters to which leadership could be transferred, best candidate first. Empty
+   * unless this node is the leader.
    *
    * @internal
    */
@@ -410,7 +424,9 @@ export class Raft {
       .map((peer) => peer.id)
   }
 
-  /** Members with a different cluster id, which reject this cluster's messages. */
+  /**
+   * The members that reported a different cluster id. They reject all messages from this cluster.
+   */
   get foreignMembers(): readonly NodeId[] {
     return [...this.#raft.foreignMembers]
   }

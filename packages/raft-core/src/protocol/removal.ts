@@ -12,12 +12,15 @@ import { membership, progressOf, type RaftState } from './state.ts'
  * and the node shuts down.
  */
 
-/** How long to keep replying to a removed node after its last request, in election timeouts. */
+/**
+ * How long to stay connected to a removed node after its last request, in election timeouts. The
+ * connection is needed to notify the node of its removal.
+ */
 const REPLY_TIMEOUTS = 4
 
 /**
- * The maximum number of removed nodes to reply to concurrently. Each removed node requires a
- * connection.
+ * The maximum number of removed nodes that are notified at the same time. This limit bounds the
+ * number of extra connections.
  */
 const MAX_REMOVED_SENDERS = 16
 
@@ -26,13 +29,17 @@ const MAX_REMOVED_SENDERS = 16
  * replicating to that node.
  */
 export function isRemoved(raft: RaftState, id: NodeId): boolean {
-  // Fast path: nearly all messages come from the leader or from peers that this node replicates to.
-  // A leader that removed itself still counts as a member until it transfers leadership.
+  // Accept messages from the current leader and from followers that still receive entries. This
+  // covers nearly all messages. It also lets a leader that removed itself finish transferring
+  // leadership.
   if (raft.leader === id || progressOf(raft, id) !== null) return false
   return names(raft.memberships.committed(raft.commitIndex).removed, id)
 }
 
-/** Drops a message from a removed node. Requests get a removal notice in reply. */
+/**
+ * Drops a message from a removed node. If the message is a request, replies that the sender was
+ * removed.
+ */
 export function rejectRemoved(raft: RaftState, message: Message): void {
   ignore(raft, message, 'its sender was removed')
   if (message.type.endsWith('-reply') || message.type === 'removed') return
@@ -51,9 +58,9 @@ export function rejectRemoved(raft: RaftState, message: Message): void {
 }
 
 /**
- * Checks whether this learner was removed, after it loses contact with the leader. Learners never
- * campaign, so this function sends a dummy pre-vote request with an empty log. Voters never grant
- * the request, but reply with a removal notice if the learner was removed.
+ * Lets a learner that has lost contact with the leader find out whether it was removed. Members
+ * notify a removed node only in reply to a request, so the learner sends a dummy pre-vote request.
+ * The request claims an empty log, so it is never granted.
  */
 export function probeForRemoval(raft: RaftState): void {
   if (raft.removedAt !== null) return
@@ -61,7 +68,8 @@ export function probeForRemoval(raft: RaftState): void {
 }
 
 /**
- * Accepts a removal notice only from a member whose committed membership is newer than this node's.
+ * Handles a notification that this node was removed from the cluster. The notification is ignored
+ * unless it comes from a member and contains a newer committed membership.
  */
 export function handleRemoved(raft: RaftState, message: Removed): void {
   const { index, membership: theirs, from } = message
@@ -75,8 +83,8 @@ export function handleRemoved(raft: RaftState, message: Removed): void {
 }
 
 /**
- * Checks whether the state machine has applied the membership that removed this node. A leader
- * continues until it has transferred leadership: see `continueChange`.
+ * Marks this node as removed once it has applied the log entry that removes it. A removed leader
+ * keeps running until it has transferred leadership (see `continueChange`).
  */
 export function detectRemoval(raft: RaftState): void {
   const { oldest, oldestIndex } = raft.memberships
@@ -126,7 +134,10 @@ function removedToConnect(raft: RaftState, current: Membership): readonly Peer[]
   )
 }
 
-/** True if no removed node needs a connection. Runs in every iteration, so it must be cheap. */
+/**
+ * Returns true if there is no need to connect to any removed node. This is a fast path, because the
+ * peer list is checked in every run loop iteration.
+ */
 function isSettled(raft: RaftState, current: Membership): boolean {
   if (current.removed.length === 0) return true
   if (raft.removedSenders.size > 0 || raft.memberships.currentIndex > raft.commitIndex) return false

@@ -5,20 +5,24 @@ import type { Progress } from './progress.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * Log replication with flow control (§5.3; thesis 10.2.1): the leader probes with one message at a
- * time until it knows where the logs match, then pipelines entries within the in-flight window.
- * Entries come from memory; a slow follower gets them from the storage, or a snapshot.
+ * Implements log replication with flow control (§5.3; thesis 10.2.1). The leader sends one message
+ * at a time until it finds where a follower's log matches its own. It then pipelines messages, up
+ * to the in-flight limit.
+ *
+ * Recent entries are sent from memory, and older entries are read from storage. A follower that
+ * needs compacted entries is sent a snapshot.
  */
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 /**
- * The number of in-flight messages at which the minimum batch size reaches `minBatchBytes`. With
- * fewer messages in flight, the minimum is smaller.
+ * The leader collects larger batches as more messages are in flight. With this many messages in
+ * flight, it waits for a full batch of `minBatchBytes`.
  */
 const FULL_FLOOR_MESSAGES = 8
 /**
- * Entries up to this size are resent without first checking that they were lost. They fit in one
- * packet, so checking would cost as much as resending.
+ * Unacknowledged entries up to this size are simply resent. For larger entries, the sender first
+ * checks whether they were really lost. Small entries fit in one packet, so that check would save
+ * nothing.
  */
 export const MAX_BLIND_RESEND_BYTES = 1_024
 
@@ -27,7 +31,10 @@ export function replicate(raft: RaftState, peer: Progress): void {
   while (sendNext(raft, peer));
 }
 
-/** Sends at most one message. Returns whether another may follow immediately. */
+/**
+ * Sends the next AppendEntries message to a follower, if possible. Returns true if the caller
+ * should try to send another message.
+ */
 function sendNext(raft: RaftState, peer: Progress): boolean {
   const { log, options } = raft
   if (peer.state === 'snapshot' || peer.probing || peer.fetching !== 0) return false
@@ -53,16 +60,19 @@ function sendNext(raft: RaftState, peer: Progress): boolean {
 }
 
 /**
- * Returns the minimum batch size for the next message. The minimum grows with the number of
- * in-flight messages, because larger batches are more efficient. If nothing was sent since the last
- * tick, the minimum is zero, which bounds the batching delay on slow links.
+ * Returns how many bytes of entries must accumulate before the next message is sent. The threshold
+ * grows with the number of in-flight messages, because larger batches are more efficient under
+ * load. It drops to zero at each tick, so entries are never delayed for more than one tick.
  */
 function batchFloor({ options }: RaftState, { inflight, idleTicks }: Progress): number {
   if (inflight.count < 2 || idleTicks > 0) return 0
   return options.minBatchBytes * Math.min(1, inflight.count / FULL_FLOOR_MESSAGES)
 }
 
-/** Selects the entries to send with a probe. Avoids disk reads until the match index is known. */
+/**
+ * Returns the entries to send while searching for the follower's match index. Only cached entries
+ * are sent. The follower may reject the message, so a disk read could be wasted.
+ */
 function probeEntries(raft: RaftState, peer: Progress): readonly Entry[] {
   return peer.nextIndex < raft.log.windowStart ? NO_ENTRIES : nextEntries(raft, peer)
 }
@@ -114,16 +124,20 @@ export function handleFetched(raft: RaftState, id: number, entries: readonly Ent
   if (peer === undefined) return
   peer.fetching = 0
   if (entries === null || entries[0]?.index !== peer.nextIndex) return
-  // `reconfigure` may have shrunk the in-flight window since the fetch started.
+  // Check the in-flight limit again, because `reconfigure` may have lowered it during the storage
+  // read.
   if (peer.inflight.full) return
   if (peer.state === 'replicate' && peer.nextIndex > raft.log.compacted.index)
     sendEntries(raft, peer, entries)
 }
 
 /**
- * Recovers from undetected message loss. Runs once per heartbeat. If a follower responds but its
- * match index does not advance, the leader checks the follower's log with an empty AppendEntries.
- * Large entries are not resent, because they may still be in flight on a slow link.
+ * Restarts replication if an AppendEntries message or its reply was silently lost. Called once per
+ * heartbeat interval.
+ *
+ * If a follower replies to heartbeats but acknowledges no entries, the leader sends an empty
+ * AppendEntries. The reply shows whether entries are missing. Large entries are not resent straight
+ * away, because they may still be in transit on a slow link.
  */
 export function recoverLostMessage(raft: RaftState, peer: Progress): void {
   const { log, options } = raft

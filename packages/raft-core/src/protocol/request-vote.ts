@@ -15,8 +15,9 @@ import {
 import { membership, ownAddress, ownPriority, type RaftState } from './state.ts'
 
 /**
- * Whether this node is a voter in the current or the committed membership. A node whose removal is
- * not yet committed may be the only one that can be elected (thesis 4.2.2).
+ * Returns whether this node may start an election. A voter that is being removed may still campaign
+ * until its removal is committed, because it may be the only node with an up-to-date log (thesis
+ * 4.2.2).
  */
 export function mayCampaign(raft: RaftState): boolean {
   const { memberships, commitIndex, id } = raft
@@ -55,8 +56,9 @@ export function requestPreVote(
 }
 
 /**
- * Sends RequestVote once the candidate's term, vote and log are durable. Otherwise, after a crash,
- * the node could win the same term again with a different log.
+ * Becomes a candidate and requests votes. The requests are sent only after the term, vote and log
+ * are on disk. Otherwise, the node could crash and then campaign again in the same term with a
+ * different log.
  */
 export function requestVotes(raft: RaftState, { transfer }: { readonly transfer: boolean }): void {
   becomeCandidate(raft)
@@ -74,7 +76,7 @@ export function requestVotes(raft: RaftState, { transfer }: { readonly transfer:
     })
 }
 
-/** Counts this node's own vote, which is now durable. */
+/** Counts the candidate's vote for itself. Called once that vote has been written to disk. */
 export function countOwnVote(raft: RaftState): void {
   assert(raft.role === 'candidate' && raft.votedFor === raft.id, 'a candidate votes for itself')
   raft.votes.set(raft.id, true)
@@ -122,11 +124,10 @@ function refusesVote(raft: RaftState, message: RequestVote): string | null {
 }
 
 /**
- * Replies to a pre-vote request. No vote is recorded. The election timer is not reset, because
- * unelectable candidates could otherwise keep delaying elections.
+ * Replies to a pre-vote request without recording a vote or resetting the election timer. If the
+ * timer were reset, a candidate that cannot win could keep other nodes from campaigning.
  *
- * Learners also reply, because a learner may have been promoted by an entry that it has not
- * received yet.
+ * Learners also reply, because a learner may have been promoted to voter without knowing it yet.
  */
 export function handlePreVote(raft: RaftState, message: PreVote): void {
   answerPreVote(raft, message, refusesPreVote(raft, message))
@@ -161,10 +162,11 @@ export function hasActiveLeader(raft: RaftState): boolean {
 }
 
 /**
- * Clears a follower's known leader, so that the follower can vote immediately. Use when the leader
- * is known to be down. The term is unchanged, and the node resumes following if the leader sends
- * another message. Returns true if a leader was cleared. Has no effect on the leader, or if leases
- * are enabled.
+ * Makes a follower forget its current leader, so that it can vote for another node immediately. Use
+ * this function when the leader is known to be down. The term does not change, so the node follows
+ * the same leader again if another message arrives from it.
+ *
+ * Does nothing and returns false if this node is not following a leader, or if leases are enabled.
  */
 export function forgetLeader(raft: RaftState): boolean {
   if (raft.role !== 'follower' || raft.leader === null || raft.options.reads === 'lease')
@@ -194,13 +196,16 @@ function recordVote(raft: RaftState, message: RequestVoteReply | PreVoteReply): 
   if (!raft.votes.has(message.from)) raft.votes.set(message.from, message.granted)
 }
 
-/** A majority of votes wins the election; a majority of rejections ends it (§5.2). */
+/**
+ * Counts the votes. The candidate becomes leader if a majority granted their votes, and becomes a
+ * follower if it can no longer win (§5.2).
+ */
 function countVotes(raft: RaftState): void {
   const result = tallyVotes(raft)
   if (result === 'won') becomeLeader(raft)
   if (result !== 'lost') return
-  // Keep the election timeout, because it may have been chosen to resolve a split vote (see
-  // split-vote.ts).
+  // `becomeFollower` picks a new random election timeout. Restore the previous timeout, which may
+  // have been set deliberately to resolve a split vote (see split-vote.ts).
   const timeout = Math.max(raft.electionTimeout, raft.options.electionTicks)
   becomeFollower(raft, raft.term, null)
   raft.electionTimeout = timeout

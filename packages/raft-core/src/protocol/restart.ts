@@ -33,9 +33,9 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
 }
 
 /**
- * Raises the current term to the term of the last log position. The snapshot and hard state are
- * written separately, so a crash can leave the snapshot with a higher term. The vote is cleared,
- * because this node never voted in the higher term.
+ * Ensures that the current term is not lower than the last term in the log or snapshot. It can be
+ * lower if the node crashed after storing a snapshot but before storing the new term. The vote is
+ * cleared, because it belongs to the old term.
  */
 function adoptTermOfLog(raft: RaftState): void {
   const { term } = raft.log.last

@@ -21,8 +21,8 @@ export function becomeFollower(raft: RaftState, term: Term, leader: NodeId | nul
     raft.votedFor = null
     raft.effects.hardStateChanged = true
   } else if (raft.role === 'follower' && raft.leader === leader) return
-  // Reset the election timer only when stepping down. If every higher term reset the timer,
-  // unelectable candidates could prevent this node from ever campaigning.
+  // A node that is already a follower keeps its election timer running. Otherwise, a candidate that
+  // cannot win could keep raising the term and prevent this node from ever campaigning.
   if (raft.role !== 'follower') restartElectionTimer(raft)
   changeRole(raft, 'follower', leader)
 }
@@ -37,8 +37,8 @@ export function becomePreCandidate(raft: RaftState): void {
 }
 
 /**
- * Increments the term and votes for itself (§5.2). The vote is counted only when it is durable: see
- * `countOwnVote`.
+ * Makes this node a candidate, which increments its term and votes for itself (§5.2).
+ * `countOwnVote` counts that vote once it is on disk.
  */
 export function becomeCandidate(raft: RaftState): void {
   assert(raft.role !== 'leader', 'a leader does not campaign')
@@ -75,8 +75,9 @@ export function becomeLeader(raft: RaftState): void {
 }
 
 /**
- * Picks a random timeout in [T, 2T), to make split votes unlikely (§5.2). A node with priority 0
- * uses [2T, 3T), so that other nodes campaign first.
+ * Restarts the election timer with a random timeout, to make split votes unlikely (§5.2). The
+ * timeout is one to two times `electionTicks`. A node with priority 0 waits two to three times
+ * `electionTicks`, so that other nodes campaign first.
  */
 export function restartElectionTimer(raft: RaftState): void {
   raft.electionElapsed = 0

@@ -3,16 +3,18 @@ import { outranks } from './leader-down.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * Ticks to wait before retrying after a split vote. Two ticks give the other candidate at least one
- * full tick to win.
+ * How many ticks a candidate waits before retrying after a split vote. The next tick may be
+ * imminent, so waiting for two guarantees the other candidate one full tick interval in which to
+ * win.
  */
 const SPLIT_VOTE_TICKS = 2
 
 /**
- * Breaks the tie with another candidate in the same term (§5.2). Randomized timeouts resolve split
- * votes poorly on high-latency networks, so the candidates choose their timeouts by rank. The
- * better candidate (see `outranks`) uses the minimum election timeout, and the other uses the
- * maximum. If the leader is known to be down, the better candidate retries even sooner.
+ * Prevents repeated split votes when another candidate campaigns in the same term (§5.2). Random
+ * timeouts often collide again on high-latency networks, so the two candidates pick different
+ * timeouts deterministically. The better candidate (see `outranks`) takes the shortest election
+ * timeout, and the other takes the longest. If the leader is known to be down, the better candidate
+ * waits only `SPLIT_VOTE_TICKS`.
  */
 export function noteRival(raft: RaftState, message: RequestVote): void {
   if (raft.role !== 'candidate' || message.term !== raft.term) return

@@ -5,15 +5,17 @@ import { ackedRoundOf, electionMs, isDiskStalled, membership, type RaftState } f
 import { startTransfer } from './transfer.ts'
 
 /**
- * Handles leaders that stall without crashing. Heartbeats do not touch the disk, so a leader with a
- * hung disk stays leader while no request completes. This has caused outages of several minutes in
- * etcd and other systems. Similarly, a paused process resumes as leader even though a new leader
- * may have been elected.
+ * Handles two ways in which a leader can stall without crashing:
+ *
+ * - Its disk hangs. No request completes, but the leader keeps sending heartbeats, which prevent an
+ *   election.
+ * - Its process is paused. When the process resumes, it still acts as leader, although another
+ *   leader may have been elected.
  */
 
 /**
- * Advances the monotonic time. A leader that was paused for an election timeout must confirm its
- * leadership.
+ * Updates the current time. A jump of an election timeout or more means that the process was
+ * paused, so a leader must then check that it has not been replaced.
  */
 export function advanceClock(raft: RaftState, now: number): void {
   const elapsed = now - raft.now
@@ -24,9 +26,9 @@ export function advanceClock(raft: RaftState, now: number): void {
 }
 
 /**
- * Reconfirms leadership after a process pause by starting a new heartbeat round. Replies buffered
- * during the pause are stale and do not count. The node stays leader, but rejects proposals until a
- * majority replies. Those proposals would be lost if another leader had been elected.
+ * Sends new heartbeats after a process pause, to check that this node is still the leader. Replies
+ * to earlier heartbeats do not count. Proposals are rejected until a majority replies, because they
+ * would be lost if another leader had been elected.
  */
 function confirmLeadership(raft: RaftState): void {
   raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'process' })
@@ -36,7 +38,10 @@ function confirmLeadership(raft: RaftState): void {
   broadcastHeartbeat(raft)
 }
 
-/** Whether this process was paused and no majority has confirmed its leadership since. */
+/**
+ * Returns true if this leader is still waiting for a majority to confirm its leadership after a
+ * process pause.
+ */
 export function isUnconfirmed(raft: RaftState): boolean {
   if (raft.confirmingRound === 0) return false
   const acked = quorumValue(membership(raft), (id) => ackedRoundOf(raft, id))
@@ -66,11 +71,11 @@ export function tickStalledDisk(raft: RaftState): void {
 }
 
 /**
- * Records a completed disk write. If a single slow write triggered a leadership transfer, cancels
- * the transfer unless TimeoutNow was already sent.
+ * Records that a disk write completed. If the leader started a leadership transfer because that
+ * write was slow, the transfer is cancelled, unless TimeoutNow was already sent.
  *
- * After several slow writes in a row, the transfer is not cancelled. Otherwise, a transfer that
- * takes longer than one write could never finish.
+ * The transfer continues if the previous write was also slow. Otherwise, a consistently slow disk
+ * could start and cancel transfers indefinitely.
  */
 export function noteWriteDone(raft: RaftState): void {
   raft.slowWrites = isDiskStalled(raft) ? raft.slowWrites + 1 : 0

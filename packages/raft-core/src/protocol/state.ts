@@ -43,8 +43,9 @@ export interface RaftState {
   electionTimeout: number
   heartbeatElapsed: number
 
-  // Monotonic time in milliseconds, used only for leases and to detect process pauses.
-  /** The last value passed to `clock`; never decreases. */
+  // Timestamps from the monotonic clock, in milliseconds. They are used only for leases and to
+  // detect process pauses.
+  /** The current time, as last passed to `Raft.clock`. It never decreases. */
   now: number
   /**
    * Time of the last message from any leader. With leases enabled, this node does not vote for an
@@ -54,34 +55,42 @@ export interface RaftState {
 
   // Volatile state on candidates.
   readonly votes: Map<NodeId, boolean>
-  /** Set while this node campaigns because the leader of `term` is down (see leader-down.ts). */
+  /**
+   * Non-null during fast failover, the early election that starts when the leader is reported down
+   * (see leader-down.ts).
+   */
   leaderDown: { readonly term: Term; ticksLeft: number } | null
-  /** The term at startup, or null once a leader is known (see leader-down.ts). */
+  /**
+   * The term in which this node started, used to detect whether an election has begun since then.
+   * Set to null once a leader is known (see leader-down.ts).
+   */
   startedInTerm: Term | null
 
   // Volatile state on leaders.
   peers: Progress[]
   /**
-   * `commitIndex` at the end of the previous iteration. Later commits have not been announced in a
-   * Commit message yet.
+   * The value of `commitIndex` in the previous run loop iteration. Used to detect that the commit
+   * index has just advanced.
    */
   commitAtLastTurn: LogIndex
   /**
-   * The index of this leader's no-op. Nothing commits until that entry reaches a majority (§5.4.2).
+   * The index of the first entry in this leader's term. The leader cannot advance the commit index
+   * until a majority has stored that entry (§5.4.2).
    */
   termStart: LogIndex
   readonly reads: Reads
   lease: Lease
   /**
-   * The heartbeat round that a majority must acknowledge to confirm leadership after a process
-   * pause, or 0 if none is needed.
+   * After a process pause, the leader rejects proposals until a majority acknowledges the heartbeat
+   * with this sequence number. 0 during normal operation.
    */
   confirmingRound: number
   /** The leadership transfer in progress (thesis 3.10). */
   transfer: Transfer | null
 
   /**
-   * Ticks for which committed entries have been pending without the state machine making progress.
+   * How long the state machine has been stalled, in ticks. Increases while committed entries are
+   * waiting to be applied, and resets when an entry is applied.
    */
   unappliedTicks: number
   /** Number of consecutive writes that took at least an election timeout. */
@@ -90,7 +99,10 @@ export interface RaftState {
   readonly takeOvers: Map<NodeId, { readonly count: number; ticksAgo: number }>
 
   // State for handling removed nodes (thesis 4.2.3). See removal.ts.
-  /** The log index of the committed membership that removed this node; null for a member. */
+  /**
+   * The index of the log entry that removed this node from the cluster, or null if the node has not
+   * been removed.
+   */
   removedAt: LogIndex | null
   /**
    * Removed nodes that recently sent a request. Each value is the number of ticks until this node
@@ -99,7 +111,9 @@ export interface RaftState {
   readonly removedSenders: Map<NodeId, number>
   /** Members that reported another cluster id: see cluster-id.ts. */
   readonly foreignMembers: Set<NodeId>
-  /** The peer list most recently passed to the driver. */
+  /**
+   * Identifies the peer list last returned by `effects()`. Used to detect when the list changes.
+   */
   connected: { readonly membership: Membership; readonly others: string }
 
   readonly effects: PendingEffects
@@ -108,11 +122,14 @@ export interface RaftState {
 /** Linearizable reads that are waiting for leadership confirmation (thesis 6.4). */
 export interface Reads {
   /**
-   * The sequence number of the latest heartbeat round, which is sent to followers. It only
-   * increases, so a delayed reply can never confirm a newer read.
+   * The sequence number of the latest heartbeat round. Followers echo this number, so the leader
+   * can tell whether a reply was sent after a read arrived. It never decreases.
    */
   round: number
-  /** Reads that arrived after the current round started, and must wait for the next round. */
+  /**
+   * Reads waiting for the next heartbeat round to start. A round that started before a read arrived
+   * cannot confirm that read.
+   */
   waiting: PendingRead[]
   /** Heartbeat rounds not yet acknowledged by a majority, oldest first. */
   readonly pending: ReadRound[]
@@ -150,7 +167,9 @@ export interface PendingRead {
 
 export interface ReadRound {
   readonly round: number
-  /** The commit index when the round began. */
+  /**
+   * The read index for these reads, which is the commit index at the time the heartbeats were sent.
+   */
   readonly index: LogIndex
   readonly reads: readonly PendingRead[]
 }
@@ -234,7 +253,10 @@ export function membership(raft: RaftState): Membership {
   return raft.memberships.current
 }
 
-/** Returns this node's advertised address, even for a leader whose own removal is pending. */
+/**
+ * Returns this node's advertised address. Earlier memberships are searched too, because a leader
+ * that is removing itself is no longer in the current membership.
+ */
 export function ownAddress(raft: RaftState): string {
   return raft.address ?? raft.memberships.addressOf(raft.id) ?? ''
 }
@@ -249,10 +271,10 @@ export function isDiskStalled({ effects, options }: RaftState): boolean {
 }
 
 /**
- * Returns the leader priority that this node reports in replies (see priority.ts).
+ * Returns the `priority` field for this node's replies to the leader (see priority.ts).
  *
- * A node with a stalled state machine or slow disk reports 0, so that it is not made leader. The
- * disk counts as slow until a write completes quickly.
+ * A node reports priority 0 if its state machine is lagging, or if its current or previous disk
+ * write was slow. This keeps the leader from choosing an unhealthy successor.
  */
 export function statedPriority(raft: RaftState): { readonly priority?: number } {
   const { maxPromotionLag, electionTicks } = raft.options

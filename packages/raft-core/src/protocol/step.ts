@@ -27,7 +27,10 @@ import { becomeFollower } from './roles.ts'
 import { noteRival } from './split-vote.ts'
 import { isDiskStalled, type RaftState } from './state.ts'
 
-/** All messages except those for proposal forwarding, which the node layer handles. */
+/**
+ * The messages that `Raft.step` accepts. Forwarded proposals and their replies are excluded,
+ * because `RaftNode` handles them.
+ */
 export type ProtocolMessage = Exclude<Message, { readonly type: 'propose' | 'propose-reply' }>
 
 /** Handles a message: checks its term, then dispatches on its type. */
@@ -51,10 +54,12 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
 }
 
 /**
- * Whether to ignore a vote request because this node has an active leader (thesis 4.2.3). Ignoring
- * the request stops a partitioned or removed node with a higher term from forcing an election.
- * Leadership transfers are exempt. The leader still learns of a member's higher term when that
- * member rejects the leader's messages.
+ * Returns true for a vote request that should be ignored because the current leader is still active
+ * (thesis 4.2.3). This stops a partitioned or removed node from forcing an election. Vote requests
+ * that are part of a leadership transfer are never ignored.
+ *
+ * An ignored member can still rejoin: it rejects the leader's next message, and the leader then
+ * adopts its higher term.
  */
 function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
   if (message.type !== 'pre-vote' && (message.type !== 'request-vote' || message.transfer))
@@ -116,7 +121,8 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
       if (!follow(raft, message)) return
       return handleHeartbeat(raft, message)
     case 'install-snapshot':
-      // The snapshot data is received outside the protocol layer (see `wantsSnapshot`).
+      // Only record the contact with the leader here. The caller receives the snapshot data
+      // separately (see `wantsSnapshot`).
       follow(raft, message)
       return
     case 'append-entries-reply':
@@ -138,7 +144,10 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
   }
 }
 
-/** Follows the leader of this term and resets the election timer (§5.2). */
+/**
+ * Accepts the sender as the current leader and resets the election timer (§5.2). Returns false if
+ * the message must be ignored.
+ */
 function follow(raft: RaftState, message: ProtocolMessage): boolean {
   if (raft.role === 'leader') {
     // The sender claims to be leader in this node's term. A term has at most one leader (Election

@@ -8,7 +8,10 @@ import type { LogIndex, Position, Term, TermRun } from '../types.ts'
  * It covers the range from `compacted.index` to the last index, inclusive.
  */
 export class TermRuns {
-  /** Runs are sorted by both `from` and `term`. The first run starts at the compacted position. */
+  /**
+   * Parallel arrays with the first index and the term of each run, in ascending order. The first
+   * run starts at the last compacted entry.
+   */
   readonly #from: LogIndex[] = []
   readonly #term: Term[] = []
 
@@ -17,7 +20,7 @@ export class TermRuns {
     for (const run of runs) this.append(run.from, run.term)
   }
 
-  /** Clears the table, keeping only the term of `compacted`. */
+  /** Clears the table, keeping only the term of the last compacted entry. */
   reset(compacted: Position): void {
     this.#from.length = 0
     this.#term.length = 0
@@ -33,7 +36,10 @@ export class TermRuns {
     this.#term.push(term)
   }
 
-  /** Discards the terms at or after `index`, but keeps the compacted position. */
+  /**
+   * Discards the terms of the entries at or after `index`. The term of the last compacted entry is
+   * always kept.
+   */
   truncate(index: LogIndex): void {
     while (this.#from.length > 1 && (this.#from.at(-1) as number) >= index) {
       this.#from.pop()
@@ -41,7 +47,7 @@ export class TermRuns {
     }
   }
 
-  /** Discards the terms before `index`, which becomes the compacted position. */
+  /** Discards the terms of the entries before `index`. */
   compact(index: LogIndex): void {
     const run = this.#runOf(index)
     this.#from.splice(0, run)
@@ -58,8 +64,8 @@ export class TermRuns {
   }
 
   /**
-   * Returns the highest index up to `index` whose term is at most `term`, or the compacted index if
-   * there is none.
+   * Searches backwards from `index` for an entry with a term <= `term`, and returns its index.
+   * Returns the last compacted index if there is no such entry.
    */
   lastAtMost(index: LogIndex, term: Term): LogIndex {
     let run = this.#runOf(index)
@@ -71,8 +77,8 @@ export class TermRuns {
   }
 
   /**
-   * Finds the run that contains `index`, which is nearly always the last run. Falls back to binary
-   * search, because in the worst case there is one run per entry.
+   * Returns the array position of the run that contains `index`. Checks the last run first, because
+   * most lookups are for recent entries, and otherwise uses binary search.
    */
   #runOf(index: LogIndex): number {
     assert(

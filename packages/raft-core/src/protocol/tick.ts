@@ -26,12 +26,13 @@ export function tick(raft: RaftState): void {
 }
 
 /**
- * Starts an election after an election timeout without leader contact (§5.2). A node that cannot
- * campaign only clears its leader.
+ * Handles an election timeout by starting an election (§5.2). A node that cannot campaign, such as
+ * a learner, marks the leader as unknown instead.
  */
 function tickElection(raft: RaftState): void {
   if (isLeaseGranted(raft)) return
-  // A node with a stalled disk could neither persist its own vote nor commit entries as leader.
+  // Do not campaign while the disk is stalled, because the node could not persist its vote or any
+  // new entries.
   if (mayCampaign(raft) && !isDiskStalled(raft)) return campaign(raft)
   restartElectionTimer(raft)
   if (raft.role === 'follower') becomeFollower(raft, raft.term, null)

@@ -6,15 +6,16 @@ import { isResponsive, type Progress } from './progress.ts'
 import { progressOf, membership, type RaftState } from './state.ts'
 
 /**
- * The timeout for a leadership transfer triggered by a slow disk, in election timeouts. It is
- * longer than usual so that large in-flight messages can reach the target.
+ * How long a leader with a slow disk waits for its leadership transfer, in election timeouts. Other
+ * transfers get only one election timeout. The extra time lets the target receive large entries
+ * that are still in flight.
  */
 const FORCED_TIMEOUTS = 3
 
 /**
- * Starts a leadership transfer to `to`, or to the best successor (thesis 3.10). The leader stops
- * accepting proposals, brings the transferee up to date, then sends TimeoutNow. Returns the
- * transferee, or null if no voter is eligible.
+ * Starts transferring leadership to node `to`, or to the most suitable voter if `to` is null
+ * (thesis 3.10). The leader stops accepting proposals, brings the target up to date, and then sends
+ * it TimeoutNow. Returns the target's id, or null if no voter is eligible.
  */
 export function startTransfer(
   raft: RaftState,
@@ -35,7 +36,10 @@ export function startTransfer(
   return transferee
 }
 
-/** Sends TimeoutNow after the transferee has the entire log. */
+/**
+ * Sends TimeoutNow to the target of the leadership transfer, once the target has replicated the
+ * entire log.
+ */
 export function continueTransfer(raft: RaftState): void {
   const { transfer } = raft
   if (transfer === null || transfer.timeoutNowSent) return
@@ -46,8 +50,9 @@ export function continueTransfer(raft: RaftState): void {
 }
 
 /**
- * Resets the leadership transfer timeout when the target acknowledges entries. The timeout is reset
- * only if the whole log has been sent to the target, because a long catch-up would block proposals.
+ * Extends the deadline of a leadership transfer when the target acknowledges entries. The deadline
+ * is extended only if all remaining entries are already in flight. Proposals are blocked during a
+ * transfer, so the leader must not wait for a target that is far behind.
  */
 export function extendTransfer({ transfer, log }: RaftState, peer: Progress): void {
   if (transfer?.to === peer.id && peer.nextIndex > log.lastIndex) transfer.elapsed = 0
@@ -65,7 +70,10 @@ export function tickTransfer(raft: RaftState): void {
   if (transfer.elapsed >= timeouts * options.electionTicks) raft.transfer = null
 }
 
-/** Ranks the other voters as successors, by priority and then by replication progress. */
+/**
+ * Returns the other voters, sorted by their suitability as the next leader: highest priority first,
+ * then most up-to-date log.
+ */
 export function rankSuccessors(raft: RaftState): readonly Progress[] {
   return raft.peers
     .filter((peer) => membership(raft).voters.includes(peer.id))
@@ -78,8 +86,8 @@ export function rankSuccessors(raft: RaftState): readonly Progress[] {
 }
 
 /**
- * Returns the priority used to choose the next leader. A peer's configured priority counts only if
- * the peer can take over immediately, because proposals are blocked during the transfer.
+ * Returns a peer's effective priority for a leadership transfer. A lagging or unresponsive peer
+ * gets priority 0, because proposals would be blocked while it catches up.
  */
 export function priorityAsSuccessor({ log, options }: RaftState, peer: Progress): number {
   const isClose = peer.matchIndex + options.maxPromotionLag >= log.lastIndex

@@ -8,7 +8,7 @@ export class AddressRotation {
    */
   #failures: string[] = []
 
-  /** Takes one address, or several separated by commas, in the order in which they are tried. */
+  /** `address` is a comma-separated list of one or more addresses. They are tried in order. */
   constructor(address: string) {
     this.#addresses = address.split(',')
   }

@@ -15,8 +15,8 @@ const SOCKET_FORM = /^(unixs?):\/\/([^\s,]+)$/
 const IPV6_FORM = /^([\da-f:.]+)(?:%[\da-z.:-]+)?$/i
 
 /**
- * Parses `host:port`, or a URL in etcd's form: `http://host:port`, `https://[::1]:2380`,
- * `unix:///run/peer.sock`. Null for anything else.
+ * Parses `host:port` or an etcd-style URL, such as `http://host:port`, `https://[::1]:2380` or
+ * `unix:///run/peer.sock`. Returns null if the address is invalid.
  */
 export function parseAddress(text: string): Address | null {
   const [, socketScheme, path] = SOCKET_FORM.exec(text) ?? []
@@ -38,8 +38,8 @@ export function formatPlace(place: Place): string {
 }
 
 /**
- * A portable equivalent of Node's `isIPv6`. `URL` parses IPv6 addresses, but does not support zone
- * ids.
+ * A browser-compatible version of Node's `isIPv6`. Strips any zone id, which `URL` does not
+ * support, and validates the rest with `URL`.
  */
 function isIPv6(text: string): boolean {
   const [, address] = IPV6_FORM.exec(text) ?? []

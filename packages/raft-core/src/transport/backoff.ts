@@ -12,17 +12,17 @@ export class Backoff {
     this.#maxReconnectMs = limits.maxReconnectMs
   }
 
-  /** Call after a successful attempt. */
+  /** Resets the delay to its minimum. Call this after a successful connection. */
   reset(): void {
     this.#attempts = 0
   }
 
   /**
-   * Returns the next delay, with jitter so that peers do not all reconnect at once. `random`, in
-   * [0, 1), selects between 50% and 100% of the full delay.
+   * Returns the next delay in milliseconds. `random` must be in [0, 1). It scales the delay to
+   * between 50% and 100%, so that peers do not all reconnect at the same time.
    */
   nextMs(random: number): number {
-    // Without a limit, repeated doubling would reach Infinity.
+    // Cap the exponent, so that the result cannot overflow to Infinity.
     const doubled = this.#minReconnectMs * 2 ** Math.min(this.#attempts, 30)
     this.#attempts += 1
     return (Math.min(this.#maxReconnectMs, doubled) * (1 + random)) / 2

@@ -1,8 +1,9 @@
 import type { Message } from '../messages.ts'
 
 /**
- * Whether the message belongs on the bulk connection. Routing is by type rather than size, because
- * a small AppendEntries that overtook a large one would be rejected.
+ * Returns true for message types that carry log entries or commands. Transports send these messages
+ * on a separate (bulk) connection, so that they do not delay heartbeats. Even small AppendEntries
+ * messages use that connection, because followers reject entries that arrive out of order.
  *
  * @internal
  */

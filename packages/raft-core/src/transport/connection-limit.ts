@@ -1,10 +1,9 @@
-/** Limits a listener's inbound connections, and chooses which to evict at the limit. */
 import { formatAddress } from './address.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 
 /** The subset of Node's socket API that the connection limit uses. */
 export interface InboundSocket {
-  /** Undefined for a Unix domain socket. */
+  /** The client's IP address, or undefined for a Unix domain socket. */
   readonly remoteAddress?: string | undefined
   readonly remotePort?: number | undefined
   destroy(): unknown
@@ -44,7 +43,8 @@ export class ConnectionLimit {
     }
     const isLocal = socket.remoteAddress === undefined
     const key = isLocal ? `local ${(this.#localCallers += 1)}` : addressOf(socket)
-    // Trust Unix socket connections immediately, because file permissions already restrict access.
+    // Unix socket connections are never evicted, because file permissions already restrict who can
+    // connect.
     if (isLocal) this.#identified.add(key)
     else this.#unidentified.set(key, socket)
     socket.once('close', () => {

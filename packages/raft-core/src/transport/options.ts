@@ -20,9 +20,9 @@ export interface NetworkTransportOptions<Tls extends object> {
   /** Use TLS for inbound and outbound connections. Default: plain TCP. */
   readonly tls?: Tls
   /**
-   * Allows both plaintext and TLS, for migrating a cluster to or from TLS. Outbound connections use
-   * TLS if the peer's address requires it, and inbound connections follow `listen`. By default,
-   * `tls` applies to all connections.
+   * Allows both plaintext and TLS connections, for migrating a cluster to or from TLS. Outbound
+   * connections use TLS if the peer's URL scheme requires it. `mixed.listen` sets the mode for
+   * inbound connections. Without this option, `tls` applies to all connections.
    */
   readonly mixed?: { readonly listen: 'plain' | 'tls' }
   /** Called synchronously with every event; must not throw. */
@@ -59,7 +59,7 @@ export interface ResolvedNetworkOptions<Tls extends object> extends Required<
   Omit<NetworkTransportOptions<Tls>, 'listen' | 'tls' | 'mixed'>
 > {
   readonly listen: readonly ListeningPlace[]
-  /** Replaced when certificates are renewed. */
+  /** The current TLS options, or null if TLS is disabled. Updated by `renewTls`. */
   tls: Tls | null
   readonly mixed: { readonly listen: 'plain' | 'tls' } | null
 }
@@ -74,7 +74,10 @@ const NUMBERS = {
   maxReconnectMs: 1_000,
 }
 
-/** The maximum signed 32-bit integer, which bounds timer delays and lengths. */
+/**
+ * The upper limit for numeric options. Timer delays and message lengths must fit in a signed 32-bit
+ * integer.
+ */
 const MAX_INT32 = 0x7f_ff_ff_ff
 
 /** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
@@ -87,7 +90,7 @@ export function resolveNetworkOptions<Tls extends object>(
   const { id, cluster, tls = null, mixed = null } = options
   const trace = options.trace ?? ((): void => {})
   if (tls !== null) checkObject('tls', tls)
-  // An unrecognized value would silently disable TLS on the listener.
+  // Validate `mixed.listen`, because a typo would otherwise silently disable TLS on the listener.
   if (mixed !== null && mixed.listen !== 'plain' && mixed.listen !== 'tls')
     throw new TypeError("mixed must be { listen: 'plain' } or { listen: 'tls' }")
   const listen = placesToListen(options.listen, { tls, mixed })
@@ -112,7 +115,10 @@ export function resolveNumbers<Name extends string>(
   return numbers
 }
 
-/** Names must not be empty, and must fit the length field of the handshake. */
+/**
+ * Checks that the node id and the cluster name are 1 to 255 bytes long. The handshake encodes each
+ * length in one byte.
+ */
 function checkNames(names: { readonly id: NodeId; readonly cluster: string }): void {
   for (const name of ['id', 'cluster'] as const) {
     checkString(name, names[name])

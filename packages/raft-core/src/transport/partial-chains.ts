@@ -5,9 +5,11 @@ interface TlsServer {
 }
 
 /**
- * Applies `allowPartialTrustChain` to a `node:tls` server, where Node ignores the option. Call this
- * after creating the server and after each `setSecureContext`. It relies on a private property, so
- * Node versions without that property still require a root certificate.
+ * Enables `allowPartialTrustChain` on a TLS server, because Node.js ignores this option for
+ * servers. Call this function after creating the server and after each `setSecureContext`.
+ *
+ * The workaround uses a private Node.js property. If that property is missing, the function does
+ * nothing, and the server accepts only chains that end in a trusted root certificate.
  *
  * @internal
  */

@@ -5,8 +5,8 @@
 const HANG_UPS = 3
 
 /**
- * Matches errors that mean nothing is listening. Some libraries expose the code only in the
- * message.
+ * Matches connection errors that mean no process is listening at the address. The error message is
+ * matched because some libraries do not set `error.code`.
  */
 const CONNECT_REFUSED = /\bconnect (ECONNREFUSED|ENOENT)\b/
 const CONNECT_TIMEOUT = /\bconnect ETIMEDOUT\b/
@@ -18,13 +18,14 @@ const CONNECT_TIMEOUT = /\bconnect ETIMEDOUT\b/
 export type Failure = 'refused' | 'hung up' | 'other'
 
 /**
- * Infers from failed connection attempts whether a peer's process exited. Each round tries every
- * address once.
+ * Detects that a peer's process has exited, based on how connection attempts fail. Attempts are
+ * grouped into rounds, with one attempt per peer address in each round.
  */
 export class PeerDownDetector {
   readonly #round = new Set<Failure>()
   /**
-   * The number of consecutive rounds of connection attempts that found no sign of the peer running.
+   * The number of consecutive rounds in which every connection attempt was refused or closed
+   * without data.
    */
   #rounds = 0
 
@@ -33,7 +34,8 @@ export class PeerDownDetector {
   }
 
   /**
-   * Completes a round in which every address failed. Returns whether the peer is considered down.
+   * Called after all of the peer's addresses have been tried without success. Returns whether the
+   * peer is considered down.
    */
   endRound(): boolean {
     const needed = this.#round.has('hung up') ? HANG_UPS : 1
@@ -50,9 +52,9 @@ export class PeerDownDetector {
 }
 
 /**
- * Whether the error means that the connection was refused. For a host with several IP addresses,
- * Node.js reports an AggregateError. At least one address must then have refused the connection,
- * and no address may have timed out. After a timeout, the peer could still be listening.
+ * Returns whether the error means "connection refused". If a host has several IP addresses, Node.js
+ * reports one error per address in an AggregateError. That counts as refused if at least one
+ * address refused and none timed out, because the peer may be running at an address that timed out.
  */
 export function isRefusal(reason: unknown): boolean {
   const failures = (reason instanceof AggregateError ? reason.errors : [reason]).map(String)

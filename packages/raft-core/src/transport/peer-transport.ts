@@ -17,7 +17,7 @@ import type { PeerReports, Reconnector } from './reconnector.ts'
 const CONNECTIONS_PER_PEER = 3
 
 /**
- * The protocol- and platform-specific layer of a transport.
+ * The low-level networking operations that a specific transport, such as TCP, must implement.
  *
  * @internal
  */
@@ -55,11 +55,11 @@ export interface WireInbound<Tls extends object> {
   listen(): Promise<void>
   address(): string
   setSecureContext(tls: Tls): void
-  /** Whether the peer has an inbound message connection to this node. */
+  /** Returns whether the peer has an open connection for sending messages to this node. */
   isHeard(peer: NodeId): boolean
   /**
-   * Closes the listeners and connections. May be called while `listen` is pending, and again after
-   * `listen` completes.
+   * Closes all listeners and connections. If the transport is closed while `listen` is pending,
+   * this method is called twice: immediately, and again when `listen` completes.
    */
   close(why: Error): Promise<void>
 }
@@ -72,8 +72,8 @@ export interface WireInbound<Tls extends object> {
 export interface WireLink {
   readonly reconnector: Reconnector
   /**
-   * Whether the peer accepted a separate connection for bulk messages. Needed only if the
-   * transport's `sendSnapshot` depends on this value.
+   * True if log entries and proposals are sent to this peer on a separate connection. The value is
+   * only passed on to `Wire.sendSnapshot`, so transports that do not need it there can omit it.
    */
   readonly hasBulk?: boolean
   send(message: Message): void
@@ -92,8 +92,8 @@ export interface SnapshotTransfer {
 }
 
 /**
- * Creates a transport with one link per peer. `options` must be the same object that `wire` uses,
- * because certificate renewal updates it in place.
+ * Creates a transport on top of the networking operations in `wire`. The transport and `wire` must
+ * share the same `options` object, because `renewTls` modifies that object.
  *
  * @internal
  */

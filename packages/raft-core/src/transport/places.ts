@@ -1,4 +1,4 @@
-/** Resolves listen and peer endpoints, and whether each uses TLS. */
+/** Validates listen addresses and peer addresses, and determines which of them use TLS. */
 import { checkOptional, wrongType } from '../checks.ts'
 import { parseAddress, type Place } from './address.ts'
 
@@ -15,7 +15,10 @@ export type ListeningPlace = Place & { readonly secure: boolean }
 export interface Security {
   /** The transport's TLS options, or null if TLS is disabled. */
   readonly tls: object | null
-  /** Mixed-mode settings, or null if `tls` applies to all connections. */
+  /**
+   * Settings for allowing both plaintext and TLS connections, or null if `tls` applies to all
+   * connections.
+   */
   readonly mixed: { readonly listen: 'plain' | 'tls' } | null
 }
 

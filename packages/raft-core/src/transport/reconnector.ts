@@ -19,13 +19,17 @@ export interface PeerReports {
   /** Called when messages to the peer were lost. */
   readonly onLost: (peer: NodeId) => void
   /**
-   * Called when the peer is down: it has no inbound connection, and all of its addresses refuse or
-   * repeatedly close connections. Also called when a peer restart is detected.
+   * Called when the peer's process appears to have exited or restarted. An exit is assumed if the
+   * peer is not connected to this node, and connections to all of its addresses are refused or
+   * repeatedly closed.
    */
   readonly onDown?: (peer: NodeId) => void
   /** Called when a connection to the peer is established. */
   readonly onUp?: (peer: NodeId) => void
-  /** Whether the peer has an inbound message connection to this node. Assumed false if omitted. */
+  /**
+   * Returns whether the peer has an open connection for sending messages to this node. If so, the
+   * peer is never reported as down. Treated as false if omitted.
+   */
   readonly isHeard?: (peer: NodeId) => boolean
 }
 
@@ -39,8 +43,8 @@ export interface ReconnectorParts extends PeerReports {
     readonly trace: (event: TransportEvent) => void
   }
   /**
-   * Starts one connection attempt. Report the outcome to the {@link Reconnector}. If this function
-   * throws, the attempt counts as failed.
+   * Starts a connection attempt. The implementation must report the result by calling `connected`,
+   * `failed` or `hungUp` on the {@link Reconnector}. Throwing also counts as a failed attempt.
    */
   readonly call: (address: string) => void
   readonly environment?: Environment
@@ -52,7 +56,7 @@ export interface ReconnectorParts extends PeerReports {
  * event.
  */
 export class Reconnector {
-  /** All addresses, as passed to the constructor. */
+  /** The peer's comma-separated address list. */
   readonly address: string
   readonly #parts: ReconnectorParts
   readonly #environment: Environment
@@ -127,7 +131,10 @@ export class Reconnector {
     this.#fail(reason, isRefusal(reason) ? 'refused' : 'other')
   }
 
-  /** Like {@link failed}, for a connection that was accepted and then closed without any data. */
+  /**
+   * Reports that the peer accepted a connection but closed it without sending data. Retries in the
+   * same way as {@link failed}.
+   */
   hungUp(reason: unknown): void {
     this.#fail(reason, 'hung up')
   }
@@ -144,8 +151,9 @@ export class Reconnector {
   }
 
   /**
-   * Reports that an established connection closed. Reconnects immediately to check whether the peer
-   * is down. Repeated disconnects back off, to avoid a tight reconnect loop.
+   * Reports that an established connection was closed. The first reconnect is immediate, to find
+   * out quickly whether the peer is down. If the connection keeps closing, later reconnects use
+   * backoff.
    */
   ended(why: string): void {
     this.lost()
@@ -158,7 +166,10 @@ export class Reconnector {
     this.#callLater(why, this.#addresses.current)
   }
 
-  /** Drops a message that can never be sent, for example because it is too large. */
+  /**
+   * Reports that an outgoing message was dropped because it cannot be sent, for example because it
+   * is too large.
+   */
   refused(why: string): void {
     const { peer, options } = this.#parts
     if (why !== this.#refused) options.trace({ type: 'message-refused', peer, why })
@@ -188,8 +199,8 @@ export class Reconnector {
   }
 
   /**
-   * Reports the peer as down, unless it still has an inbound connection to this node. In that case
-   * the peer is running, and the outbound failures are caused by a proxy, a firewall or a duplicate
+   * Calls `onDown`, unless the peer is still connected to this node. A connected peer is clearly
+   * running, so the failure must have another cause, such as a proxy, a firewall or a duplicate
    * node id.
    */
   #reportDown(): void {
