@@ -82,7 +82,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     checkEqual(together, alone, 'the results')
   })
 
-  test('the result does not depend on how commands are grouped into calls', async () => {
+  test('results do not depend on how commands are batched', async () => {
     const expected = await applyEach(await bench.after(0), commands)
     for (const size of [2, 3, 5, commands.length]) {
       const machine = await bench.after(0)
@@ -108,7 +108,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(a, b, commands.length)
   })
 
-  test('state machines share no state', async () => {
+  test('separate state machine instances do not share state', async () => {
     const a = await bench.after(bench.half)
     await bench.after(commands.length)
     await bench.checkEquivalent(a, await bench.after(bench.half), bench.half)
@@ -127,7 +127,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(a, b, bench.half, { index, term: 1 })
   })
 
-  test('the data of a command may be a view into a larger buffer', async () => {
+  test('accepts command data that is a view into a larger buffer', async () => {
     const machine = await bench.after(0)
     const expected = await bench.after(0)
     const views = commands.map((command) => ({ ...command, data: embedded(command.data) }))
@@ -135,7 +135,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(machine, expected, commands.length)
   })
 
-  test('commands are not modified', async () => {
+  test('apply does not modify the commands', async () => {
     await bench.after(commands.length)
     checkEqual(
       commands.map((command) => command.data),

@@ -183,7 +183,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('a snapshot excludes commands applied during persist', async () => {
+  test('a snapshot excludes commands applied while persist() is running', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -194,7 +194,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('a crash during persist leaves either the old or the new snapshot intact', async () => {
+  test('a crash during persist() leaves either the old or the new snapshot intact', async () => {
     const node = bench.create()
     await node.open()
     let old = 0
@@ -211,7 +211,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(old), old)
   })
 
-  test('persist succeeds even if no commands were applied since the last snapshot', async () => {
+  test('persist() succeeds even if no commands were applied since the last snapshot', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -267,7 +267,7 @@ function readTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(copy.machine, await after(half), half)
   })
 
-  test('a snapshot may be left unread or partially read', async () => {
+  test('the state machine keeps working if a snapshot is not read to the end', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -305,7 +305,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     return node
   }
 
-  test('adopt replaces the entire state with the received snapshot', async () => {
+  test('adopt() replaces the entire state with the received snapshot', async () => {
     const bytes = await snapshotOf(half)
     for (const count of [0, 1, half - 1]) {
       const node = bench.create()
@@ -346,7 +346,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('writeSnapshot accepts different chunk boundaries and empty chunks', async () => {
+  test('writeSnapshot accepts chunks of any size, including empty chunks', async () => {
     const bytes = await snapshotOf(half)
     for (const size of [1, 7, 64, bytes.byteLength]) {
       const node = await behind()
@@ -377,7 +377,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('the current state can still be used and persisted if adopt is never called', async () => {
+  test('the state machine keeps working if adopt() is not called after writeSnapshot()', async () => {
     const node = await behind()
     await node.machine.writeSnapshot(metaAt(half), stream([await snapshotOf(half)]))
     await applyEach(node.machine, commands.slice(2))

@@ -52,7 +52,7 @@ export function bulkTests(
 
 function deliveryTests(test: PairTest): void {
   test(
-    'blocked bulk messages do not delay control messages',
+    'control messages are delivered while the log replication connection is blocked',
     NO_KEEPALIVE,
     async ({ a, b, newest }) => {
       const messages = sampleMessages().filter(({ type }) => type !== 'install-snapshot')
@@ -69,7 +69,7 @@ function deliveryTests(test: PairTest): void {
   )
 
   test(
-    'heartbeats are not dropped when the bulk queue is full',
+    'heartbeats are not dropped when proposals fill the send queue',
     { maxQueuedBytes: 65_536 },
     async (pair) => {
       const { a, b } = pair
@@ -93,23 +93,27 @@ function deliveryTests(test: PairTest): void {
     },
   )
 
-  test('a slow message or snapshot does not trigger the keepalive timeout', {}, async (pair) => {
-    const { a, b, newest, connections } = pair
-    const [bytes, bytesPerMs] = [550_000, 100]
-    newest().toServer.bytesPerMs = bytesPerMs
-    collect(b)
-    const open = whole(each([new Uint8Array(bytes)]))
-    const openSlowly: typeof open = (held) => {
+  test(
+    'the keepalive timeout does not close a connection that is transferring data slowly',
+    {},
+    async (pair) => {
+      const { a, b, newest, connections } = pair
+      const [bytes, bytesPerMs] = [550_000, 100]
       newest().toServer.bytesPerMs = bytesPerMs
-      return open(held)
-    }
-    const sending = a.transport.sendSnapshot(opening(), openSlowly, forever())
-    await Promise.all([deliver(pair, bytes), settled('the snapshot', sending)])
-    checkEqual(connections.length, 3, 'the number of connections')
-  })
+      collect(b)
+      const open = whole(each([new Uint8Array(bytes)]))
+      const openSlowly: typeof open = (held) => {
+        newest().toServer.bytesPerMs = bytesPerMs
+        return open(held)
+      }
+      const sending = a.transport.sendSnapshot(opening(), openSlowly, forever())
+      await Promise.all([deliver(pair, bytes), settled('the snapshot', sending)])
+      checkEqual(connections.length, 3, 'the number of connections')
+    },
+  )
 
   test(
-    'a snapshot can still be sent when the connection limit is low',
+    'uses a single connection for all messages when maxConnections is low',
     { maxConnections: 2 },
     async (pair) => {
       await deliver(pair, 1)
@@ -121,7 +125,7 @@ function deliveryTests(test: PairTest): void {
 function failureTests(test: PairTest): void {
   for (const direction of ['toServer', 'toClient'] as const)
     test(
-      `both connections are reopened if the bulk connection is blocked: ${direction}`,
+      `reconnects if the log replication connection stalls (direction: ${direction})`,
       { keepaliveMs: 200 },
       async ({ a, b, newest, connections }) => {
         newest()[direction].bytesPerMs = 0
@@ -131,16 +135,20 @@ function failureTests(test: PairTest): void {
       },
     )
 
-  test('a snapshot fails on a dead connection', { keepaliveMs: 200 }, async ({ a, b, newest }) => {
-    b.onSnapshot = async (_message, open) => {
-      newest().toServer.bytesPerMs = 0
-      newest().toClient.bytesPerMs = 0
-      await open(NOTHING)
-    }
-    await rejection('sending', a.transport.sendSnapshot(opening(), whole(each([])), forever()))
-  })
+  test(
+    'a snapshot transfer fails if its connection stops delivering data',
+    { keepaliveMs: 200 },
+    async ({ a, b, newest }) => {
+      b.onSnapshot = async (_message, open) => {
+        newest().toServer.bytesPerMs = 0
+        newest().toClient.bytesPerMs = 0
+        await open(NOTHING)
+      }
+      await rejection('sending', a.transport.sendSnapshot(opening(), whole(each([])), forever()))
+    },
+  )
 
-  test('onDown reports a peer after both its connections have closed', {}, async ({ a, b }) => {
+  test("calls onDown after all of a peer's connections have closed", {}, async ({ a, b }) => {
     await a.transport[Symbol.asyncDispose]()
     await eventually('b reports a as down', () => b.down.includes('a'))
   })

@@ -49,7 +49,7 @@ function trusting(...certified: readonly Certified[]): string {
 }
 
 function trustTests(promise: NetworkTest, { a: tlsOfA, b: tlsOfB, ...others }: Identities): void {
-  promise('TLS: messages and snapshots between nodes that trust each other', async (nodes) => {
+  promise('delivers messages and snapshots over mutual TLS', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: tlsOfB })
     a.meet({ id: 'b', address: `https://${b.address}` })
@@ -85,7 +85,7 @@ function trustTests(promise: NetworkTest, { a: tlsOfA, b: tlsOfB, ...others }: I
     check(why.includes('127.0.0.1'), `the error lacks the address: ${why}`)
   })
 
-  promise('TLS is not disabled by a peer address with http', async (nodes) => {
+  promise('an http:// peer address does not disable TLS', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: tlsOfB })
     const why = await a.whyUnreachable({ id: 'b', address: `http://${b.address}` })
@@ -94,7 +94,7 @@ function trustTests(promise: NetworkTest, { a: tlsOfA, b: tlsOfB, ...others }: I
 }
 
 function callerTests(promise: NetworkTest, { a: tlsOfA, b: tlsOfB, elsewhere }: Identities): void {
-  promise('checkCaller authorizes inbound connections, and its reason is traced', async (nodes) => {
+  promise('rejects an inbound connection if checkCaller throws', async (nodes) => {
     const checkCaller: SuiteTls['checkCaller'] = async (caller) => {
       throw new Error(`${caller.getPeerX509Certificate()?.subject} is not authorized`)
     }
@@ -107,7 +107,7 @@ function callerTests(promise: NetworkTest, { a: tlsOfA, b: tlsOfB, elsewhere }: 
     check(!b.greeted.has('a'), 'a message from the unauthorized peer was delivered')
   })
 
-  promise('whenCalling is used for outbound connections', async (nodes) => {
+  promise('outbound connections use the whenCalling certificate', async (nodes) => {
     const seen = new Set<string | undefined>()
     const checkCaller: SuiteTls['checkCaller'] = async (caller) => {
       seen.add(caller.getPeerX509Certificate()?.subject)
@@ -125,22 +125,19 @@ function renewalTests(
   { a: tlsOfA, b: tlsOfB }: Identities,
   { certify }: Suite,
 ): void {
-  promise(
-    'renewTls: peers that trust the new certificates connect, others do not',
-    async (nodes) => {
-      const [newA, newB] = [certify('new a', '127.0.0.1'), certify('new b', '127.0.0.1')]
-      const ca = trusting(newA, newB)
-      const a = await nodes.start('a', { tls: tlsOfA })
-      const b = await nodes.start('b', { tls: tlsOfB })
-      b.transport.renewTls({ ...newB, ca })
-      const why = await a.whyUnreachable(b)
-      check(why.includes('self-signed certificate'), `the error lacks the reason: ${why}`)
-      a.transport.renewTls({ ...newA, ca })
-      await a.reaches(b)
-    },
-  )
+  promise('new connections use the certificates passed to renewTls', async (nodes) => {
+    const [newA, newB] = [certify('new a', '127.0.0.1'), certify('new b', '127.0.0.1')]
+    const ca = trusting(newA, newB)
+    const a = await nodes.start('a', { tls: tlsOfA })
+    const b = await nodes.start('b', { tls: tlsOfB })
+    b.transport.renewTls({ ...newB, ca })
+    const why = await a.whyUnreachable(b)
+    check(why.includes('self-signed certificate'), `the error lacks the reason: ${why}`)
+    a.transport.renewTls({ ...newA, ca })
+    await a.reaches(b)
+  })
 
-  promise('renewTls throws for an invalid key, and changes nothing', async (nodes) => {
+  promise('renewTls rejects an invalid key and keeps the old certificate', async (nodes) => {
     const a = await nodes.start('a', { tls: tlsOfA })
     const b = await nodes.start('b', { tls: tlsOfB })
     const reason = thrownBy(() => b.transport.renewTls({ ...tlsOfA, key: tlsOfB.key }))
@@ -149,7 +146,7 @@ function renewalTests(
     await a.reaches(b)
   })
 
-  promise('renewTls throws a TypeError without TLS', async (nodes) => {
+  promise('renewTls throws a TypeError if TLS is not enabled', async (nodes) => {
     const a = await nodes.start('a')
     const reason = thrownBy(() => a.transport.renewTls(tlsOfA))
     check(reason instanceof TypeError, `${String(reason)} is not a TypeError`)
@@ -170,18 +167,15 @@ function mixedTests(
   { a: tlsOfA, b: tlsOfB }: Identities,
   { vacantPath }: Suite,
 ): void {
-  promise(
-    'in mixed mode, outbound TLS follows the peer address and inbound TLS follows the options',
-    async (nodes) => {
-      const a = await nodes.start('a', { tls: tlsOfA, mixed: { listen: 'plain' } })
-      const b = await nodes.start('b', { tls: tlsOfB, mixed: { listen: 'tls' } })
-      a.transport.renewTls(tlsOfA)
-      a.meet({ id: 'b', address: `https://${b.address}` })
-      b.meet({ id: 'a', address: `http://${a.address}` })
-      await a.reaches(b)
-      await b.reaches(a)
-    },
-  )
+  promise('a plaintext node and a TLS node can communicate in mixed mode', async (nodes) => {
+    const a = await nodes.start('a', { tls: tlsOfA, mixed: { listen: 'plain' } })
+    const b = await nodes.start('b', { tls: tlsOfB, mixed: { listen: 'tls' } })
+    a.transport.renewTls(tlsOfA)
+    a.meet({ id: 'b', address: `https://${b.address}` })
+    b.meet({ id: 'a', address: `http://${a.address}` })
+    await a.reaches(b)
+    await b.reaches(a)
+  })
 
   promise(
     'in mixed mode, TLS is configurable per endpoint, including Unix sockets',

@@ -85,7 +85,7 @@ function optionTests(promise: NetworkTest): void {
 }
 
 function messageTests(promise: NetworkTest): void {
-  promise('a message that is too large is dropped, and traced once', async (nodes) => {
+  promise('drops oversized messages and emits a single trace event', async (nodes) => {
     const a = await nodes.start('a', { maxMessageBytes: 1_000 })
     const b = await nodes.start('b')
     a.meet(b)
@@ -114,7 +114,7 @@ function messageTests(promise: NetworkTest): void {
 }
 
 function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>): void {
-  promise('no failure is traced if the next address works', async (nodes) => {
+  promise('does not report a peer as unreachable if its second address works', async (nodes) => {
     const a = await nodes.start('a')
     const b = await nodes.start('b')
     const address = `http://${b.address}`
@@ -123,7 +123,7 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
     checkEqual(a.events, [{ type: 'peer-connected', peer: 'b', address }], 'the trace events')
   })
 
-  promise('an unreachable peer is traced once, with the reason for each address', async (nodes) => {
+  promise('reports an unreachable peer once, with the error for each address', async (nodes) => {
     const vacant = await vacantAddress()
     const nowhere = { id: 'b', address: `${vacant},nonsense` }
     const a = await nodes.start('a', { minReconnectMs: 1, maxReconnectMs: 1 })
@@ -148,13 +148,13 @@ function endpointTests(
   promise: NetworkTest,
   { vacantPath, isThere }: Pick<NetworkTransportConformance, 'vacantPath' | 'isThere'>,
 ): void {
-  promise('a port in use is named in the error', async (nodes) => {
+  promise('the error for a port that is already in use includes the address', async (nodes) => {
     const { address } = await nodes.start('a')
     const second = nodes.start('b', { listen: placeAt(address) })
     checkWords(await rejection('starting there', second), `cannot listen on ${address}`)
   })
 
-  promise('a node listens on a Unix socket, which is removed at disposal', async (nodes) => {
+  promise('listens on a Unix socket and removes the socket file on shutdown', async (nodes) => {
     const path = await vacantPath()
     const a = await nodes.start('a')
     const b = await nodes.start('b', { listen: [ANY_PORT, { path }] })
@@ -166,7 +166,7 @@ function endpointTests(
     check(!isThere(path), 'the socket file was not removed')
   })
 
-  promise('if one endpoint fails, the others are closed, and the error names it', async (nodes) => {
+  promise('closes all listeners if one of them fails to start', async (nodes) => {
     const path = await vacantPath()
     const { address } = await nodes.start('a')
     const second = nodes.start('b', { listen: [{ path }, placeAt(address)] })

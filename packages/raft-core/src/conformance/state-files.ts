@@ -117,7 +117,7 @@ function writeTests(test: Test): void {
 }
 
 function readTests(test: Test): void {
-  test('reads a byte range, truncated at the end of the file', async (bench) => {
+  test('reads a byte range and stops at the end of the file', async (bench) => {
     await bench.session(async (files) => {
       await files.write('a', chunksOf(BYTES, 50_000))
       const end = BYTES.byteLength
@@ -149,7 +149,7 @@ function readTests(test: Test): void {
     })
   })
 
-  test('can read more files than the file descriptor limit', async (bench) => {
+  test('can read hundreds of files repeatedly', async (bench) => {
     await bench.session(async (files) => {
       const names = Array.from({ length: 300 }, (_, i) => `file-${i}`)
       for (const name of names) await files.write(name, chunksOf(new TextEncoder().encode(name), 9))
@@ -161,7 +161,7 @@ function readTests(test: Test): void {
 }
 
 function removeTests(test: Test): void {
-  test('remove deletes a file and frees its name', async (bench) => {
+  test('remove() deletes a file and allows its name to be reused', async (bench) => {
     await bench.session(async (files) => {
       await files.write('a', chunksOf(BYTES, 50_000))
       await files.write('b', chunksOf(BYTES, 50_000))
@@ -181,7 +181,7 @@ function removeTests(test: Test): void {
 }
 
 function crashTests(test: Test): void {
-  test('a file survives a crash once write resolves', async (bench) => {
+  test('a file survives a crash once write() has resolved', async (bench) => {
     for (let crashes = 0; crashes < 5; crashes++) {
       const files = await bench.open()
       await files.write(`file-${crashes}`, chunksOf(seededBytes(50_000, crashes), 9_999))
@@ -193,7 +193,7 @@ function crashTests(test: Test): void {
     })
   })
 
-  test('a write is atomic across a crash, regardless of later writes', async (bench) => {
+  test('a crash during a write leaves the file either complete or absent', async (bench) => {
     for (let moment = 0; moment < 24; moment++) {
       const files = await bench.open()
       for (const name of ['early', 'late']) abandon(files.write(name, chunksOf(BYTES, 99_999)))

@@ -52,7 +52,7 @@ export function restartTests<Machine extends StateMachine>(
       await checkState(await restart(await after(count), count), count)
   })
 
-  test('durableIndex stays correct across a restart after every command', async () => {
+  test('recovers the correct state when restarted after every command', async () => {
     let machine = await after(0)
     for (const [at, command] of log.entries()) {
       await machine.apply([command])
@@ -61,7 +61,7 @@ export function restartTests<Machine extends StateMachine>(
     await checkState(await restart(machine, log.length), log.length)
   })
 
-  test('durableIndex is correct after a restore', async () => {
+  test('durableIndex is correct after restoring a snapshot', async () => {
     for (const count of [half, half + 2]) {
       const machine = await after(2)
       await machine.restore(stream([await snapshotAfter(half)]))

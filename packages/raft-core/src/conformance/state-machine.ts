@@ -110,7 +110,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     checkEqual(kept, copies, 'the chunks')
   })
 
-  test('snapshot does not block, and its chunks need not be read', async () => {
+  test('snapshot() returns synchronously and does not change the state', async () => {
     const machine = await bench.after(half)
     await machine.prepareSnapshot?.()
     const snapshot = machine.snapshot()
@@ -118,7 +118,7 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
-  test('a snapshot may be partially read', async () => {
+  test('the state machine keeps working if a snapshot is not read to the end', async () => {
     const machine = await bench.after(half)
     for await (const chunk of await snapshotOf(machine)) {
       check(chunk instanceof Uint8Array, 'a chunk is bytes')
@@ -157,7 +157,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(machine, await bench.after(0), 0)
   })
 
-  test('restore accepts different chunk boundaries', async () => {
+  test('restore() accepts chunks of any size', async () => {
     const snapshot = await collect(await snapshotOf(await bench.after(half)))
     for (const size of [1, 2, 3, 7, 64, snapshot.byteLength]) {
       const machine = await restored(bench, stream(cut(snapshot, size)))
@@ -172,7 +172,7 @@ function restoreTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(machine, await bench.after(half), half)
   })
 
-  test('a restored state can be snapshotted', async () => {
+  test('can take a new snapshot after restoring from a snapshot', async () => {
     const first = await restored(bench, await snapshotOf(await bench.after(half)))
     const second = await restored(bench, await snapshotOf(first))
     await bench.checkEquivalent(second, await bench.after(half), half)

@@ -14,7 +14,7 @@ const ENTRIES: readonly Entry[] = [
 
 /** Registers the `compact` tests. */
 export function compactionTests(test: BenchTest): void {
-  test('compact discards the entries up to and including its position', async (bench) => {
+  test('compact() discards all entries up to and including the given position', async (bench) => {
     for (const { index, term } of ENTRIES) {
       const model = new StorageModel()
       const batch = batchOf({ reset: ORIGIN, entries: ENTRIES })
@@ -48,7 +48,7 @@ export function compactionTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('a fully compacted log keeps its position and accepts new entries', async (bench) => {
+  test('a fully compacted log remembers its last index and accepts new entries', async (bench) => {
     const model = new StorageModel()
     model.append(batchOf({ entries: ENTRIES }))
     model.compact({ index: 10, term: 4 })

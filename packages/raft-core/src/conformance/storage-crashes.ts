@@ -47,7 +47,7 @@ function appendTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('append is atomic across a crash', async (bench) => {
+  test('a crash during an append leaves the batch either complete or absent', async (bench) => {
     const random = seededRandom(7)
     let model = new StorageModel()
     for (let moment = 0; moment < 16; moment++) {
@@ -73,7 +73,7 @@ function appendTests(test: BenchTest): void {
     }
   })
 
-  test('a batch that sets a single field survives a crash once acknowledged', async (bench) => {
+  test('an append survives a crash even if it sets only one field of the batch', async (bench) => {
     const model = new StorageModel()
     for (const fields of [
       { hardState: { term: 1, votedFor: null, commitIndex: 0 } },
@@ -98,7 +98,7 @@ function appendTests(test: BenchTest): void {
     'replaces 1,100 entries': (term) => ({ entries: entriesOf(1, 1_101, term) }),
   }
   for (const [effect, fieldsIn] of Object.entries(batches))
-    test(`an append that ${effect} is atomic at every crash point`, async (bench) => {
+    test(`an append that ${effect} is atomic, regardless of when a crash occurs`, async (bench) => {
       let term = 1
       const model = new StorageModel()
       const first = batchOf(fieldsIn(term))
@@ -135,7 +135,7 @@ function appendTests(test: BenchTest): void {
 }
 
 function compactionTests(test: BenchTest): void {
-  test('compacted entries may reappear after a crash, but the log has no gaps', async (bench) => {
+  test('a crash during or after compaction leaves no gaps in the log', async (bench) => {
     const entries = [...entriesOf(1, 40, 1), ...entriesOf(40, 101, 3)]
     const compaction = { index: 60, term: 3 }
     for (const resolved of [true, false]) {
@@ -174,7 +174,7 @@ function snapshotTests(test: BenchTest): void {
     await bench.session((reopened) => checkSnapshot(reopened, 2, NEW))
   })
 
-  test('a crash between chunks leaves the old snapshot intact', async (bench) => {
+  test('a crash partway through writing a snapshot leaves the old snapshot intact', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000)))
     for (const chunksBefore of [0, 1, 5]) {
       const storage = await loaded(bench)

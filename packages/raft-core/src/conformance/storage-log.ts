@@ -45,7 +45,7 @@ function startTests(test: BenchTest): void {
     })
   })
 
-  test('load returns the last written node and cluster ids, if the storage records them', async (bench) => {
+  test('load() returns the most recently stored node id and cluster id', async (bench) => {
     const unnamed = await bench.session(async (storage, { owner }) => {
       await storage.append(batchOf({ owner: { node: 'a', cluster: null } }))
       await storage.append(batchOf({ owner: { node: 'a', cluster: 2 ** 53 - 1 } }))
@@ -101,7 +101,7 @@ function appendTests(test: BenchTest): void {
       entries: [entryOf(1, 1, 'no-op'), entryOf(2, 1, 'command'), entryOf(3, 2, 'membership')],
     }))
 
-  test('append overwrites existing entries from its first index onwards', (bench) =>
+  test('append() overwrites existing entries with the same indexes', (bench) =>
     history(
       bench,
       { entries: entriesOf(1, 10, 1) },
@@ -110,7 +110,7 @@ function appendTests(test: BenchTest): void {
       { entries: entriesOf(1, 3, 3) },
     ))
 
-  test('an overwriting append truncates the rest of the log', async (bench) => {
+  test('overwriting an entry deletes all later entries', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 10, 1) }))
       await storage.append(batchOf({ entries: entriesOf(4, 5, 2) }))
@@ -138,7 +138,7 @@ function appendTests(test: BenchTest): void {
   test('an empty batch changes nothing', (bench) =>
     history(bench, {}, { entries: entriesOf(1, 3, 1), hardState: HARD_STATE }, {}))
 
-  test('a reset discards the log and restarts it after the given position', (bench) =>
+  test('resetting the log discards all entries and sets a new start position', (bench) =>
     history(
       bench,
       { entries: entriesOf(1, 10, 1) },
@@ -148,7 +148,7 @@ function appendTests(test: BenchTest): void {
       { entries: entriesOf(6, 8, 4) },
     ))
 
-  test('a batch applies the reset first, then the entries, then the hard state', (bench) =>
+  test('a single batch can reset the log, append entries and update the hard state', (bench) =>
     history(
       bench,
       { entries: entriesOf(1, 10, 1), hardState: HARD_STATE },
@@ -159,7 +159,7 @@ function appendTests(test: BenchTest): void {
       },
     ))
 
-  test('after a reset no old entry can be read', async (bench) => {
+  test('old entries cannot be read after the log is reset', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 10, 1) }))
       await storage.append(batchOf({ reset: { index: 4, term: 2 } }))
@@ -168,7 +168,7 @@ function appendTests(test: BenchTest): void {
     })
   })
 
-  test('termRuns has exactly one run per term', async (bench) => {
+  test('load() reports the first index of each term in termRuns', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 4, 1) }))
       await storage.append(batchOf({ entries: entriesOf(4, 6, 1) }))
@@ -193,7 +193,7 @@ function appendTests(test: BenchTest): void {
     })
   })
 
-  test('memberships are listed in log order, excluding overwritten entries', (bench) =>
+  test('load() returns only the membership entries that are still in the log', (bench) =>
     history(
       bench,
       {
@@ -291,7 +291,7 @@ function rangeTests(test: BenchTest): void {
 }
 
 function sizeTests(test: BenchTest): void {
-  test('stores entry data of 8 MiB, empty data and subarray views unchanged', async (bench) => {
+  test('stores large, empty and subarray payloads unchanged', async (bench) => {
     const part = seededBytes(300, 9).subarray(100, 200)
     const entries = [seededBytes(8 << 20, 1), new Uint8Array(), part].map((data, i): Entry => ({
       index: i + 1,
@@ -392,7 +392,7 @@ function sizeTests(test: BenchTest): void {
     })
   })
 
-  test('a read during an overwrite returns the old entries, the new entries or a RangeError', async (bench) => {
+  test('a read that races with an overwrite never mixes old and new entries', async (bench) => {
     await bench.session(async (storage) => {
       for (let term = 1; term <= 20; term++) {
         await storage.append(batchOf({ entries: entriesOf(1, 50, 2 * term) }))

@@ -67,7 +67,7 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array()))
   })
 
-  test("preserves empty lists in a snapshot's membership", async (bench) => {
+  test('preserves empty member lists in snapshot metadata', async (bench) => {
     const meta = { ...metaAt(1), membership: bootstrapMembership([{ id: 'a', address: '' }]) }
     await bench.session((storage) => storage.writeSnapshot(meta, chunksOf(BYTES, 50_000)))
     await bench.session(async (storage, { snapshot }) => {
@@ -122,7 +122,7 @@ function writeTests(test: BenchTest): void {
     })
   })
 
-  test('an interrupted snapshot can be resumed', async (bench) => {
+  test('an interrupted snapshot write can be resumed', async (bench) => {
     for (const cuts of [[1], [0, 100], [70_000, 150_001, 150_002], [200_003]]) {
       await bench.session(async (storage) => {
         let at = 0
@@ -141,7 +141,7 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 200_004, BYTES))
   })
 
-  test('resuming at the wrong offset fails with a RangeError and has no effect', async (bench) => {
+  test('resuming a snapshot write at the wrong offset fails with a RangeError', async (bench) => {
     await bench.session(async (storage) => {
       const none = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after: 1 })
       await checkRejects(none, RangeError, 'resuming without a partial snapshot')
@@ -167,7 +167,7 @@ function writeTests(test: BenchTest): void {
     await checkRejects(late, RangeError, 'resuming a discarded snapshot')
   }
 
-  test('dropUnfinished discards an interrupted snapshot', async (bench) => {
+  test('dropUnfinished() discards a partially written snapshot', async (bench) => {
     await bench.session(async (storage) => {
       await storage.dropUnfinished()
       await setAside(storage)
@@ -193,7 +193,7 @@ function writeTests(test: BenchTest): void {
     await bench.session(checkGone)
   })
 
-  test('readSnapshot returns the total size of the chunks', async (bench) => {
+  test('readSnapshot() reports the snapshot size in bytes', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 12_345))
     })
@@ -202,7 +202,7 @@ function writeTests(test: BenchTest): void {
     })
   })
 
-  test('writing a snapshot leaves the log unchanged, even if the snapshot is ahead of the log', async (bench) => {
+  test('writing a snapshot does not change the log', async (bench) => {
     const model = new StorageModel()
     model.append(batchOf({ entries: entriesOf(1, 6, 1) }))
     for (const index of [3, 5, 99]) {
@@ -252,7 +252,7 @@ function concurrencyTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array([3])))
   })
 
-  test('a snapshot may be partially read', async (bench) => {
+  test('the storage keeps working if a snapshot is not read to the end', async (bench) => {
     await bench.session(async (storage) => {
       await storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 1_000))
       await storage.readSnapshot()
@@ -266,7 +266,7 @@ function concurrencyTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 2, BYTES))
   })
 
-  test('append, entries and compact may run during writeSnapshot', async (bench) => {
+  test('log operations can run while a snapshot is being written', async (bench) => {
     const model = new StorageModel()
     const position = { index: 4, term: 1 }
     await bench.session(async (storage) => {
@@ -318,7 +318,7 @@ function corruptionTests(test: BenchTest): void {
 }
 
 function exclusiveTests(test: BenchTest): void {
-  test('a second storage on the same disk is rejected', async (bench) => {
+  test('opening a disk that is already in use fails', async (bench) => {
     await bench.session(async (storage) => {
       await storage.append(batchOf({ entries: entriesOf(1, 3, 1) }))
       const second = (async () => {

@@ -11,19 +11,19 @@ import {
 import { collect, each, forever, opening } from './transport-streams.ts'
 
 export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<string>): void {
-  promise('a peer is reached at the next address if the first one fails', async (cluster) => {
+  promise("falls back to a peer's second address if the first address fails", async (cluster) => {
     await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('b')])
     await cluster.reached('d', 'b')
   })
 
-  promise('a snapshot also uses the next address, and is opened once', async (cluster) => {
+  promise("a snapshot transfer falls back to the peer's second address", async (cluster) => {
     const d = await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('b')])
     const received = collect(cluster.b)
     checkEqual(await sendSnapshot(d), 1, 'the number of open calls')
     checkEqual(joined(received.chunks), SNAPSHOT, 'the snapshot')
   })
 
-  promise('an invalid address is skipped like an unreachable one', async (cluster) => {
+  promise('skips a malformed peer address', async (cluster) => {
     const addresses = [await vacantAddress(), 'no address', cluster.address('b')]
     const d = await callerOf(cluster, 'b', addresses)
     const received = collect(cluster.b)
@@ -32,7 +32,7 @@ export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<
     await cluster.reached('d', 'b')
   })
 
-  promise('another node at one of the addresses is rejected', async (cluster) => {
+  promise('skips a peer address that belongs to a different node', async (cluster) => {
     const { b, c } = cluster
     const d = await callerOf(cluster, 'b', [cluster.address('c'), cluster.address('b')])
     await cluster.reached('d', 'b')
@@ -46,12 +46,12 @@ export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<
     check(c.received.length === 0 && !c.greeted.has('d'), 'c received a message addressed to b')
   })
 
-  promise('a snapshot for a peer without a working address fails', async (cluster) => {
+  promise("a snapshot transfer fails if none of the peer's addresses work", async (cluster) => {
     const d = await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('c')])
     await rejection('sending to an unreachable peer', sendSnapshot(d))
   })
 
-  promise('after a failure all addresses of a peer are tried again', async (cluster) => {
+  promise("retries all of a peer's addresses after a disconnect", async (cluster) => {
     const vacant = await vacantAddress()
     await callerOf(cluster, 'b', [vacant, cluster.address('b')])
     await cluster.reached('d', 'b')
@@ -60,7 +60,7 @@ export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<
     await cluster.reached('d', 'b')
   })
 
-  promise('a node is reached at each of its addresses', async (cluster) => {
+  promise('accepts connections on every listen address', async (cluster) => {
     const first = await vacantAddress()
     await cluster.c.transport[Symbol.asyncDispose]()
     const second = cluster.address('c')
@@ -72,7 +72,7 @@ export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<
     await cluster.reached('b', 'd')
   })
 
-  promise('start rejects if one address is in use, and releases the others', async (cluster) => {
+  promise('start() releases all listen addresses if one of them is in use', async (cluster) => {
     const vacant = await vacantAddress()
     const half = cluster.network.transport('d', join([vacant, cluster.address('c')]))
     await rejection('starting with an address that is in use', half.start(SILENT))

@@ -78,7 +78,7 @@ function contentTests(promise: ClusterTest): void {
     })
 
   promise(
-    'a transfer resumes at offsets across 2^31 and 2^32, and up to 2^53',
+    'resumes a snapshot transfer at large offsets (around 2^31, 2^32 and 2^53)',
     async ({ a, b }) => {
       const sent = seededBytes(100, 1)
       const rest: OpenSnapshot = async (held) => ({ offset: held.bytes, chunks: each([sent]) })
@@ -95,7 +95,7 @@ function contentTests(promise: ClusterTest): void {
     },
   )
 
-  promise('returned chunks are not modified', async ({ a, b }) => {
+  promise('does not modify snapshot chunks after delivering them', async ({ a, b }) => {
     const sent = Array.from({ length: 400 }, (_, at) => seededBytes(10_000 + at, at))
     const received = collect(b)
     await settled('sending', a.transport.sendSnapshot(opening(), whole(each(sent)), forever()))
@@ -121,17 +121,14 @@ function contentTests(promise: ClusterTest): void {
     await settled('sending', sending)
   })
 
-  promise(
-    'a peer that does not need the snapshot may resolve without reading',
-    async ({ a, b }) => {
-      b.onSnapshot = () => Promise.resolve()
-      const source = tracked([seededBytes(MIB, 1), seededBytes(MIB, 2)])
-      await settled('sending', a.transport.sendSnapshot(opening(), whole(source), forever()))
-      check(source.givenBytes === 0, 'the snapshot source was read')
-    },
-  )
+  promise('the receiver can acknowledge a snapshot without reading it', async ({ a, b }) => {
+    b.onSnapshot = () => Promise.resolve()
+    const source = tracked([seededBytes(MIB, 1), seededBytes(MIB, 2)])
+    await settled('sending', a.transport.sendSnapshot(opening(), whole(source), forever()))
+    check(source.givenBytes === 0, 'the snapshot source was read')
+  })
 
-  promise('snapshots to two peers may run at the same time', async ({ a, b, c }) => {
+  promise('can send snapshots to two peers concurrently', async ({ a, b, c }) => {
     const sent = [seededBytes(3 * MIB, 3)]
     const received = [collect(b), collect(c)]
     const forC = { ...opening(), to: 'c' }
@@ -145,7 +142,7 @@ function contentTests(promise: ClusterTest): void {
     for (const { chunks } of received) checkEqual(joined(chunks), joined(sent), 'the snapshot')
   })
 
-  promise('at most one snapshot runs per peer', async ({ a, b }) => {
+  promise('rejects a second concurrent snapshot transfer to the same peer', async ({ a, b }) => {
     const received = collect(b)
     const gate = latch()
     const first = a.transport.sendSnapshot(opening(), whole(heldBack(gate.opened)), forever())
@@ -173,24 +170,21 @@ function openingTests(promise: ClusterTest): void {
     }
   })
 
-  promise(
-    'the base of an incremental snapshot arrives unchanged or is omitted',
-    async ({ a, b }) => {
-      const base = embedded(seededBytes(1_024, 1))
-      b.onSnapshot = async (_message, open) => readAll((await open({ ...NOTHING, base })).chunks)
-      const open: OpenSnapshot = async (held) => {
-        if (held.base !== undefined) checkEqual(held.base, base, 'the base')
-        return { offset: 0, chunks: each([]) }
-      }
-      await settled(
-        'sending',
-        a.transport.sendSnapshot({ ...opening(), incremental: true }, open, forever()),
-      )
-    },
-  )
+  promise('does not alter the base field of an incremental snapshot request', async ({ a, b }) => {
+    const base = embedded(seededBytes(1_024, 1))
+    b.onSnapshot = async (_message, open) => readAll((await open({ ...NOTHING, base })).chunks)
+    const open: OpenSnapshot = async (held) => {
+      if (held.base !== undefined) checkEqual(held.base, base, 'the base')
+      return { offset: 0, chunks: each([]) }
+    }
+    await settled(
+      'sending',
+      a.transport.sendSnapshot({ ...opening(), incremental: true }, open, forever()),
+    )
+  })
 
   promise(
-    'the sender receives the resume state, and the receiver gets the start offset',
+    'sender and receiver negotiate the offset at which a snapshot transfer resumes',
     async ({ a, b }) => {
       const held: HeldSnapshot = { bytes: 2 ** 40, checksum: 0xff_ff_ff_fe }
       const told: HeldSnapshot[] = []
@@ -213,7 +207,7 @@ function openingTests(promise: ClusterTest): void {
     },
   )
 
-  promise('no byte is read before the peer has opened the snapshot', async ({ a, b }) => {
+  promise('does not read snapshot data until the receiver requests it', async ({ a, b }) => {
     const gate = latch()
     let asked = false
     b.onSnapshot = async (_message, open) => {
@@ -242,7 +236,7 @@ function openingTests(promise: ClusterTest): void {
   })
 
   promise(
-    'a failure to open the snapshot fails both ends, and the sender gets the original error',
+    'the transfer fails on both nodes if the sender cannot open the snapshot',
     async (cluster) => {
       const { a, b } = cluster
       const reason = new Error('a newer one came between')
@@ -260,25 +254,28 @@ function openingTests(promise: ClusterTest): void {
     },
   )
 
-  promise('an abort while the snapshot is opened rejects at both ends', async ({ a, b }) => {
-    let asked = false
-    let failed = false
-    b.onSnapshot = async (_message, open) => {
-      asked = true
-      await open(NOTHING).catch((error: unknown) => {
-        failed = true
-        throw error
-      })
-    }
-    const abort = new AbortController()
-    const never: OpenSnapshot = () => new Promise(() => {})
-    const sending = a.transport.sendSnapshot(opening(), never, { signal: abort.signal })
-    const rejected = rejection('sending', sending)
-    await eventually('the peer receives the offer', () => asked)
-    abort.abort(new Error('enough'))
-    check(String(await rejected).includes('enough'), 'another reason')
-    await eventually('the peer receives the error', () => failed)
-  })
+  promise(
+    'aborting while the snapshot is being opened fails the transfer on both nodes',
+    async ({ a, b }) => {
+      let asked = false
+      let failed = false
+      b.onSnapshot = async (_message, open) => {
+        asked = true
+        await open(NOTHING).catch((error: unknown) => {
+          failed = true
+          throw error
+        })
+      }
+      const abort = new AbortController()
+      const never: OpenSnapshot = () => new Promise(() => {})
+      const sending = a.transport.sendSnapshot(opening(), never, { signal: abort.signal })
+      const rejected = rejection('sending', sending)
+      await eventually('the peer receives the offer', () => asked)
+      abort.abort(new Error('enough'))
+      check(String(await rejected).includes('enough'), 'another reason')
+      await eventually('the peer receives the error', () => failed)
+    },
+  )
 }
 
 function failureTests(promise: ClusterTest): void {
@@ -302,7 +299,7 @@ function failureTests(promise: ClusterTest): void {
     check(source.givenBytes === 0, 'the snapshot source was read')
   })
 
-  promise('sendSnapshot rejects if onSnapshot rejects in the middle', async ({ a, b }) => {
+  promise('sendSnapshot rejects if onSnapshot rejects during the transfer', async ({ a, b }) => {
     b.onSnapshot = async (_message, open) => {
       const { chunks } = await open(NOTHING)
       await chunks[Symbol.asyncIterator]().next()
@@ -333,7 +330,7 @@ function failureTests(promise: ClusterTest): void {
     },
   )
 
-  promise('an aborted signal rejects at once', async ({ a, b }) => {
+  promise('sendSnapshot rejects immediately if the signal is already aborted', async ({ a, b }) => {
     const received = collect(b)
     const reason = new Error('too late')
     const signal = AbortSignal.abort(reason)
@@ -342,23 +339,26 @@ function failureTests(promise: ClusterTest): void {
     check(received.message === null, 'the peer was offered the snapshot')
   })
 
-  promise('an abort while the peer has not replied rejects', async ({ a, b }) => {
-    const received = collect(b)
-    const { onSnapshot } = b
-    b.onSnapshot = async (message, open) => {
-      await onSnapshot(message, open)
-      await new Promise(() => {})
-    }
-    const abort = new AbortController()
-    const sending = a.transport.sendSnapshot(opening(), whole(each([])), { signal: abort.signal })
-    const rejected = rejection('sending', sending)
-    await eventually('the entire snapshot is read', () => received.ended === 'ended')
-    abort.abort(new Error('enough'))
-    check(String(await rejected).includes('enough'), 'another reason')
-  })
+  promise(
+    'sendSnapshot can be aborted while it waits for the acknowledgement',
+    async ({ a, b }) => {
+      const received = collect(b)
+      const { onSnapshot } = b
+      b.onSnapshot = async (message, open) => {
+        await onSnapshot(message, open)
+        await new Promise(() => {})
+      }
+      const abort = new AbortController()
+      const sending = a.transport.sendSnapshot(opening(), whole(each([])), { signal: abort.signal })
+      const rejected = rejection('sending', sending)
+      await eventually('the entire snapshot is read', () => received.ended === 'ended')
+      abort.abort(new Error('enough'))
+      check(String(await rejected).includes('enough'), 'another reason')
+    },
+  )
 
   promise(
-    'if the source fails, sendSnapshot rejects with its error, and the chunks fail',
+    'the transfer fails on both nodes if the sender cannot read the snapshot',
     async (cluster) => {
       const { a, b } = cluster
       const received = collect(b)
@@ -403,7 +403,7 @@ function failureTests(promise: ClusterTest): void {
     await eventually('the source was released', () => source.released)
   })
 
-  promise('disposal aborts snapshot transfers', async (cluster) => {
+  promise('closing the transport aborts snapshot transfers', async (cluster) => {
     const { a, b } = cluster
     const received = collect(b)
     const source = endless()
@@ -436,22 +436,28 @@ function concurrencyTests(promise: ClusterTest): void {
     await settled('sending', sending)
   })
 
-  promise('messages are delivered while the peer does not read a snapshot', async (cluster) => {
-    const gate = latch()
-    cluster.b.onSnapshot = async (_message, open) => {
-      const { chunks } = await open(NOTHING)
-      await gate.opened
-      await readAll(chunks)
-    }
-    const source = tracked(Array.from({ length: 128 }, () => new Uint8Array(MIB)))
-    const sending = cluster.a.transport.sendSnapshot(opening(), whole(source), forever())
-    await stable(() => source.givenBytes)
-    check(source.givenBytes < 128 * MIB, 'the source was drained although the peer was not reading')
-    await echo(cluster)
-    gate.open()
-    await settled('sending', sending)
-    check(source.givenBytes === 128 * MIB, 'snapshot data is missing')
-  })
+  promise(
+    'messages are delivered while a snapshot transfer is blocked by backpressure',
+    async (cluster) => {
+      const gate = latch()
+      cluster.b.onSnapshot = async (_message, open) => {
+        const { chunks } = await open(NOTHING)
+        await gate.opened
+        await readAll(chunks)
+      }
+      const source = tracked(Array.from({ length: 128 }, () => new Uint8Array(MIB)))
+      const sending = cluster.a.transport.sendSnapshot(opening(), whole(source), forever())
+      await stable(() => source.givenBytes)
+      check(
+        source.givenBytes < 128 * MIB,
+        'the source was drained although the peer was not reading',
+      )
+      await echo(cluster)
+      gate.open()
+      await settled('sending', sending)
+      check(source.givenBytes === 128 * MIB, 'snapshot data is missing')
+    },
+  )
 }
 
 /** Sends a hundred messages in both directions. */

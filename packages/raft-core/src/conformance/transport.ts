@@ -74,7 +74,7 @@ function startTests(promise: ClusterTest): void {
     await cluster.reached('b', 'a')
   })
 
-  promise('a second start rejects', async (cluster) => {
+  promise('start() rejects if it is called twice', async (cluster) => {
     await rejection('a second start', cluster.a.transport.start(SILENT))
     await cluster.reached('b', 'a')
   })
@@ -134,7 +134,7 @@ function deliveryTests(promise: ClusterTest): void {
     }
   })
 
-  promise('messages of one peer arrive in order', async ({ a, b, c }) => {
+  promise('messages from the same sender arrive in order', async ({ a, b, c }) => {
     for (let first = 1; first <= 10_000; first += 500) {
       a.count('b', first, first + 499)
       c.count('b', first, first + 499)
@@ -156,14 +156,14 @@ function deliveryTests(promise: ClusterTest): void {
     check(Math.min(...c.rounds('a')) === 101, 'c received a message addressed to b')
   })
 
-  promise('a large message arrives completely', async ({ a, b }) => {
+  promise('a large message arrives intact', async ({ a, b }) => {
     const message = appendEntries([8 << 20], 1)
     a.transport.send(message)
     await eventually('8 MiB arrived', () => b.received.length === 1)
     checkEqual(b.received[0], message, '8 MiB')
   })
 
-  promise('the data of entries is not modified by later messages', async ({ a, b }) => {
+  promise('later messages do not overwrite the data of delivered entries', async ({ a, b }) => {
     const sizes = [0, 1, 17, 256, 4_095, 70_000, 3]
     const messages = Array.from({ length: 60 }, (_, at) => appendEntries(sizes, at * 8 + 1))
     for (const message of messages) {
@@ -259,7 +259,7 @@ function downTests(promise: ClusterTest): void {
 }
 
 function peerTests(promise: ClusterTest): void {
-  promise('a peer that restarts is reached again', async (cluster) => {
+  promise('reconnects to a peer after the peer restarts', async (cluster) => {
     const address = cluster.address('b')
     await cluster.b.transport[Symbol.asyncDispose]()
     cluster.a.count('b', 1, 100)
@@ -290,15 +290,18 @@ function peerTests(promise: ClusterTest): void {
     await cluster.reached('a', 'b')
   })
 
-  promise('setPeers with the same peers loses no message', async (cluster) => {
-    const { a, b } = cluster
-    for (let round = 1; round <= 200; round++) {
-      a.count('b', round, round)
-      cluster.introduce()
-    }
-    await eventually('b receives all messages', () => b.rounds('a').length === 200)
-    check(isAscending(b.rounds('a')), 'messages were reordered')
-  })
+  promise(
+    'no messages are lost when setPeers is called with an unchanged list',
+    async (cluster) => {
+      const { a, b } = cluster
+      for (let round = 1; round <= 200; round++) {
+        a.count('b', round, round)
+        cluster.introduce()
+      }
+      await eventually('b receives all messages', () => b.rounds('a').length === 200)
+      check(isAscending(b.rounds('a')), 'messages were reordered')
+    },
+  )
 }
 
 const SILENT = {
