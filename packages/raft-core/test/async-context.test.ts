@@ -1,4 +1,4 @@
-/** A node always runs in the `AsyncLocalStorage` context in which it was started. */
+/** Tests that a node runs in the `AsyncLocalStorage` context in which it was started. */
 import { expect, test } from 'vitest'
 import { builtinModule } from '../src/builtin.ts'
 import { type Environment, startNode, systemEnvironment } from '../src/index.ts'

@@ -16,7 +16,7 @@ const bytes = fc.uint8Array({ maxLength: 300 })
 const id = fc.string({ unit: 'binary', minLength: 1, maxLength: 20 })
 const position = fc.record({ term: integer, index: integer })
 
-/** Generates the fields with or without the sender's cluster id. */
+/** Extends a generator of message fields with an optional `clusterId` field. */
 function withOptionalClusterId<Fields extends object>(
   fields: fc.Arbitrary<Fields>,
 ): fc.Arbitrary<Fields | (Fields & { clusterId: number })> {

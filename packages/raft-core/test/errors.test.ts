@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type * as Errors from '../src/errors.ts'
 import { InvariantError, RaftError, StorageError } from '../src/index.ts'
 
-/** The same module, loaded a second time. */
+/** The query string makes the module loader create a second copy of the module. */
 const COPY: string = '../src/errors.ts?copy'
 
 test('instanceof RaftError matches errors from another copy of the package', async () => {

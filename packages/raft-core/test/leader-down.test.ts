@@ -19,7 +19,7 @@ function report(cluster: Cluster, ...ids: readonly NodeId[]): void {
   cluster.collect()
 }
 
-/** Lists the leaders that succeeded the initial leader, with their terms. */
+/** Returns the id and term of every current leader other than node a. */
 function successors({ servers }: Cluster): string[] {
   return [...servers.values()]
     .filter(({ id, raft }) => id !== 'a' && raft.role === 'leader')

@@ -45,7 +45,9 @@ class ReferenceLog {
   }
 }
 
-/** `at` is a fraction that selects an index within the operation's valid range. */
+/**
+ * A random operation on the log. `at` is a number in [0, 1) that is scaled to a valid log index.
+ */
 type Operation =
   | { readonly type: 'append'; readonly rise: number; readonly size: number }
   | { readonly type: 'take' }

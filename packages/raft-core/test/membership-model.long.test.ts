@@ -24,7 +24,7 @@ const changes = fc.array(change, { minLength: 1, maxLength: 5 })
 
 type Standing = 'voter' | 'learner' | 'removed'
 
-/** Generates a non-joint membership with at least one voter. */
+/** Generates a membership that has at least one voter and is not in joint consensus. */
 const current: fc.Arbitrary<Membership> = fc
   .array(fc.constantFrom<Standing | null>('voter', 'voter', 'learner', 'removed', null), {
     minLength: ids.length,

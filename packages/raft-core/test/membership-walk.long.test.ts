@@ -5,7 +5,10 @@ import { Cluster } from './support/cluster.ts'
 import { Server, type ServerOptions } from './support/server.ts'
 
 const founders = ['a', 'b', 'c'] as const
-/** Spare nodes. Several are needed, because removed nodes cannot rejoin. */
+/**
+ * Nodes that can be added to the cluster. The test needs several, because a removed node cannot be
+ * added again.
+ */
 const strangers = ['d', 'e', 'f', 'g'] as const
 const everybody = [...founders, ...strangers] as const
 const id = fc.constantFrom(...everybody)
@@ -111,7 +114,7 @@ function walk(steps: readonly Action[], options: ServerOptions): Cluster {
   return cluster
 }
 
-/** Heals all faults, then checks that the members serve requests and have identical histories. */
+/** Heals all partitions, then checks that a new command is applied on every member. */
 function recover(cluster: Cluster): void {
   cluster.heal()
   const servers = [...cluster.servers.values()]

@@ -2,7 +2,10 @@ import { describe, expect, test } from 'vitest'
 import { stateFilesConformance } from '../src/conformance/index.ts'
 import { memoryStateDisk, type MemoryStateDisk } from '../src/index.ts'
 
-/** Takes several microtasks, so that a crash can happen before the file is durable. */
+/**
+ * A fake fsync that takes several microtasks, so that tests can simulate a crash while it is
+ * pending.
+ */
 async function sync(): Promise<void> {
   for (let i = 0; i < 20; i++) await Promise.resolve()
 }

@@ -23,7 +23,10 @@ function majorities(of: readonly NodeId[]): readonly (readonly NodeId[])[] {
   return subsets.filter((subset) => subset.length * 2 > of.length)
 }
 
-/** Computes by brute force the highest value reached by every node in some majority. */
+/**
+ * A brute-force reference implementation of `quorumValue`. Takes the minimum value in each possible
+ * majority, and returns the largest of those minimums.
+ */
 function referenceValue(of: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   if (of.length === 0) return Number.POSITIVE_INFINITY
   return Math.max(...majorities(of).map((majority) => Math.min(...majority.map(valueOf))))

@@ -54,10 +54,7 @@ const messages: Record<Type, (term: Term) => Message> = {
   moved: (term) => moved({ from: 'b', term, address: 'at-b' }),
 }
 
-/**
- * Creates a node in the given role, in term 5 of a three-node cluster. The node has received no
- * messages for an election timeout.
- */
+/** Creates a node with the given role, in term 5 of a three-node cluster. */
 function inRole(role: Role): Server {
   const a = server({ term: role === 'follower' || role === 'pre-candidate' ? 5 : 4 })
   if (role === 'leader') a.lead()
@@ -68,7 +65,10 @@ function inRole(role: Role): Server {
   return a
 }
 
-/** Summarizes the node's resulting role, leader, replies and ignored messages. */
+/**
+ * Sends a message to a node with the given role, and returns a short description of how the node
+ * reacted.
+ */
 function outcome(role: Role, type: Type, term: Term): string {
   const a = inRole(role)
   const ignored = a.ignored.length
@@ -97,8 +97,8 @@ const OVER = 'ignored: its term is over'
 const noElection: Expected = { same: ELECTION, stale: OVER, newer: `follower of 6, ${ELECTION}` }
 const noAnswers: Expected = { same: ANSWERS, stale: OVER, newer: `follower of 6, ${ANSWERS}` }
 /**
- * Non-leaders accept messages from a current leader. They reject messages from a stale leader,
- * replying with the current term.
+ * The expected outcome for a message from a stale leader: the node drops the message and replies
+ * with a rejection.
  */
 const REFUSES = `refuses, ${OVER}`
 const appends: Expected = {
@@ -111,7 +111,7 @@ const beats: Expected = {
   stale: REFUSES,
   newer: 'follower of 6, follows b, heartbeat-reply',
 }
-/** Leader messages that need no acknowledgement. */
+/** Expected outcomes for leader messages that get no reply. */
 const tells: Expected = {
   same: 'follower of 5, follows b',
   stale: REFUSES,
@@ -123,7 +123,7 @@ const announces: Expected = {
   newer: 'follower of 6, follows b',
 }
 const LEADS = 'ignored: this node leads the term'
-/** Without a leader the read fails, and may be retried. */
+/** A node that is not the leader replies immediately that the read index request failed. */
 const cannotTell: Expected = {
   same: 'read-index-reply',
   stale: 'read-index-reply',
@@ -140,7 +140,7 @@ const onlyFollowers: Expected = {
   stale: OVER,
   newer: TAKES_OVER,
 }
-/** A removal is permanent, so it applies in any term. */
+/** A node accepts a removal notice with any term, because removal is permanent. */
 const leaves: Expected = {
   same: 'follower of 5, is removed',
   stale: 'follower of 5, is removed',
@@ -222,7 +222,7 @@ const table: Record<Role, Record<Type, Expected>> = {
     'heartbeat-reply': { ...noAnswers, same: 'nothing' },
     'install-snapshot': { ...announces, same: LEADS },
     'timeout-now': onlyFollowers,
-    // The reply waits for quorum confirmation, even if the requester's term is stale.
+    // The leader sends no reply yet, because it must first confirm its leadership with a quorum.
     'read-index': { same: 'nothing', stale: 'nothing', newer: 'follower of 6, read-index-reply' },
     'read-index-reply': told,
     removed: leaves,

@@ -102,7 +102,7 @@ test('lookups stay fast with many terms', () => {
   const count = 200_000
   const runs = Array.from({ length: count }, (_, at) => ({ from: at + 1, term: 2 * at + 1 }))
   const terms = new TermRuns({ index: 0, term: 0 }, runs)
-  // A linear scan would take ten billion steps.
+  // This loop would time out if lookups used a linear scan instead of binary search.
   for (let index = 1; index <= count; index++) {
     if (terms.termAt(index) !== 2 * index - 1) throw new Error(`the term of ${index}`)
     if (terms.lastAtMost(count, 2 * index) !== index) throw new Error(`the last up to ${index}`)

@@ -9,7 +9,7 @@ interface Database {
   rows: string[]
 }
 
-/** Inserts one row per command into a database that survives a restart. */
+/** A test state machine that inserts one row per command. Its database survives restarts. */
 class Table implements StateMachine {
   readonly database: Database
 

@@ -6,7 +6,10 @@ import { watchOutcome, World } from '../support/world.ts'
 const ids = ['a', 'b', 'c']
 const d = { id: 'd', address: 'at-d' }
 
-/** Starts a cluster of a (the leader), b and c, plus an empty, partitioned node d. */
+/**
+ * Starts a three-node cluster with node a as leader. Also starts node d, which is not yet a member
+ * and is unreachable.
+ */
 async function startWorld(): Promise<World> {
   const world = await World.of(ids)
   watchOutcome(world.at('a').node.propose(text('x')))

@@ -57,8 +57,8 @@ test.each([
   expect(Math.max(...append.mock.calls.map(([{ entries }]) => entries.length))).toBe(limit)
 })
 
-// A copy makes five writes: the "incomplete" marker, the snapshot, two batches of entries, and the
-// hard state.
+// copyStorage performs five writes here: a marker that flags the copy as incomplete, the snapshot,
+// two batches of entries, and the hard state. Interrupt it after each of the first four.
 test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', async (completed) => {
   const [from, to] = [source(), empty()]
   const cause = new Error('disk full')
@@ -80,8 +80,8 @@ test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', asyn
     () => copyStorage(from, partial),
   ])
     await expect(use()).rejects.toMatchObject(wrongStorage('incomplete copy.*copyStorage again'))
-  // The protocol's startup check also rejects the incomplete copy, so older releases cannot start
-  // from it either.
+  // Older releases do not check for incomplete copies. Verify that the log consistency check at
+  // startup, which they do run, also rejects the copy.
   expect(() => new Server({ disk: to.disk })).toThrow('lost')
 })
 

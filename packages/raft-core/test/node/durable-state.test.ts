@@ -79,7 +79,7 @@ describe('a durable state machine', () => {
     const { world, a } = await single({ snapshotEntries: 0 })
     await using _ = world
     await proposeAll(world, 'a', 20)
-    // Appending one more entry persists the commit index of the earlier entries.
+    // The commit index is only written to disk together with new entries, so append one more entry.
     await proposeAll(world, 'a', 1)
     const stateMachine = new DurableListMachine(a.machine.disk)
     const { events } = await world.restart('a', { ...OPTIONS, maxApplyBytes: 1, stateMachine })

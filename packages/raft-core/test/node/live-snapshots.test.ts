@@ -17,7 +17,10 @@ const LIVE = {
   },
 }
 
-/** Applies x, then proposes y while a snapshot is blocked. Returns the state at that point. */
+/**
+ * Applies command x, starts a snapshot that blocks, and proposes command y. Returns the commands
+ * that were applied before the snapshot was unblocked.
+ */
 async function proposeDuringSnapshot(world: World): Promise<readonly string[]> {
   const { node, machine } = world.at('a')
   await Promise.all([node.propose(text('x')), world.settle()])

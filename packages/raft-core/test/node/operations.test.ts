@@ -220,7 +220,7 @@ describe('queue limits', () => {
     await world.settle()
     expect([large.state(), refused.state()]).toEqual(['waiting', 'failed'])
     expect(refused.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
-    // The timeout frees queue capacity.
+    // Let the large proposal time out, which frees its space in the queue.
     await world.tick(70, ['b'])
     expect(large.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
     const [first, second, third] = [propose(60), propose(40), propose(1)]

@@ -1,7 +1,6 @@
 /**
- * Tests backward compatibility with components written for the first release. The storage does not
- * record node or cluster ids, and always appends asynchronously. The state machine persists its
- * state up to `durableIndex`.
+ * Tests that a storage and a state machine written for the first release still work. Such a storage
+ * does not record node or cluster ids, and its `append` always returns a promise.
  */
 import { expect, test } from 'vitest'
 import { startNode } from '../../src/node/node.ts'

@@ -5,7 +5,10 @@ import { watchOutcome, World } from '../support/world.ts'
 
 const ids = ['a', 'b', 'c']
 
-/** Starts a three-node cluster and removes follower c, which is partitioned if `isAway` is set. */
+/**
+ * Starts a three-node cluster and removes follower c. If `isAway` is true, c is partitioned first,
+ * so it does not learn of its removal.
+ */
 async function removedC({ isAway }: { readonly isAway: boolean }): Promise<World> {
   const world = await World.of(ids)
   if (isAway) world.isolate('c')

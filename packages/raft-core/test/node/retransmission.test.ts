@@ -9,8 +9,8 @@ const toFollower = ({ to }: Message): boolean => to === 'b'
 const copies = (world: World) => only(world.sent, 'propose').filter(({ from }) => from === 'b')
 
 /**
- * Proposes x on follower b while dropping the messages that match `loses`, then reports the loss to
- * b.
+ * Proposes a command on follower b while the network drops messages that match `loses`. Then
+ * notifies b that its messages to the leader were lost.
  */
 async function proposeLosing(world: World, loses: (message: Message) => boolean) {
   world.loses = loses

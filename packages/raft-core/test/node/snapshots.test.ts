@@ -65,7 +65,7 @@ describe('taking snapshots', () => {
       await world.settle()
     }
     const { snapshotIndex, firstIndex } = world.at('a').node.status()
-    // The log retains two large entries and the trailing empty entry.
+    // Only the last three entries (400, 400 and 0 bytes) fit within keepBytes.
     expect([snapshotIndex, firstIndex]).toEqual([10, 8])
   })
 
@@ -266,8 +266,9 @@ describe('sending and installing snapshots', () => {
     world.breaks = () => (++attempts < 4 ? new Error('cut') : null)
     world.heal()
     await world.tick(12)
-    // Each attempt delivers seven bytes, but the resume offset advances by only three. The receiver
-    // does not store the last four bytes, because they could be the checksum.
+    // Each attempt delivers seven bytes, but only three are stored. The stream ends with a
+    // four-byte checksum, so the receiver always holds back the last four bytes that it has
+    // received.
     expect(world.offsets).toEqual([0, 3, 6, 9])
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
     expect(world.at('c').storage.unfinished).toEqual([])

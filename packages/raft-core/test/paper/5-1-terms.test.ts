@@ -56,8 +56,8 @@ describe('§5.1 terms', () => {
     'a %s with an outdated term reverts to follower immediately',
     (role) => {
       for (const message of newer) {
-        // A leader ignores pre-vote requests. It also ignores vote requests, except during a
-        // leadership transfer (thesis 4.2.3).
+        // Skip this combination, because an active leader ignores pre-vote requests even if their
+        // term is higher (thesis 4.2.3).
         if (role === 'leader' && message.type === 'pre-vote') continue
         const a = inRole(role)
         a.receive(message)

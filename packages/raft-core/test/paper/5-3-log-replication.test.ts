@@ -207,7 +207,8 @@ describe('§5.3 log replication: the leader', () => {
     a.lead()
     const way = { from: 'b', term: 6 }
     const [probe] = only(a.receive(refused({ ...way, index: 6, hint: [4, 5] })), 'append-entries')
-    // The probe skips all of term 5, because the follower has no entries from that term.
+    // The leader's next attempt skips all of term 5, because the follower has no entries from that
+    // term.
     expect(probe).toMatchObject({ to: 'b', prevLog: { term: 2, index: 4 } })
   })
 })

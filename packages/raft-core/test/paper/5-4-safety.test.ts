@@ -88,26 +88,24 @@ describe('§5.4.2 committing entries from previous terms', () => {
 describe('Figure 8', () => {
   const ids = ['s1', 's2', 's3', 's4', 's5']
 
-  /**
-   * Runs steps (a) to (c), in which s1, as leader of term 4, replicates a term 2 entry to s2 and
-   * s3.
-   */
+  /** Reproduces Figure 8 of the Raft paper up to step (c), where s1 becomes leader of term 4. */
   function untilC(): Cluster {
     const cluster = new Cluster(ids, () => ({
       ...plain,
       disk: diskWith({ term: 1, members: voters(...ids) }),
     }))
-    // (a) s1 leads term 2 and replicates its entry to s2 only.
+    // (a) s1 is the leader in term 2, and replicates an entry only to s2.
     win(cluster, 's1', ['s2', 's3', 's4', 's5'])
     cluster.deliver((message) => from('s1')(message) && to('s2')(message))
     cluster.drop()
     expect(cluster.at('s2').terms).toEqual([1, 2])
-    // (b) s1 crashes; s5 leads term 3 with the votes of s3 and s4 and appends an entry of its own.
+    // (b) s1 crashes. s5 is elected in term 3 with votes from s3 and s4, and appends a different
+    // entry.
     cluster.crash('s1')
     win(cluster, 's5', ['s3', 's4'])
     cluster.drop()
     expect(cluster.at('s5').terms).toEqual([1, 3])
-    // (c) s5 crashes; s1 restarts, leads term 4 and goes on replicating.
+    // (c) s5 crashes. s1 restarts and is elected in term 4.
     cluster.crash('s5')
     cluster.restart('s1')
     win(cluster, 's1', ['s2', 's3', 's4'])
@@ -115,7 +113,7 @@ describe('Figure 8', () => {
     return cluster
   }
 
-  /** Wins an election by delivering only vote messages. */
+  /** Elects node `id` without letting it replicate any entries. */
   function win(cluster: Cluster, id: string, electors: readonly string[]): void {
     while (cluster.at(id).raft.role !== 'leader') {
       cluster.campaign(id)
@@ -124,7 +122,7 @@ describe('Figure 8', () => {
     }
   }
 
-  /** Replicates s1's log to s3, stopping at the term 2 entry, as in Figure 8(c). */
+  /** Replicates the entry from term 2, but not the entry from term 4, to s2 and s3 (Figure 8c). */
   function replicateTheOldEntry(cluster: Cluster): void {
     const { raft } = cluster.at('s1')
     for (const peer of ['s2', 's3']) {

@@ -22,7 +22,10 @@ const addVoter = (id: NodeId): MembershipChange => ({
 })
 const remove = (id: NodeId): MembershipChange => ({ type: 'remove', id })
 
-/** Replaces {b, c} with {d, e}, so that old and new majorities can be disjoint. */
+/**
+ * A change from {a, b, c} to {a, d, e}. It needs joint consensus, because the old majority {b, c}
+ * and the new majority {d, e} do not overlap.
+ */
 const replaceTwo = [remove('b'), remove('c'), addVoter('d'), addVoter('e')]
 
 const joint = (incoming: readonly NodeId[], outgoing: readonly NodeId[]): Membership => ({
@@ -51,7 +54,10 @@ function change(cluster: Cluster, id: NodeId, changes: readonly MembershipChange
   cluster.collect()
 }
 
-/** Creates leader a in term 2, with the joint membership of {a, b, c} and {a, d, e} at index 3. */
+/**
+ * Creates a leader in term 2 that is in joint consensus between {a, b, c} and {a, d, e}. The
+ * membership entry is at index 3.
+ */
 function inJoint(options: Parameters<typeof server>[1] = {}): Server {
   const a = server({}, options)
   a.lead()

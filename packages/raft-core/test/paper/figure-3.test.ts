@@ -65,7 +65,7 @@ describe('Figure 3: properties that hold at all times', () => {
       for (const { entries } of only(messages, 'append-entries')) sent.push(...entries)
     }
     note(a.lead())
-    // Node b keeps rejecting entries that c already has, so the leader resends them.
+    // Node b rejects the first AppendEntries, so the leader sends some entries more than once.
     note(a.receive(refused({ from: 'b', term: 2, index: 1, hint: [0, 0] })))
     note(a.receive(accepted({ from: 'c', term: 2, index: 2 })))
     a.propose('x', 'y')

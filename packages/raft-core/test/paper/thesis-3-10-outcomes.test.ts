@@ -90,7 +90,7 @@ describe('thesis 3.10 transfer outcomes', () => {
     expect(cluster.at('a').raft.transferring).toBe(false)
     cluster.propose('a', 'x')
     cluster.stabilize()
-    // The TimeoutNow message was delayed rather than lost.
+    // Deliver the delayed TimeoutNow message.
     if (order !== undefined) cluster.network.push(order)
     cluster.stabilize()
     expect(cluster.at('b').raft.role).toBe('leader')

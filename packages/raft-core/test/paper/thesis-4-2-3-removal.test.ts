@@ -16,7 +16,10 @@ import {
 } from '../support/messages.ts'
 import { type Server, server } from '../support/server.ts'
 
-/** Creates node a as a follower of b, with c's removal at index 2 and the given commit index. */
+/**
+ * Creates a follower whose log entry at index 2 removes node c. `commit` is the follower's commit
+ * index.
+ */
 function withoutC({ commit }: { readonly commit: number }): Server {
   const a = server()
   const entries = [membershipEntry(2, 1, without('c'))]

@@ -19,8 +19,8 @@ import {
 import { diskWith, Server, server, type ServerOptions } from '../support/server.ts'
 
 /**
- * Asserts that the server does not campaign. It may only send the dummy pre-votes that check
- * whether it was removed.
+ * Asserts that the server does not start an election. Pre-vote requests with an empty log are
+ * allowed, because non-voters use them to check whether they were removed.
  */
 function expectNoCampaign(a: Server): void {
   for (const message of a.tick(100))
@@ -287,7 +287,10 @@ describe('thesis 4.2.2 removing the leader', () => {
 })
 
 describe('thesis 4.3 a new leader during a membership change', () => {
-  /** Creates a leader in term 3 that inherited an uncommitted joint membership at index 2. */
+  /**
+   * Creates a newly elected leader in term 3. Its log contains an uncommitted joint consensus entry
+   * from the previous leader, at index 2.
+   */
   function successor(): Server {
     const joint: Membership = {
       ...voters('a', 'b', 'c', 'd', 'e'),

@@ -22,8 +22,8 @@ import { Server, server, type ServerOptions } from '../support/server.ts'
 const LEASES = { reads: 'lease', electionTicks: 10, tickMs: 100, maxClockDrift: 0.2 } as const
 
 /**
- * Creates a leader elected in term 2 at 1000 ms, with no lease granted and an uncommitted no-op at
- * index 2.
+ * Creates a leader that was just elected in term 2, at time 1000 ms. It has no lease yet, and its
+ * no-op entry at index 2 is uncommitted.
  */
 function elected(options: ServerOptions = {}, stored = {}): Server {
   const a = server(stored, { ...LEASES, ...options })
@@ -32,7 +32,7 @@ function elected(options: ServerOptions = {}, stored = {}): Server {
   return a
 }
 
-/** Creates a leader whose no-op and first heartbeat were acknowledged by b. */
+/** Creates a leader that has committed its no-op entry and holds a lease. */
 function leader(options: ServerOptions = {}): Server {
   const a = elected(options)
   a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
@@ -41,7 +41,10 @@ function leader(options: ServerOptions = {}): Server {
   return a
 }
 
-/** Whether the leader serves a read now without a heartbeat round. */
+/**
+ * Requests a read, and returns whether the leader served it from its lease, without sending
+ * heartbeats.
+ */
 function serves(a: Server): boolean {
   const before = a.reads.length
   a.takeSent()
@@ -173,7 +176,8 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(left).toBe('c')
     expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
     expect(serves(a)).toBe(false)
-    // The transfer is aborted, but the transferee may still receive TimeoutNow.
+    // Let the leadership transfer time out. The lease must stay disabled, because the target could
+    // still receive the TimeoutNow message.
     for (let now = 1100; now <= 2500; now += 100) {
       a.clock(now)
       const [sent] = only(a.tick(), 'heartbeat')

@@ -58,7 +58,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
   })
 
   test('a server with recent leader contact rejects pre-votes', () => {
-    // This server's randomized timeout is longer than the minimum.
+    // Give the server a long election timeout, so that it does not campaign during the test.
     const a = server({ term: 2 }, { random: () => 0.9 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.tick(9)

@@ -20,7 +20,10 @@ export class Cluster {
   readonly #cut = new Set<string>()
   readonly #down = new Set<NodeId>()
   readonly #leaders = new Map<Term, NodeId>()
-  /** Each committed entry's term, and the term in which the commit was observed. */
+  /**
+   * All committed entries, by index. `term` is the entry's term, and `noticedIn` is the term in
+   * which the test first saw it committed.
+   */
   readonly #committed = new Map<LogIndex, { readonly term: Term; readonly noticedIn: Term }>()
 
   constructor(
@@ -194,7 +197,10 @@ export class Cluster {
       }
   }
 
-  /** Records committed entries, which leaders of all later terms must have. */
+  /**
+   * Records a server's newly committed entries, and checks that leaders of later terms have them
+   * (Leader Completeness).
+   */
   #notice({ raft }: Server, leaders: readonly Server[]): void {
     for (let index = raft.commitIndex; index >= raft.firstIndex; index--) {
       if (this.#committed.has(index)) return
@@ -212,8 +218,8 @@ export class Cluster {
 }
 
 /**
- * A deterministic random number generator. Each server needs its own seed, or votes would always
- * split.
+ * Creates a deterministic random number generator. Servers need different seeds, or they would pick
+ * identical election timeouts and split the vote.
  */
 function seededRandom(seed: number): () => number {
   let state = seed * 7919 + 1
@@ -231,7 +237,10 @@ function checkSameHistory(a: Server, b: Server): void {
       throw new Error(`${a.id} applied ${a.state[at]} where ${b.id} applied ${b.state[at]}`)
 }
 
-/** If two logs agree on the term at an index, they agree on everything before it (§5.3). */
+/**
+ * Checks Log Matching: if two logs have the same term at some index, all earlier entries must also
+ * match (§5.3).
+ */
 function checkLogMatching({ raft: a }: Server, { raft: b }: Server): void {
   let agreed = false
   const first = Math.max(a.firstIndex, b.firstIndex)

@@ -56,7 +56,10 @@ export class Disk {
     this.#entries = this.#entries.filter((entry) => entry.index > position.index)
   }
 
-  /** Reads the entries in [from, to), limited to `maxBytes` but always at least one entry. */
+  /**
+   * Reads the entries in [from, to), up to a total size of `maxBytes`. Always returns at least one
+   * entry.
+   */
   read(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     this.#outline.checkRange(from, to)
     const taken: Entry[] = []

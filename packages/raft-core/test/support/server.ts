@@ -33,7 +33,10 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
   readonly disk?: Disk
   /** The initial clock value. */
   readonly now?: number
-  /** Defaults to a constant 0, which makes every election timeout exactly `electionTicks`. */
+  /**
+   * The random number source. By default it returns 0, so every election timeout is exactly
+   * `electionTicks`.
+   */
   readonly random?: () => number
   /** If true, disk writes complete only when the test calls `persist`. */
   readonly slowDisk?: boolean
@@ -44,8 +47,8 @@ export interface ServerOptions extends Partial<ProtocolOptions> {
 }
 
 /**
- * A manually driven protocol instance with a fake disk and state machine. Effects are executed and
- * invariants are checked after every input.
+ * Test harness for a single Raft instance, with a fake disk and state machine. After each input,
+ * the harness performs the resulting I/O and checks the invariants.
  */
 export class Server {
   readonly id: NodeId
@@ -210,7 +213,7 @@ export class Server {
     return meta
   }
 
-  /** Receives a complete snapshot, and returns whether it was needed. */
+  /** Delivers a snapshot to this server. Returns false if the server skipped it as outdated. */
   receiveSnapshot(message: InstallSnapshot, bytes: Uint8Array): boolean {
     const wanted = this.input((raft) => {
       raft.step(message)
@@ -233,7 +236,10 @@ export class Server {
     return left
   }
 
-  /** Wins the next term's election, and returns the last messages sent. */
+  /**
+   * Makes this server the leader by simulating votes from its peers. Returns the messages that it
+   * sends on becoming leader.
+   */
   lead(): readonly Message[] {
     this.input((raft) => raft.campaign())
     const { term } = this.raft
@@ -279,14 +285,15 @@ export class Server {
     return peer
   }
 
-  /** Why messages were ignored, oldest first. */
+  /** The reason for each message that this server ignored, oldest first. */
   get ignored(): readonly string[] {
     return this.events.flatMap((event) => (event.type === 'message-ignored' ? [event.why] : []))
   }
 }
 
 /**
- * Creates a disk whose log has an initial membership entry, followed by one command per given term.
+ * Creates a pre-populated disk. The log contains the initial membership, followed by one command
+ * for each element of `terms`.
  */
 export function diskWith({
   term,

@@ -109,8 +109,8 @@ export class TestStorage implements Storage {
   }
 
   /**
-   * Counts the reader as open as soon as it is created, to mimic a storage that holds a file
-   * handle.
+   * Creates a snapshot stream. The stream counts as open even before its first read, like a real
+   * file handle, so that tests can detect leaks.
    */
   #chunksOf(bytes: Uint8Array): AsyncIterable<Uint8Array> {
     const chunks = [bytes.slice(0, 3), bytes.slice(3)]
@@ -131,14 +131,14 @@ export class TestStorage implements Storage {
   async [Symbol.asyncDispose](): Promise<void> {}
 }
 
-/** Records commands in order. Each result includes the number of commands so far. */
+/** A test state machine that appends each command to a list. */
 export class ListMachine implements StateMachine<string> {
   durableIndex: LogIndex = 0
   state: string[] = []
   readonly applies: Gate = new Gate()
   isAsync = false
   failure: Error | null = null
-  /** The index of every command that was ever applied, in the order of the calls. */
+  /** The log indexes of all applied commands, in the order they were applied. */
   readonly applied: LogIndex[] = []
 
   apply(commands: readonly Command[]): readonly string[] | Promise<readonly string[]> {
@@ -175,18 +175,24 @@ export interface Member {
 
 type Options = Partial<StartOptions<string>>
 
-/** Nodes with a simulated clock and network, which the test advances explicitly. */
+/**
+ * A test cluster with a simulated clock and network. Nothing happens until the test calls a method
+ * such as `tick` or `settle`.
+ */
 export class World implements AsyncDisposable {
   readonly members: Map<NodeId, Member> = new Map()
   /** Drops messages that match this predicate. */
   loses: (message: Message) => boolean = () => false
-  /** If this returns an error for a snapshot stream, the stream fails after its first chunk. */
+  /** Fault injection hook. Return an error to make the snapshot stream fail after seven bytes. */
   breaks: (message: InstallSnapshot) => Error | null = () => null
   /** Corrupts snapshot streams that match this predicate. */
   alters: (message: InstallSnapshot) => boolean = () => false
   /** Stalls snapshot streams that match this predicate. */
   stalls: (message: InstallSnapshot) => boolean = () => false
-  /** Fails a transfer before any data is sent, either during or after opening the snapshot. */
+  /**
+   * Fault injection hook that fails a snapshot transfer before any data is sent. Return `opening`
+   * to fail while the sender opens the snapshot, or `opened` to fail just afterwards.
+   */
   abandons: (message: InstallSnapshot) => 'opening' | 'opened' | null = () => null
   readonly sent: Message[] = []
   readonly streams: InstallSnapshot[] = []
@@ -203,7 +209,7 @@ export class World implements AsyncDisposable {
   timeMs = 0
   /** Simulated milliseconds per tick. By default, time does not advance. */
   tickMs = 0
-  /** Per-node clock rates. Default 1. */
+  /** The speed of each node's clock relative to simulated time. Default 1. */
   readonly clockRates: Map<NodeId, number> = new Map()
 
   /** Bootstraps a cluster, and elects the first node as leader. */
@@ -290,13 +296,16 @@ export class World implements AsyncDisposable {
     throw new Error('the cluster did not become idle')
   }
 
-  /** Injects a message directly into its recipient. */
+  /** Delivers a message directly to its recipient, bypassing the simulated network. */
   async deliver(message: Message): Promise<void> {
     this.#handlers.get(message.to)?.onMessage(message)
     await this.settle()
   }
 
-  /** Fires the timer repeatedly without running the loop, to simulate a process pause. */
+  /**
+   * Fires a node's timers `times` times without letting the node process the ticks. Several ticks
+   * in a row simulate a process pause.
+   */
   beat(id: NodeId, times: number): void {
     for (let i = 0; i < times; i++) for (const beat of this.#beats.get(id)?.keys() ?? []) beat()
   }
@@ -368,7 +377,8 @@ export class World implements AsyncDisposable {
       machine.applies.open()
       const closing = watchOutcome(node.close())
       await macrotask()
-      // The leadership transfer on shutdown needs ticks to complete.
+      // Keep ticking, because a closing leader may be waiting for its leadership transfer to time
+      // out.
       while (closing.state() === 'waiting') await this.tick()
     }
   }

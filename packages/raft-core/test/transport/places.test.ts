@@ -8,7 +8,10 @@ const TO_PLAIN: Security = { tls: {}, mixed: { listen: 'tls' } }
 
 const PORT = { host: 'b', port: 1 }
 
-/** Whether a listener uses TLS when `secure` is unset, true and false. */
+/**
+ * Returns whether TLS is enabled for three listeners: one without the `secure` option, one with
+ * `secure: true`, and one with `secure: false`.
+ */
 function listens(security: Security): boolean[] {
   const listen = [PORT, { ...PORT, secure: true }, { ...PORT, secure: false }]
   return placesToListen(listen, security).map(({ secure }) => secure)

@@ -4,7 +4,7 @@ import { Cluster, ofType, to } from '../support/cluster.ts'
 import { accepted, heartbeat, heartbeatReply, only, refused, text } from '../support/messages.ts'
 import { type Server, server, type ServerOptions } from '../support/server.ts'
 
-/** Creates a leader in term 2 that is replicating to b and has no reply from c. */
+/** Creates a leader in term 2. Follower b is up to date, and follower c has not replied yet. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, { minBatchBytes: 0, ...options })
   a.lead()
@@ -109,7 +109,8 @@ describe('flow control (thesis 10.2.1)', () => {
   test('sends larger batches while earlier messages are in flight', () => {
     const a = leader({ minBatchBytes: 2000 })
     for (let i = 0; i < 9; i++) a.propose(`${i}`)
-    // Each entry counts as 161 bytes. Batches grow with the number of in-flight messages.
+    // Each entry counts as 161 bytes, including overhead. With two messages in flight, the leader
+    // waits for 500 bytes, which takes four entries.
     const sizes = toB(a).map(({ entries }) => entries.length)
     expect(sizes).toEqual([1, 1, 4])
     a.receive(accepted({ from: 'b', term: 2, index: 4 }))
@@ -163,8 +164,8 @@ describe('flow control (thesis 10.2.1)', () => {
     a.takeSnapshot()
     expect(a.raft.firstIndex).toBe(6)
     expect(a.snapshotsDue).toEqual([])
-    // The reply and the tick arrive in the same iteration, after the follower's next entry was
-    // compacted.
+    // Follower c now needs compacted entries. Deliver its reply and a tick together, without
+    // processing effects in between.
     a.input((raft) => {
       raft.step(heartbeatReply({ from: 'c', term: 2 }))
       raft.tick()

@@ -13,7 +13,7 @@ import {
 } from '../support/messages.ts'
 import { type Server, server, type ServerOptions } from '../support/server.ts'
 
-/** Creates a leader in term 2 whose no-op was acknowledged by b. */
+/** Creates a leader in term 2 that has committed its no-op entry. */
 function leader(options: ServerOptions = {}): Server {
   const a = server({}, options)
   a.lead()
