@@ -53,7 +53,7 @@ function startAlone(seen = new Set<unknown>()) {
   )
 }
 
-test('the state machine, storage, trace and timer run in the startup async context', async () => {
+test('a node calls its components in the async context in which it was started', async () => {
   const seen = new Set<unknown>()
   await using node = await startAlone(seen)
   await node.read()
@@ -63,7 +63,7 @@ test('the state machine, storage, trace and timer run in the startup async conte
   expect([...seen]).toEqual(['service'])
 })
 
-test('isWanted runs in the async context of the propose call', async () => {
+test('the isWanted callback runs in the async context of the propose() call', async () => {
   await using node = await startAlone()
   const seen: unknown[] = []
   const isWanted = (): boolean => seen.push(user.getStore()) > 0

@@ -43,7 +43,7 @@ describe('bytes', () => {
     },
   )
 
-  test('a reader stays within its subarray and returns plain Uint8Array views', () => {
+  test('Reader does not read beyond the end of a subarray', () => {
     class Buffer extends Uint8Array {}
     const whole = new Buffer([9, 3, 0, 0, 0, 7, 8, 9, 9])
     const reader = new Reader(whole.subarray(1, 8))

@@ -159,7 +159,7 @@ describe('message round trip', () => {
     )
   })
 
-  test('a message round-trips with any number of reserved header bytes', () => {
+  test('reserving header space does not change the encoded message', () => {
     fc.assert(
       fc.property(anyMessage, fc.nat(40), (message, reserveBytes) => {
         const encoded = encodeMessage(message, { reserveBytes })
@@ -168,7 +168,7 @@ describe('message round trip', () => {
     )
   })
 
-  test('encodeMessageParts matches encodeMessage but does not copy large commands', () => {
+  test('encodeMessageParts produces the same bytes as encodeMessage, without copying large commands', () => {
     const large = new Uint8Array(8_192).fill(7)
     const enlarged = (data: Uint8Array): Uint8Array => (data.length % 2 === 0 ? large : data)
     fc.assert(
@@ -261,7 +261,7 @@ describe('decoding invalid input', () => {
     expect(() => decodeMessage(claim, ENDS)).toThrow(CodecError)
   })
 
-  test('rejects version 0, and unknown types in known versions', () => {
+  test('rejects an invalid version or message type', () => {
     const encoded = encodeMessage({ type: 'timeout-now', ...ENDS, term: 1 })
     expect(() => decodeMessage(encoded.with(0, 0), ENDS)).toThrow(CodecError)
     expect(() => decodeMessage(encoded.with(1, 200), ENDS)).toThrow(CodecError)
@@ -284,7 +284,7 @@ describe('a message from an older version', () => {
     'install-snapshot',
   ]
 
-  test('a heartbeat reply of version 1 grants no lease', () => {
+  test('decodes a version 1 heartbeat reply with a lease duration of 0', () => {
     const reply = { type: 'heartbeat-reply', ...ENDS, term: 3, round: 7, promiseMs: 1000 } as const
     const encoded = encodeMessage(reply)
     const earlier = encoded.slice(0, -9).with(0, 1)
@@ -306,7 +306,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('messages before version 7 have no batch retry metadata', () => {
+  test('decodes version 6 messages, which have no retransmission fields', () => {
     const asVersion6 = (message: Message) =>
       decodeMessage(encodeMessage(message).slice(0, -1).with(0, 6), ENDS)
     const batch: Message = { type: 'propose', ...ENDS, term: 3, id: 1, commands: [] }
@@ -321,7 +321,7 @@ describe('a message from an older version', () => {
   })
 
   test.each(['pre-vote', 'heartbeat-reply', 'append-entries-reply'] as const)(
-    'a %s has no priority before version 8',
+    'decodes a version 7 %s message, which has no priority field',
     (type) => {
       fc.assert(
         fc.property(messageOf(type), fc.constantFrom(0, 2, 255), (message, priority) => {
@@ -363,7 +363,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('an older message decodes normally if its format is unchanged', () => {
+  test('decodes version 1 messages whose layout has not changed since', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(

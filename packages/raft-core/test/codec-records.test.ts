@@ -246,7 +246,7 @@ describe('record validation', () => {
     expect(() => encodeHardState(voteFor('x'.repeat(256)))).toThrow(RangeError)
   })
 
-  test('throws a RangeError for out-of-order term runs', () => {
+  test('throws a RangeError if the terms in a run-length encoded list do not increase', () => {
     const runs = [
       { from: 1, term: 2 },
       { from: 5, term: 2 },
@@ -260,7 +260,7 @@ describe('record validation', () => {
     expect(bytes.length).toBe(ENTRY_OVERHEAD_BYTES + 100)
   })
 
-  test('a count that exceeds the input is rejected before allocation', () => {
+  test('rejects a list length that is larger than the input could hold', () => {
     expect(() => decodeTermRuns(new Uint8Array([1, 0xff, 0xff, 0xff, 0xff]))).toThrow(CodecError)
     expect(() => decodeMembership(new Uint8Array([1, 0xff, 0xff, 0xff, 0xff]))).toThrow(CodecError)
   })

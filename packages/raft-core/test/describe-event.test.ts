@@ -34,7 +34,7 @@ describe('consoleTrace', () => {
   })
   const logged = (): readonly unknown[] => log.mock.calls.flat()
 
-  it('logs per-command events only with everything: true', () => {
+  it('logs high-volume events only if the `everything` option is set', () => {
     for (const [event] of LINES) consoleTrace()(event)
     expect(logged()).toEqual(
       LINES.map(([, line]) => line).filter((line) => !/appended|applied|sent/.test(line)),

@@ -11,7 +11,7 @@ function follower() {
 }
 
 describe('a follower that forgets its leader', () => {
-  test('keeps its term, and can vote immediately', () => {
+  test('a follower can vote immediately after forgetLeader()', () => {
     const a = follower()
     expect(a.receive(preVote({ from: 'c', term: 2, last: [2, 5] }))).toMatchObject([
       { granted: false },
@@ -44,7 +44,7 @@ describe('a follower that forgets its leader', () => {
     expect(a.receive(requestVote({ from: 'c', term: 3, last: [2, 5] }))).toEqual([])
   })
 
-  test('lets another follower win an election in a three-node cluster', () => {
+  test('forgetLeader() lets another follower win an election without waiting for a timeout', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.isolate('a')
@@ -57,7 +57,7 @@ describe('a follower that forgets its leader', () => {
     expect(cluster.at('b').raft.role).toBe('leader')
   })
 
-  test('forgetLeader is a no-op on a leader, a candidate or a leaderless follower', () => {
+  test('forgetLeader() has no effect on a node that is not following a leader', () => {
     const a = server()
     expect(a.input((raft) => raft.forgetLeader())).toBe(false)
     a.lead()

@@ -193,7 +193,7 @@ describe('an invalid initial state is detected', () => {
   })
 })
 
-test('a snapshot beyond the commit index is detected', () => {
+test('detects a snapshot that includes uncommitted entries', () => {
   const raft = leader()
   overrideLog(raft, { compacted: { term: 2, index: 5 } })
   expect(() => summarize(raft)).toThrow('a snapshot covers only committed entries')

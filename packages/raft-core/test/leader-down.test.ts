@@ -28,7 +28,7 @@ function successors({ servers }: Cluster): string[] {
 
 describe('fast failover when the leader is reported down', () => {
   test.each(['b c', 'c b', 'b | c', 'c | b'])(
-    'elects the node with the lower id (notification order: %s)',
+    'elects the lowest node id if all logs are equal (notification order: %s)',
     (order) => {
       const cluster = ledByA(THREE)
       cluster.crash('a')
@@ -67,7 +67,7 @@ describe('fast failover when the leader is reported down', () => {
   })
 })
 
-describe('elects a leader immediately in a five-node cluster', () => {
+describe('fast failover in a five-node cluster', () => {
   test('retries the election two ticks after a split vote', () => {
     const cluster = ledByA(FIVE)
     cluster.crash('a')
@@ -84,7 +84,7 @@ describe('elects a leader immediately in a five-node cluster', () => {
     expect(successors(cluster)).toEqual(['b at 4'])
   })
 
-  test('elects a leader within two ticks for any ordering of reports and messages', () => {
+  test('elects a new leader within two ticks, regardless of message order', () => {
     const survivors = FIVE.slice(1)
     const id = fc.constantFrom(...survivors)
     const steps = fc.array(fc.tuple(id, id), { minLength: 60, maxLength: 60 })
@@ -112,18 +112,21 @@ describe('a false leader-down report', () => {
   test.each([
     [THREE, ['b']],
     [FIVE, ['b', 'c']],
-  ])('does not change the term (members: %j, nodes that get the report: %j)', (ids, wrong) => {
-    const cluster = ledByA(ids)
-    for (let round = 0; round < 20; round++) {
-      report(cluster, ...wrong)
-      cluster.stabilize()
-      cluster.tick(1)
-    }
-    for (const { raft } of cluster.servers.values())
-      expect([raft.leader, raft.term]).toEqual(['a', 2])
-  })
+  ])(
+    'the leader stays in office if a minority wrongly reports it as down (members: %j, minority: %j)',
+    (ids, wrong) => {
+      const cluster = ledByA(ids)
+      for (let round = 0; round < 20; round++) {
+        report(cluster, ...wrong)
+        cluster.stabilize()
+        cluster.tick(1)
+      }
+      for (const { raft } of cluster.servers.values())
+        expect([raft.leader, raft.term]).toEqual(['a', 2])
+    },
+  )
 
-  test('the report is ignored once another message arrives from the leader', () => {
+  test('a follower stops treating the leader as down when it receives a heartbeat', () => {
     const cluster = ledByA(THREE)
     report(cluster, 'b')
     expect(cluster.at('b').raft.isLeaderDown).toBe(true)
@@ -159,7 +162,7 @@ describe('a peer-down report', () => {
   })
 })
 
-test('an unelectable node delays failover by at most one election timeout', () => {
+test('a preferred candidate that cannot win delays failover by at most one election timeout', () => {
   const a = follower()
   a.input((raft) => raft.peerDown('b'))
   const { lastIndex } = a.raft
@@ -173,7 +176,7 @@ test('an unelectable node delays failover by at most one election timeout', () =
 describe('newly started nodes', () => {
   const EARLY = { initialElectionTickAdvance: 1 }
 
-  test('elect a leader immediately, regardless of connection order', () => {
+  test('newly started nodes elect a leader as soon as they connect, in any order', () => {
     const links = THREE.flatMap((id) =>
       THREE.filter((peer) => peer !== id).map((peer) => ({ id, peer })),
     )
@@ -219,7 +222,7 @@ describe('newly started nodes', () => {
     expect(reaches(a, 'c')).toBe('follower')
   })
 
-  test('a new node campaigns early only after connecting to a voter', () => {
+  test('a newly started node campaigns when it connects to a voter, but not to a non-member', () => {
     const a = server({ terms: [1] }, EARLY)
     expect([reaches(a, 'stranger'), reaches(a, 'b')]).toEqual(['follower', 'pre-candidate'])
   })
@@ -234,7 +237,7 @@ describe('newly started nodes', () => {
   test.each([
     ['a leader', heartbeat({ from: 'b', term: 1 })],
     ['an election', requestVote({ from: 'b', term: 2, last: [1, 9] })],
-  ])('do not campaign after discovering %s', (_, message) => {
+  ])('a newly started node does not campaign early after it has seen %s', (_, message) => {
     const a = server({ terms: [1] }, EARLY)
     a.receive(message)
     expect(reaches(a, 'c')).toBe('follower')

@@ -32,7 +32,7 @@ describe('LogOutline', () => {
     })
   })
 
-  test('contains the term runs and the memberships', () => {
+  test('tracks entry terms and membership entries', () => {
     const outline = outlineOf(LOG)
     expect(outline.stored()).toEqual({
       compacted: ORIGIN,
@@ -46,7 +46,7 @@ describe('LogOutline', () => {
     expect([1, 2, 3, 4].map((index) => outline.termAt(index))).toEqual([1, 1, 4, 4])
   })
 
-  test('discards replaced entries', () => {
+  test('discards the metadata of overwritten entries', () => {
     const { lastIndex, termRuns, memberships } = outlineOf(LOG, batch([entry(2, 5)])).stored()
     expect(lastIndex).toBe(2)
     expect(termRuns).toEqual([
@@ -56,7 +56,7 @@ describe('LogOutline', () => {
     expect(memberships).toEqual([])
   })
 
-  test('handles compaction within a term run and at the last entry', () => {
+  test('updates its metadata after partial and full compaction', () => {
     const outline = outlineOf(LOG)
     outline.compact({ index: 3, term: 4 })
     outline.compact({ index: 1, term: 1 })

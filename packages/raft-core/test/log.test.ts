@@ -181,7 +181,7 @@ function cut(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
 }
 
 describe('Log', () => {
-  test('matches the reference model under appends, writes, truncation, compaction, eviction and resets', () => {
+  test('matches the reference model for random operation sequences', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
         const real = empty()
@@ -196,7 +196,7 @@ describe('Log', () => {
     )
   })
 
-  test('a returned slice never changes', () => {
+  test('later log changes do not modify an array returned by slice()', () => {
     const log = empty()
     const append = (term: number): void =>
       log.append({ index: log.lastIndex + 1, term, type: 'command', data: new Uint8Array(1) })
@@ -214,14 +214,14 @@ describe('Log', () => {
     expect(log.windowStart).toBe(4)
   })
 
-  test('followers that need the same entries share one array', () => {
+  test('slice() returns the same array for repeated requests of the same range', () => {
     const log = empty()
     for (let index = 1; index <= 3; index++)
       log.append({ index, term: 1, type: 'command', data: new Uint8Array(1) })
     expect(log.slice(2, 4, 1000)).toBe(log.slice(2, 4, 1000))
   })
 
-  test('a replaced entry is never returned from the cached slice', () => {
+  test('truncating the log invalidates the cached result of slice()', () => {
     const log = empty()
     log.append({ index: 1, term: 1, type: 'command', data: new Uint8Array(1) })
     expect(log.slice(1, 2, 1000)).toMatchObject([{ term: 1 }])
@@ -242,7 +242,7 @@ describe('Log', () => {
     expect(log.bytesBetween(0, 10_001)).toBe(0)
   })
 
-  test('only the next index can be appended', () => {
+  test('rejects an append that would leave a gap', () => {
     const entry: Entry = { index: 2, term: 1, type: 'command', data: new Uint8Array(1) }
     expect(() => empty().append(entry)).toThrow('consecutive')
   })
@@ -253,7 +253,7 @@ describe('Log', () => {
     [{ term: 3, index: 1 }, true],
     [{ term: 2, index: 1 }, false],
     [{ term: 1, index: 9 }, false],
-  ])('for a log that ends at %o, isUpToDate returns %s', (last, expected) => {
+  ])('isUpToDate(%o) returns %s', (last, expected) => {
     const log = empty()
     log.append({ index: 1, term: 1, type: 'command', data: new Uint8Array(1) })
     log.append({ index: 2, term: 2, type: 'command', data: new Uint8Array(1) })

@@ -135,7 +135,7 @@ describe('a membership change (§6)', () => {
     )
   })
 
-  test('never allows disjoint majorities in two consecutive memberships', () => {
+  test('every quorum before a membership change overlaps every quorum after it', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
@@ -149,7 +149,7 @@ describe('a membership change (§6)', () => {
     )
   })
 
-  test('keeps the member lists sorted and disjoint, with an address for every member', () => {
+  test('produces sorted and consistent member lists', () => {
     fc.assert(
       fc.property(current, changes, (before, asked) => {
         const next = applyChanges(before, asked, caughtUp)
@@ -205,7 +205,7 @@ describe('membership history (§6)', () => {
     fc.record({ do: fc.constant('reset' as const), gap: fc.integer({ min: 1, max: 4 }) }),
   )
 
-  test('matches a list model under appends, truncation and compaction', () => {
+  test('matches the reference model for random operation sequences', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (taken) => {
         const named = (index: number): Membership => voters(`at-${index}`)
@@ -245,7 +245,7 @@ describe('membership history (§6)', () => {
     )
   })
 
-  test('truncates two uncommitted memberships together', () => {
+  test('truncation can discard several uncommitted memberships at once', () => {
     const history = new MembershipHistory(0, voters('a'))
     history.append(3, voters('a', 'b'))
     history.append(4, voters('a', 'b', 'c'))
@@ -253,7 +253,7 @@ describe('membership history (§6)', () => {
     expect([history.currentIndex, history.current.voters]).toEqual([0, ['a']])
   })
 
-  test('rejects out-of-order indexes and truncation of the only membership', () => {
+  test('throws an InvariantError for an invalid append or truncation', () => {
     const history = new MembershipHistory(5, voters('a'))
     expect(() => history.truncate(5)).toThrow(InvariantError)
     expect(() => history.append(5, voters('b'))).toThrow(InvariantError)

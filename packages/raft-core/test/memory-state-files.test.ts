@@ -18,7 +18,7 @@ describe('in-memory state files', () => {
     crash: (disk) => disk.crash(),
   })
 
-  test('become unusable after disposal or when the disk is reopened', async () => {
+  test('rejects calls after the store is disposed or its disk is reopened', async () => {
     const disk = memoryStateDisk()
     const [first, second] = [disk.open(), disk.open()]
     await expect(first.names()).rejects.toMatchObject({ code: 'STOPPED' })
@@ -27,7 +27,7 @@ describe('in-memory state files', () => {
     await expect(second.names()).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  test('reject invalid argument types', async () => {
+  test('rejects arguments of the wrong type', async () => {
     const files = memoryStateDisk().open()
     await expect(files.write('a', [new ArrayBuffer(1)] as never)).rejects.toThrow('a Uint8Array')
     await expect(files.write(undefined as never, [] as never)).rejects.toThrow('name must be')
@@ -35,7 +35,7 @@ describe('in-memory state files', () => {
     expect(() => files.read('a', 0, undefined as never)).toThrow('length must be a number')
   })
 
-  test('copy chunks whose slice() returns a view, such as Buffers', async () => {
+  test('write() copies each chunk, so the caller can reuse its buffer', async () => {
     const files = memoryStateDisk().open()
     async function* reusing(): AsyncGenerator<Uint8Array> {
       const buffer = new Uint8Array(1)

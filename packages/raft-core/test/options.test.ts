@@ -7,7 +7,7 @@ import { voters } from './support/messages.ts'
 const defaults = resolveOptions({})
 
 describe('options', () => {
-  test("the protocol can run an election with only the first release's options", () => {
+  test('initialElectionTickAdvance is optional when constructing Raft directly', () => {
     const { initialElectionTickAdvance: _, ...options } = defaults
     const start = { stored: new Disk().load(), bootstrap: voters('a', 'b'), appliedIndex: 0 }
     const raft = new Raft({ id: 'a', options, random: () => 0, ...start })
@@ -59,7 +59,7 @@ describe('options', () => {
     [{ checkQuorum: false }, /checkQuorum cannot change/],
     [{ reads: 'lease' }, /reads cannot change/],
     [{ storage: {} }, /unknown option storage/],
-  ])('a change to %j is rejected', (changes, message) => {
+  ])('rejects the runtime option change %j', (changes, message) => {
     expect(() => changeOptions(defaults, changes)).toThrow(RangeError)
     expect(() => changeOptions(defaults, changes)).toThrow(message)
   })

@@ -57,7 +57,7 @@ describe('priority-based leadership transfer', () => {
     expect(ticksUntilLeader(ledByA({ a: 0, b: 1, c: 0 }), 'b')).toBe(T)
   })
 
-  test('detects a priority change even when heartbeats are skipped under write load', () => {
+  test("the leader detects a follower's priority change under write load", () => {
     const cluster = ledByA({ a: 1, b: 1, c: 1 })
     const writeAndTick = (): void => {
       cluster.propose('a', 'x')
@@ -70,7 +70,7 @@ describe('priority-based leadership transfer', () => {
     expect(leaderOf(cluster)).toBe('b')
   })
 
-  test('does not fail or duplicate proposals on any node', async () => {
+  test('no proposals are lost or duplicated during the leadership transfer', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     await world.restart('b', { leaderPriority: 2 })
     const proposals: Promise<unknown>[] = []
@@ -92,7 +92,7 @@ describe('a leader', () => {
     expect([leaderOf(cluster), countTimeoutsNow(cluster)]).toEqual(['a', 0])
   })
 
-  test('keeps leadership while the preferred node is flapping', () => {
+  test('does not transfer leadership to a higher-priority node that keeps disconnecting', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     for (let round = 0; round < 5; round++) {
       cluster.tick(3 * T)
@@ -104,7 +104,7 @@ describe('a leader', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBeLessThanOrEqual(6 * T)
   })
 
-  test('keeps leadership until the preferred node has applied its log', () => {
+  test('does not transfer leadership to a higher-priority node whose state machine is lagging', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 }, { maxPromotionLag: 2 })
     cluster.at('b').slowMachine = true
     cluster.propose('a', 'x', 'y', 'z')
@@ -114,7 +114,7 @@ describe('a leader', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBe(2)
   })
 
-  test("keeps leadership while the preferred node's state machine hangs in an idle cluster", () => {
+  test('does not transfer leadership to a higher-priority node whose state machine is stuck', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     cluster.at('b').slowMachine = true
     cluster.propose('a', 'x')
@@ -124,7 +124,7 @@ describe('a leader', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBe(2)
   })
 
-  test("keeps accepting proposals while the preferred node's disk hangs", () => {
+  test('keeps accepting proposals if a higher-priority node has a hung disk', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     cluster.at('b').slowDisk = true
     for (let tick = 0; tick < 10 * T; tick++) {
@@ -134,7 +134,7 @@ describe('a leader', () => {
     expect(leaderOf(cluster)).toBe('a')
   })
 
-  test('keeps leadership until the preferred node recovers from a slow write', () => {
+  test('does not transfer leadership to a higher-priority node whose last disk write was slow', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     const preferred = cluster.at('b')
     preferred.slowDisk = true
@@ -148,7 +148,7 @@ describe('a leader', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBeLessThan(T)
   })
 
-  test("keeps leadership while the preferred node's log is far behind", () => {
+  test('does not transfer leadership to a higher-priority node whose log is far behind', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 }, { maxPromotionLag: 2 })
     cluster.tick(5 * T - 1)
     cluster.at('b').slowDisk = true
@@ -157,7 +157,7 @@ describe('a leader', () => {
     expect(cluster.at('a').raft.transferring).toBe(false)
   })
 
-  test('keeps leadership until a pending membership change is applied', () => {
+  test('does not transfer leadership during a membership change', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     const leader = cluster.at('a')
     leader.slowMachine = true
@@ -169,7 +169,7 @@ describe('a leader', () => {
     expect(ticksUntilLeader(cluster, 'b')).toBe(1)
   })
 
-  test('keeps leadership if the preferred node is a learner', () => {
+  test('does not transfer leadership to a higher-priority learner', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     cluster
       .at('a')
@@ -188,7 +188,7 @@ describe('leadership transfer backoff', () => {
     return ticksUntilLeader(cluster, 'a') / T
   }
 
-  test('the backoff doubles up to a limit for a crash-looping node, and resets once the node is stable', () => {
+  test('leadership transfers to a crash-looping node back off exponentially', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 1 })
     const waits = Array.from({ length: 8 }, () => crashAndReturn(cluster))
     expect(waits).toEqual([5, 10, 20, 40, 80, 160, 320, 320])
@@ -230,7 +230,7 @@ describe('a node with priority 0', () => {
     expect(cluster.at('b').events.map(({ type }) => type)).not.toContain('election-started')
   })
 
-  test('is elected promptly if no other node is up to date, then transfers leadership', () => {
+  test('a node with priority 0 becomes leader temporarily if no other node is up to date', () => {
     const cluster = ledByA({ a: 2, b: 1, c: 0 }, { random: () => 0 })
     cluster.propose('a', 'x')
     cluster.deliver(to('c'))
@@ -241,7 +241,7 @@ describe('a node with priority 0', () => {
     expect(cluster.at('b').state).toEqual(['x'])
   })
 
-  test('ignores an outdated candidate while it has a leader', () => {
+  test('a vote request does not make the node campaign while it has an active leader', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 0 })
     const { raft } = cluster.at('c')
     cluster.at('c').receive(preVote({ from: 'b', to: 'c', term: raft.term, last: [1, 1] }))
@@ -249,7 +249,7 @@ describe('a node with priority 0', () => {
     expect(raft.role).toBe('follower')
   })
 
-  test('is the last choice among responsive nodes for a leadership transfer', () => {
+  test('a node with priority 0 is ranked last as a leadership transfer target', () => {
     const cluster = ledByA({ a: 3, b: 0, c: 2, d: 1, e: 1 })
     cluster.crash('c')
     cluster.tick(4)
@@ -265,14 +265,14 @@ describe('when the leader is down', () => {
     cluster.collect()
   }
 
-  test('the higher priority wins if the logs are equal', () => {
+  test('the node with the higher priority is elected if the logs are equal', () => {
     const cluster = ledByA({ a: 2, b: 0, c: 1 })
     report(cluster)
     cluster.stabilize()
     expect(leaderOf(cluster)).toBe('c')
   })
 
-  test('the lower id wins if the other node does not support priorities', () => {
+  test('the node with the lower id is elected if messages carry no priority', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 2 })
     report(cluster)
     for (let hop = 0; hop < 10; hop++) {
@@ -286,7 +286,7 @@ describe('when the leader is down', () => {
   })
 })
 
-test.each([-1, 256, 1.5, '2'])('the priority %j is rejected', (leaderPriority) => {
+test.each([-1, 256, 1.5, '2'])('rejects %j as leaderPriority', (leaderPriority) => {
   expect(() => resolveOptions({ leaderPriority: leaderPriority as number })).toThrow(
     /^leaderPriority must be/,
   )

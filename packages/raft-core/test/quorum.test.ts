@@ -62,14 +62,14 @@ describe('quorumValue', () => {
     )
   })
 
-  test('ignores an empty outgoing membership', () => {
+  test('ignores an empty voter set', () => {
     const one = () => 1
     expect(quorumValue(members([]), one)).toBe(Number.POSITIVE_INFINITY)
     expect(quorumValue(members([], ['a']), one)).toBe(1)
     expect(quorumValue(members(['a'], []), one)).toBe(1)
   })
 
-  test('does not leak state from an earlier call with more voters', () => {
+  test('the result is not affected by a previous call with more voters', () => {
     quorumValue(members(ids), () => 9)
     expect(quorumValue(members(['a', 'b', 'c']), (id) => (id === 'a' ? 1 : 0))).toBe(0)
   })
@@ -80,7 +80,7 @@ describe('tally', () => {
     Object.fromEntries(ids.map((id) => [id, fc.constantFrom(true, false, null)])),
   )
 
-  test('reports a win once the old and new voters both have a majority, and a loss once a win is impossible', () => {
+  test('counts votes the same way as a brute-force implementation', () => {
     fc.assert(
       fc.property(half, half, ballots, (voters, outgoing, ballot) => {
         const halves = [voters, outgoing].filter((of) => of.length > 0)
@@ -99,7 +99,7 @@ describe('tally', () => {
     )
   })
 
-  test('any two winning quorums share a voter in each membership', () => {
+  test('any two quorums have at least one voter in common', () => {
     fc.assert(
       fc.property(half, half, half, half, (voters, outgoing, some, others) => {
         fc.pre(voters.length > 0)
@@ -114,7 +114,7 @@ describe('tally', () => {
   })
 })
 
-test('isVoter is true for old and new voters only', () => {
+test('isVoter includes outgoing voters but excludes learners', () => {
   const joint = { ...members(['a'], ['b']), learners: ['c'] }
   expect(['a', 'b', 'c', 'd'].map((id) => isVoter(joint, id))).toEqual([true, true, false, false])
 })

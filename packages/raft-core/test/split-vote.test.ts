@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Cluster } from './support/cluster.ts'
 
-test('candidates with identical random timeouts split the vote only once', () => {
+test('a split vote does not repeat even if both candidates draw the same random timeout', () => {
   const cluster = new Cluster(['a', 'b', 'c'], { random: () => 0.5 })
   cluster.crash('c')
   cluster.tick(30)
@@ -9,7 +9,7 @@ test('candidates with identical random timeouts split the vote only once', () =>
   expect([role, term]).toEqual(['leader', 3])
 })
 
-test('two candidates retry in the same order after both lose an election', () => {
+test('a three-way split vote is resolved in the next term', () => {
   const cluster = new Cluster(['a', 'b', 'c'], { random: () => 0.5 })
   cluster.tick(30)
   const { role, term } = cluster.at('a').raft

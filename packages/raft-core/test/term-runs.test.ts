@@ -67,7 +67,7 @@ function expectSame(runs: TermRuns, { first, terms }: ReferenceModel): void {
 }
 
 describe('TermRuns', () => {
-  test('matches the reference model under appends, truncation, compaction and resets', () => {
+  test('matches the reference model for random operation sequences', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
         const runs = new TermRuns({ index: 0, term: 0 }, [])
@@ -79,7 +79,7 @@ describe('TermRuns', () => {
     )
   })
 
-  test('initializes from stored term runs', () => {
+  test('loads run-length encoded terms from storage', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [
       { from: 6, term: 2 },
       { from: 8, term: 4 },
@@ -87,12 +87,12 @@ describe('TermRuns', () => {
     expect([5, 6, 7, 8, 99].map((index) => runs.termAt(index))).toEqual([2, 2, 2, 4, 4])
   })
 
-  test('terms in a log never decrease', () => {
+  test('rejects an entry with a lower term than the previous entry', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [])
     expect(() => runs.append(6, 1)).toThrow('terms in a log never decrease')
   })
 
-  test('terms before the compacted position are unknown', () => {
+  test('termAt throws for an index before the last compacted entry', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [])
     expect(() => runs.termAt(4)).toThrow('before the compacted position')
   })

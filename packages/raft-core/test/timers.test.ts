@@ -25,7 +25,7 @@ test.each([1_000, 2 ** 31 - 1, 2 ** 31, YEAR_MS])(
   },
 )
 
-test('an infinite interval never elapses', () => {
+test('a timer with an infinite interval never fires', () => {
   let calls = 0
   systemEnvironment().every(Infinity, () => calls++)
   for (let step = 0; step < 100; step++) vi.advanceTimersToNextTimer()

@@ -168,7 +168,7 @@ describe('the suite accepts a state machine whose snapshots omit the last applie
   )
 })
 
-describe('the suite accepts an idempotent state machine with durableIndex 0 and deferred snapshots', () => {
+describe('the suite accepts an idempotent state machine that always reports durableIndex 0', () => {
   register(
     test,
     class extends reporting(() => 0) {

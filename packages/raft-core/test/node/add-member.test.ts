@@ -18,7 +18,7 @@ async function startWorld(): Promise<World> {
   return world
 }
 
-test('an unresponsive node remains a learner until addMember is retried', async () => {
+test('addMember can be retried after it times out on an unreachable node', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   const first = watchOutcome(node.addMember(d))
@@ -34,7 +34,7 @@ test('an unresponsive node remains a learner until addMember is retried', async 
   expect(await node.addMember(d)).toEqual(second.value())
 })
 
-test('the promotion is retried if the learner falls behind again', async () => {
+test('addMember retries promoting a learner that has fallen behind', async () => {
   await using world = await startWorld()
   const outcome = watchOutcome(world.at('a').node.addMember(d))
   await world.tick(2)
@@ -63,7 +63,7 @@ test('a learner with a stalled disk is not promoted, even if it is only slightly
   expect([voters, outcome.value()?.voters]).toEqual([ids, [...ids, 'd']])
 })
 
-test('addMember does not succeed while the promotion is uncommitted', async () => {
+test('addMember fails while an earlier change that adds the same voter is uncommitted', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   world.isolate('a')

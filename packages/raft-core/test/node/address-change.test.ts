@@ -22,7 +22,7 @@ const addressIn = (world: World, at: string, id: string): string | undefined =>
     .membership.peers.find((peer) => peer.id === id)?.address
 
 describe('a member that restarts at another address', () => {
-  test('reports the new address, which updates the membership', async () => {
+  test("the membership is updated with the member's new address", async () => {
     await using world = await World.of(['a', 'b', 'c'])
     reachAt(world, { c: 'new:1' })
     await world.restart('c', { address: 'new:1' })
@@ -33,7 +33,7 @@ describe('a member that restarts at another address', () => {
     expect(written.state()).toBe('done')
   })
 
-  test('still counts towards the quorum', async () => {
+  test('a member with a new address still counts towards the quorum', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     await world.at('b').node[Symbol.asyncDispose]()
     reachAt(world, { b: 'nowhere', c: 'new:1' })
@@ -46,7 +46,7 @@ describe('a member that restarts at another address', () => {
     expect(written.state()).toBe('done')
   })
 
-  test('updates the membership itself when it is leader', async () => {
+  test('a leader updates its own address in the membership', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     reachAt(world, { c: 'new:1' })
     await world.restart('c', { address: 'new:1' })
@@ -61,7 +61,7 @@ describe('a member that restarts at another address', () => {
     for (const id of ['a', 'b', 'c']) expect(addressIn(world, id, 'c')).toBe('newer:1')
   })
 
-  test('remains reachable at its old address if that address still works', async () => {
+  test('the membership does not change if a member restarts at the same address', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     const before = world.at('a').node.status().membershipIndex
     await world.restart('c', { address: 'at-c' })

@@ -5,7 +5,7 @@ import { World } from '../support/world.ts'
 const peer = (id: string) => ({ id, address: `${id}:1` })
 
 describe('addresses learned from messages', () => {
-  test('a node catches up even if all other members were replaced while it was down', async () => {
+  test('a node catches up from a leader that joined while the node was partitioned', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     world.isolate('c')
     await world.start('d', { contacts: [peer('a')] })
@@ -37,7 +37,7 @@ describe('addresses learned from messages', () => {
     expect(world.sent.some(({ to }) => to === 'd')).toBe(true)
   })
 
-  test('a new address is used immediately for the leader, but only as a fallback for other members', async () => {
+  test("only the current leader's advertised address immediately overrides the membership", async () => {
     await using world = await alone()
     const addressOfB = () => world.peers.get('a')?.find(({ id }) => id === 'b')?.address
     const before = addressOfB()
@@ -49,7 +49,7 @@ describe('addresses learned from messages', () => {
     expect(world.peers.get('a')).not.toContainEqual({ id: 'c', address: 'old:1' })
   })
 
-  test('the number of learned addresses is bounded', async () => {
+  test('a node remembers a limited number of non-member addresses', async () => {
     await using world = await alone()
     for (let n = 0; n < 100; n++)
       await world.deliver(
@@ -59,14 +59,14 @@ describe('addresses learned from messages', () => {
     expect(world.peers.get('a')).toContainEqual(peer('x99'))
   })
 
-  test('a leader that removes itself receives the replies that commit its removal', async () => {
+  test('a leader can commit its own removal', async () => {
     await using world = await World.of(['a', 'b', 'c'], { checkQuorum: false })
     const changed = world.at('a').node.changeMembership([{ type: 'remove', id: 'a' }])
     await world.tick(2)
     await expect(changed).resolves.toMatchObject({ voters: ['b', 'c'] })
   })
 
-  test("a removed node's address is discarded after it is notified of its removal", async () => {
+  test('the leader eventually disconnects from a removed node', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     const changed = world.at('a').node.changeMembership([{ type: 'remove', id: 'c' }])
     await world.tick(1)

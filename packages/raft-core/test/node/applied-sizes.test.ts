@@ -34,7 +34,7 @@ test('the log size after compaction is close to keepBytes', () => {
   )
 })
 
-test('the number of size samples is bounded', () => {
+test('AppliedSizes uses bounded memory as more entries are applied', () => {
   for (const [size, keepBytes] of [
     [0, 0],
     [1, 0],

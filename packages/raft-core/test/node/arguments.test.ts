@@ -29,7 +29,7 @@ describe('invalid arguments do not stop the node', () => {
     ['changeMembership', 'lone surrogate', add({ ...peer, address: '\uD800' })],
     ['changeMembership', 'expectedIndex must be', [...add(peer), { expectedIndex: '1' }]],
     ['replaceMember', 'replacement must be an object', [{ old: 'b', replacement: 'd' }]],
-  ])('rejects %s with "%s"', async (method, message, values) => {
+  ])('%s() rejects an invalid argument with "%s"', async (method, message, values) => {
     await using world = await World.of(['a', 'b'])
     const { node } = world.at('a')
     const call = watchOutcome(Reflect.apply(node[method] as () => Promise<unknown>, node, values))
@@ -58,7 +58,7 @@ describe('startNode argument validation', () => {
     await expect(starting).rejects.toThrow(message)
   })
 
-  test('other entry points name the invalid argument in the error', async () => {
+  test('exported functions name the invalid argument in their errors', async () => {
     await expect(startNode(undefined as never)).rejects.toThrow('options must be an object')
     expect(() => bootstrapMembership(['a'] as never)).toThrow('peers[0] must be')
     const options = { id: 'd', members: [peer], commitUncertain: 'false' as never }
@@ -81,7 +81,7 @@ describe('defensive copies', () => {
     [{}, '123'],
     [{ copyCommands: false }, '333'],
   ])(
-    'proposes commands from a reused buffer (options: %j, expected commands: %s)',
+    'propose() copies its buffer unless copyCommands is false (options: %j, applied: %s)',
     async (options, applied) => {
       await using world = await World.of(['a', 'b'], options)
       const buffer = new Uint8Array(1)
@@ -94,7 +94,7 @@ describe('defensive copies', () => {
     },
   )
 
-  test('mutating a membership change after the call has no effect', async () => {
+  test('changeMembership() copies its arguments', async () => {
     await using world = await World.of(['a'])
     const reused = { ...peer }
     const changing = world.at('a').node.changeMembership([{ type: 'add-learner', peer: reused }])
@@ -103,7 +103,7 @@ describe('defensive copies', () => {
     expect((await changing).learners).toEqual(['d'])
   })
 
-  test('mutating a returned status does not affect the quorum', async () => {
+  test("mutating the result of status() does not change the node's membership", async () => {
     await using world = await World.of(['a', 'b'])
     const { node } = world.at('a')
     const shown = node.status().membership.voters as string[]

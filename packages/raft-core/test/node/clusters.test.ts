@@ -21,7 +21,7 @@ async function separateClusters(): Promise<World> {
 
 describe('cluster id isolation', () => {
   test.each(['add-voter', 'add-learner'] as const)(
-    'a node from another cluster keeps its state when it is added (%s)',
+    '%s does not overwrite the data of a node from another cluster',
     async (type) => {
       await using world = await separateClusters()
       const [a, b] = [world.at('a'), world.at('b')]
@@ -60,7 +60,7 @@ describe('cluster id isolation', () => {
     expect(world.at('a').node.status().peers).toMatchObject([{ id: 'b', foreign: false }])
   })
 
-  test('a node that was down while its cluster was recreated does not join the new cluster', async () => {
+  test('a node with data from an old cluster does not join a recreated cluster', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     watchOutcome(world.at('a').node.propose(text('acknowledged')))
     await world.settle()

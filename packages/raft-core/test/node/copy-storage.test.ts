@@ -59,7 +59,7 @@ test.each([
 
 // copyStorage performs five writes here: a marker that flags the copy as incomplete, the snapshot,
 // two batches of entries, and the hard state. Interrupt it after each of the first four.
-test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', async (completed) => {
+test.each([1, 2, 3, 4])('a partial copy is rejected (completed writes: %i)', async (completed) => {
   const [from, to] = [source(), empty()]
   const cause = new Error('disk full')
   let writes = 0
@@ -85,21 +85,24 @@ test.each([1, 2, 3, 4])('a copy interrupted after write %i cannot be used', asyn
   expect(() => new Server({ disk: to.disk })).toThrow('lost')
 })
 
-test('the snapshot reader is closed if the target fails before reading', async () => {
+test('copyStorage closes the source snapshot if writing to the target fails', async () => {
   const [from, to] = [source(), empty()]
   vi.spyOn(to, 'writeSnapshot').mockRejectedValue(new Error('disk full'))
   await expect(copyStorage(from, to)).rejects.toThrow('disk full')
   expect(from.reading).toBe(0)
 })
 
-test.each(['snapshotReads', 'reads'] as const)('an abort during %s stops a copy', async (gate) => {
-  const [from, to] = [source(), empty()]
-  const controller = new AbortController()
-  from[gate].pass = async () => controller.abort('cancelled')
-  const { signal } = controller
-  await expect(copyStorage(from, to, { signal })).rejects.toMatchObject({ cause: 'cancelled' })
-  expect(to.disk.snapshot === null).toBe(gate === 'snapshotReads')
-})
+test.each(['snapshotReads', 'reads'] as const)(
+  'copyStorage can be aborted while it reads the source (%s)',
+  async (gate) => {
+    const [from, to] = [source(), empty()]
+    const controller = new AbortController()
+    from[gate].pass = async () => controller.abort('cancelled')
+    const { signal } = controller
+    await expect(copyStorage(from, to, { signal })).rejects.toMatchObject({ cause: 'cancelled' })
+    expect(to.disk.snapshot === null).toBe(gate === 'snapshotReads')
+  },
+)
 
 test.each<[string, (disk: Disk) => unknown]>([
   ['an owner', (disk) => (disk.owner = { node: 'b', cluster: null })],
@@ -121,7 +124,7 @@ test('an empty source is rejected before the target is created', async () => {
   expect(load).not.toHaveBeenCalled()
 })
 
-test('the target must support the owner field only if the source has that field set', async () => {
+test("copyStorage rejects a target that cannot store the source's node and cluster ids", async () => {
   const [from, to] = [source(), empty()]
   Object.assign(to.disk, { owner: undefined })
   await expect(copyStorage(from, to)).rejects.toMatchObject(wrongStorage('supports `owner`'))

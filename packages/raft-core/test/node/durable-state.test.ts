@@ -34,7 +34,7 @@ async function restart(world: World, machine: DurableListMachine): Promise<Durab
 }
 
 describe('a durable state machine', () => {
-  test('stores its own snapshots, which allow the log to be compacted', async () => {
+  test('the log is compacted after a durable state machine persists a snapshot', async () => {
     const { world, a } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -62,7 +62,7 @@ describe('a durable state machine', () => {
     expect(again.machine.state).toEqual([...a.machine.state, '0'])
   })
 
-  test("is snapshotted again once the log grows by twice the last snapshot's size", async () => {
+  test("the next snapshot is taken once the log has grown by twice the previous snapshot's size", async () => {
     const { world, a } = await single({ snapshotEntries: 0, snapshotBytes: 1_000 })
     await using _ = world
     const indexAfter = async (bytes: number): Promise<number> => {
@@ -75,7 +75,7 @@ describe('a durable state machine', () => {
     expect(await indexAfter(2_000)).toBe(5)
   })
 
-  test('is not snapshotted during log replay at startup', async () => {
+  test('no snapshot is taken while the log is replayed at startup', async () => {
     const { world, a } = await single({ snapshotEntries: 0 })
     await using _ = world
     await proposeAll(world, 'a', 20)
@@ -88,7 +88,7 @@ describe('a durable state machine', () => {
     expect(taken?.position.index).toBeGreaterThan(20)
   })
 
-  test('receives an abort signal if the node stops during persist', async () => {
+  test('stopping the node aborts a running persist() call', async () => {
     const { world, a } = await single()
     await using _ = world
     a.machine.persists.isShut = true
@@ -101,7 +101,7 @@ describe('a durable state machine', () => {
     await expect(a.node.stopped).resolves.toBe(null)
   })
 
-  test('stops the node if it cannot persist', async () => {
+  test('the node stops if persist() fails', async () => {
     const { world, a } = await single()
     await using _ = world
     a.machine.persists.failure = new Error('the disk is broken')
@@ -143,7 +143,7 @@ describe('migration from an in-memory state machine', () => {
     expect(again.machine.state).toEqual(before.machine.state)
   })
 
-  test('switching back to an in-memory state machine fails because the storage has no snapshot', async () => {
+  test('a node cannot switch from a durable state machine back to an in-memory one', async () => {
     const { world } = await single()
     await using _ = world
     await proposeAll(world, 'a', 9)
@@ -165,7 +165,7 @@ describe('a follower with a durable state machine', () => {
     return { world, c: durable(world.at('c')) }
   }
 
-  test('adopts the leader’s snapshot, then applies the later entries', async () => {
+  test('installs the leader’s snapshot, then applies the later entries', async () => {
     const { world, c } = await lagging()
     await using _ = world
     world.heal()
@@ -176,7 +176,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.machine.received).toEqual(['stored'])
   })
 
-  test('receives a resumed snapshot transfer as one continuous stream', async () => {
+  test('an interrupted snapshot transfer resumes within the same writeSnapshot() call', async () => {
     const { world, c } = await lagging()
     await using _ = world
     let attempts = 0
@@ -188,7 +188,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('gets a stream error when a snapshot transfer is abandoned', async () => {
+  test('the snapshot stream throws if an interrupted transfer is not resumed in time', async () => {
     const { world, c } = await lagging({ partialSnapshotTicks: 20 })
     await using _ = world
     world.breaks = () => new Error('cut')
@@ -205,7 +205,7 @@ describe('a follower with a durable state machine', () => {
     expect(c.events.filter(({ type }) => type === 'node-failed')).toEqual([])
   })
 
-  test('gets a stream error when the node stops during a snapshot transfer', async () => {
+  test('the snapshot stream throws if the node stops during the transfer', async () => {
     const { world, c } = await lagging()
     await using _ = world
     world.breaks = () => new Error('cut')

@@ -36,7 +36,7 @@ describe('a forwarded proposal during failover', () => {
     ['it was appended and not replicated', ({ type }) => type === 'append-entries'],
     ['it was committed without the follower being notified', fromLeaderToB],
     ['it was replicated, and not committed', ({ type }) => type === 'append-entries-reply'],
-  ])('is applied exactly once if %s', async (_, loses) => {
+  ])('a proposal is applied exactly once if %s', async (_, loses) => {
     await using world = await World.of(ids)
     world.loses = loses
     const outcome = propose(world, 'b', 'x')
@@ -58,7 +58,7 @@ describe('a forwarded proposal during failover', () => {
     expect(world.at('c').machine.state).toEqual(['x'])
   })
 
-  test('is applied exactly once even if other nodes propose identical commands', async () => {
+  test('identical commands from different nodes are each applied once', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type, from }) => type === 'propose' && from === 'b'
     const outcomes = ['b', 'a', 'c'].map((id) => propose(world, id, 'x'))
@@ -69,7 +69,7 @@ describe('a forwarded proposal during failover', () => {
     )
   })
 
-  test('a new proposal is not confused with a proposal sent before the follower restarted', async () => {
+  test('a follower does not confuse its proposals from before and after a restart', async () => {
     await using world = await World.of(ids)
     world.loses = fromLeaderToB
     propose(world, 'b', 'before')
@@ -84,7 +84,7 @@ describe('a forwarded proposal during failover', () => {
     expect(outcome.value()).toMatchObject({ result: 'after is number 2' })
   })
 
-  test('is applied exactly once if it commits only after two leader changes (Fig. 8)', async () => {
+  test('a proposal is applied exactly once across two leader changes (Fig. 8)', async () => {
     await using world = await World.of([...ids, 'd', 'e'])
     world.loses = ({ from, to }) => from === 'a' && to !== 'e'
     const outcome = propose(world, 'b', 'x')
@@ -101,7 +101,7 @@ describe('a forwarded proposal during failover', () => {
     expect(world.at('b').machine.state).toEqual(['x'])
   })
 
-  test('keeps its order relative to other proposals', async () => {
+  test('proposals keep their order across a failover', async () => {
     await using world = await World.of(ids)
     for (const lost of ['propose', 'append-entries']) {
       world.loses = ({ type }) => type === lost
@@ -170,29 +170,29 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.at('b').machine.state).toEqual(['x'])
   }
 
-  test('fails with OUTCOME_UNKNOWN if the new leader lost the deduplication record in a restart', async () => {
+  test("fails with OUTCOME_UNKNOWN if a restart erased the new leader's deduplication state", async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, () => world.restart('c'))
   })
 
-  test('fails with OUTCOME_UNKNOWN if the new leader does not track forwarded proposals', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader does not support deduplication', async () => {
     await using world = await World.of(ids)
     await expectUnknown(world, async () => dropReceipts(world, 'b'))
   })
 
-  test('fails with OUTCOME_UNKNOWN if the entry was replicated without its deduplication record', async () => {
+  test('fails with OUTCOME_UNKNOWN if the new leader never received the deduplication state', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'c')
     await expectUnknown(world, async () => {})
   })
 
-  test('fails with OUTCOME_UNKNOWN if the entry arrives in a snapshot', async () => {
+  test('fails with OUTCOME_UNKNOWN if the follower catches up from a snapshot', async () => {
     await using world = await World.of(ids, { keepEntries: 0 })
     await expectUnknown(world, () => Promise.all([world.at('c').node.snapshot(), world.settle()]))
     expect(world.streams).toMatchObject([{ to: 'b' }])
   })
 
-  test('fails with OUTCOME_UNKNOWN if the old leader does not track forwarded proposals', async () => {
+  test('fails with OUTCOME_UNKNOWN if the old leader did not support deduplication', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')
@@ -205,7 +205,7 @@ describe('a forwarded proposal that cannot be retried safely', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('times out with OUTCOME_UNKNOWN if the leader runs a release without retry deduplication', async () => {
+  test('a lost proposal fails with OUTCOME_UNKNOWN if the leader does not support deduplication', async () => {
     await using world = await World.of(ids)
     dropReceipts(world, 'b')
     await world.elect('c')

@@ -18,7 +18,7 @@ async function expectFailed(world: World, id: string, cause: unknown): Promise<v
 }
 
 describe('write failures', () => {
-  test('the node stops with the error and sends no messages that depend on the write', async () => {
+  test('a follower stops without acknowledging entries that it failed to write', async () => {
     await using world = await World.of(ids)
     world.at('b').storage.appends.failure = broken
     const before = world.sent.length
@@ -32,7 +32,7 @@ describe('write failures', () => {
     expect(world.at('a').machine.state).toEqual(['x'])
   })
 
-  test('a leader with a failed write acknowledges no proposal', async () => {
+  test('a proposal fails if the leader cannot write it to disk', async () => {
     await using world = await World.of(['a'])
     world.at('a').storage.appends.failure = broken
     const outcome = watchOutcome(world.at('a').node.propose(text('x')))
@@ -93,7 +93,7 @@ describe('write failures', () => {
     await expectFailed(world, 'a', broken)
   })
 
-  test('a failed write of a manually requested snapshot stops the node', async () => {
+  test('the node stops if it cannot write a manually requested snapshot', async () => {
     await using world = await World.of(['a'])
     world.at('a').storage.snapshotWrites.failure = broken
     const outcome = watchOutcome(world.at('a').node.snapshot())
@@ -102,7 +102,7 @@ describe('write failures', () => {
     await expectFailed(world, 'a', broken)
   })
 
-  test('unreadable entries stop the node', async () => {
+  test('the node stops if it cannot read log entries from storage', async () => {
     await using world = await World.of(ids, { maxWindowBytes: 0 })
     world.isolate('c')
     for (let i = 0; i < 5; i++) watchOutcome(world.at('a').node.propose(text(`${i}`)))
@@ -157,7 +157,7 @@ describe('state machine failures', () => {
 })
 
 describe('reading entries from disk for a follower', () => {
-  test('tolerates a new leader overwriting the entries during the read', async () => {
+  test('the node keeps running if entries are overwritten while it reads them from disk', async () => {
     await using world = await World.of(ids)
     // Isolate the leader so that followers miss its new entries. After a restart, the leader must
     // read those entries from disk.
@@ -213,7 +213,7 @@ describe('startNode failures', () => {
 
 describe('a node with checkInvariants', () => {
   test.each([true, false])(
-    'stops on an invariant violation only if enabled (checkInvariants: %s)',
+    'checkInvariants controls whether the invariant checks run (enabled: %s)',
     async (checkInvariants) => {
       const found = new InvariantError('a term never decreases')
       const spy = vi.spyOn(CheckedRaft.prototype, 'tick').mockImplementation(() => {

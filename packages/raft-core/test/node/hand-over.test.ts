@@ -25,7 +25,7 @@ describe('closing a leader', () => {
     expect(world.at('c').machine.state).toEqual(['x', 'y'])
   })
 
-  test('rejects new requests and is idempotent', async () => {
+  test('a closing node rejects new requests', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     const { node } = world.at('a')
     const first = node[Symbol.asyncDispose]()
@@ -33,21 +33,21 @@ describe('closing a leader', () => {
     await Promise.all([first, close(world, 'a')])
   })
 
-  test('tries another successor if the first choice is unresponsive', async () => {
+  test('transfers leadership to another voter if the first target is unresponsive', async () => {
     await using world = await World.of(['a', 'b', 'c'], OPTIONS)
     world.isolate('b')
     expect(await close(world, 'a')).toBe(3)
     expect(world.at('c').node.status().role).toBe('leader')
   })
 
-  test('abandons the leadership transfer after three heartbeats if no other node is running', async () => {
+  test('close() stops waiting after three heartbeats if no other node is running', async () => {
     await using world = await World.of(['a', 'b'], OPTIONS)
     expect(await close(world, 'b')).toBe(0)
     expect(await close(world, 'a')).toBe(3)
   })
 
   test.each(['timeout-now', 'request-vote-reply'])(
-    'gives up the leadership transfer after an election timeout if all %s messages are lost',
+    'close() stops waiting after an election timeout if all %s messages are lost',
     async (lost) => {
       await using world = await World.of(['a', 'b', 'c'], OPTIONS)
       world.loses = ({ type }) => type === lost

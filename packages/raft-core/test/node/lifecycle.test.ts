@@ -17,7 +17,7 @@ describe('watch', () => {
     return { seen, done }
   }
 
-  test('yields the current status, then every role, leader, term or membership change', async () => {
+  test('yields the current status, then a new status after each leadership change', async () => {
     await using world = new World()
     for (const id of ids) await world.start(id, { membership: voters(...ids) })
     const { seen } = follow(world, 'b')
@@ -61,7 +61,7 @@ describe('watch', () => {
 })
 
 describe('transferLeadership', () => {
-  test('resolves once another node is leader, without losing concurrent proposals', async () => {
+  test('transfers leadership without losing concurrent proposals', async () => {
     await using world = await World.of(ids)
     const transfer = watchOutcome(world.at('a').node.transferLeadership('c'))
     const proposal = watchOutcome(world.at('a').node.propose(text('x')))
@@ -89,7 +89,7 @@ describe('transferLeadership', () => {
     },
   )
 
-  test('rejects with UNAVAILABLE and resumes proposals if the target is not elected', async () => {
+  test('rejects with UNAVAILABLE if the target node is not elected in time', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'timeout-now'
     const transfer = watchOutcome(world.at('a').node.transferLeadership('b'))
@@ -101,7 +101,7 @@ describe('transferLeadership', () => {
     expect(proposal.state()).toBe('done')
   })
 
-  test('stays pending while no leader is known', async () => {
+  test('does not resolve until the old leader learns who was elected', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     // Node a steps down, but never finds out which node was elected.
@@ -141,7 +141,7 @@ describe('transferLeadership', () => {
     expect(transfer.error()).toMatchObject({ code: 'UNAVAILABLE', leader: 'c' })
   })
 
-  test('rejects with UNAVAILABLE if leadership is lost and no new leader is known', async () => {
+  test('rejects with UNAVAILABLE if the leader steps down and never finds a new leader', async () => {
     const { world, transfer } = await transferWhilePartitioned()
     await using _ = world
     await world.tick(70, ['a'])
@@ -150,7 +150,7 @@ describe('transferLeadership', () => {
 })
 
 describe('dispose', () => {
-  test('is idempotent, stops the timers, and does not dispose storage and transport', async () => {
+  test('a disposed node sends no more messages', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     await node[Symbol.asyncDispose]()
@@ -161,7 +161,7 @@ describe('dispose', () => {
     expect(world.sent.length).toBe(before)
   })
 
-  test('waits for the write in progress, and sends no acknowledgement', async () => {
+  test('disposal waits for a pending disk write', async () => {
     await using world = await World.of(['a'])
     const { node, storage } = world.at('a')
     storage.appends.isShut = true
@@ -191,7 +191,7 @@ describe('dispose', () => {
 })
 
 describe('timing', () => {
-  test('after a process pause, queued messages are handled before the election timer fires', async () => {
+  test('a follower does not campaign after a process pause if a heartbeat is already queued', async () => {
     await using world = await World.of(ids, { preVote: false, checkQuorum: false })
     const { term } = world.at('b').node.status()
     for (let stall = 0; stall < 10; stall++) {
@@ -201,7 +201,7 @@ describe('timing', () => {
     expect(world.at('b').node.status()).toMatchObject({ role: 'follower', leader: 'a', term })
   })
 
-  test('a slow state machine delays neither heartbeats nor elections', async () => {
+  test('a slow state machine does not cause a leader change', async () => {
     await using world = await World.of(ids)
     for (const id of ids) {
       world.at(id).machine.isAsync = true
@@ -216,7 +216,7 @@ describe('timing', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('a large backlog is applied in bounded batches, in order and exactly once', async () => {
+  test('a backlog larger than maxApplyBytes is applied in order', async () => {
     await using world = await World.of(['a'], { maxApplyBytes: 500 })
     const { machine, node } = world.at('a')
     machine.isAsync = true

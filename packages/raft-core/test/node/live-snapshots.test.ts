@@ -40,7 +40,7 @@ function worldWith(snapshot: (this: ListMachine) => unknown): Promise<World> {
 }
 
 test.each(Object.entries(LIVE))(
-  'commands are blocked during a snapshot implemented as a %s',
+  'commands wait for the snapshot to finish if snapshot() reads live state (%s)',
   async (_, snapshot) => {
     await using world = await worldWith(snapshot)
     expect(await proposeDuringSnapshot(world)).toEqual(['x'])
@@ -50,14 +50,14 @@ test.each(Object.entries(LIVE))(
   },
 )
 
-test('commands do not wait for a snapshot that has captured the state', async () => {
+test('commands are applied during a snapshot if snapshot() copies the state first', async () => {
   await using world = await worldWith(function () {
     return LIVE.generator.call(Object.assign(new ListMachine(), { state: [...this.state] }))
   })
   expect(await proposeDuringSnapshot(world)).toEqual(['x', 'y'])
 })
 
-test('a snapshot generator starts running immediately, even if the storage is slow', async () => {
+test('a generator returned by snapshot() starts before any further commands are applied', async () => {
   await using world = await worldWith(function () {
     return (async function* (machine) {
       yield encoded(machine)
@@ -75,10 +75,13 @@ test('a snapshot generator starts running immediately, even if the storage is sl
   expect(machine.state).toEqual(['x', 'y'])
 })
 
-test.each([[['text']], [{ count: 1 }]])('rejects %j as snapshot data', async (result) => {
-  await using world = await worldWith(() => result)
-  const { node, storage } = world.at('a')
-  await Promise.allSettled([node.snapshot(), world.settle()])
-  expect(String(await node.stopped)).toMatch(/^TypeError: .*snapshot.* must be/)
-  expect(storage.disk.snapshot).toBeNull()
-})
+test.each([[['text']], [{ count: 1 }]])(
+  'the node stops with a TypeError if snapshot() returns %j',
+  async (result) => {
+    await using world = await worldWith(() => result)
+    const { node, storage } = world.at('a')
+    await Promise.allSettled([node.snapshot(), world.settle()])
+    expect(String(await node.stopped)).toMatch(/^TypeError: .*snapshot.* must be/)
+    expect(storage.disk.snapshot).toBeNull()
+  },
+)

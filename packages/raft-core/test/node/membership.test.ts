@@ -13,7 +13,7 @@ const addVoter = (id: string): MembershipChange => ({
 const remove = (id: string): MembershipChange => ({ type: 'remove', id })
 
 describe('changeMembership', () => {
-  test('resolves with the new membership after it is committed and joint consensus has ended', async () => {
+  test('resolves only after joint consensus has ended', async () => {
     await using world = await World.of(ids)
     await world.start('d', { contacts })
     await world.start('e', { contacts })
@@ -76,7 +76,7 @@ describe('changeMembership', () => {
     expect(second.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
   })
 
-  test('rejects with OUTCOME_UNKNOWN if the leader changes first', async () => {
+  test('rejects with OUTCOME_UNKNOWN if leadership is lost before the change commits', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
@@ -98,7 +98,7 @@ describe('changeMembership', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'a' })
   })
 
-  test('rejects with STOPPED if the node is disposed first', async () => {
+  test('rejects with STOPPED if the node is disposed before the change commits', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = watchOutcome(world.at('a').node.changeMembership([addVoter('d')]))
@@ -126,7 +126,7 @@ describe('changeMembership', () => {
     expect(world.at('b').node.status().membership.voters).toEqual(['a', 'b'])
   })
 
-  test('resolves when the leader removes itself, and another node is elected', async () => {
+  test('a leader can remove itself from the cluster', async () => {
     await using world = await World.of(ids)
     const outcome = watchOutcome(world.at('a').node.changeMembership([remove('a')]))
     await world.tick(3)

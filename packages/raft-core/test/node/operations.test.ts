@@ -6,7 +6,7 @@ const ids = ['a', 'b', 'c']
 const roles = (world: World) => ids.map((id) => world.at(id).node.status().role)
 
 describe('forgetLeader', () => {
-  test('allows an election before the other followers time out', async () => {
+  test('clears the leader on a follower without changing the term', async () => {
     await using world = await World.of(ids)
     await world.tick(1)
     world.isolate('a')
@@ -31,7 +31,7 @@ describe('forgetLeader', () => {
 })
 
 describe('reconfigure', () => {
-  test('applies changes immediately and resolves with all options', async () => {
+  test('applies changes immediately and returns the updated options', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     const options = await settled(world, node.reconfigure({ maxCommandBytes: 3 }))
@@ -64,7 +64,7 @@ describe('reconfigure', () => {
     expect(world.timers('a')).toEqual([10])
   })
 
-  test('lower limits apply only to new requests', async () => {
+  test('lowering a limit does not affect pending requests', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const { node } = world.at('a')
@@ -98,7 +98,7 @@ describe('reconfigure', () => {
     expect(await settled(world, node.reconfigure({}))).toMatchObject({ electionTicks: 10 })
   })
 
-  test('rejects an option that conflicts with an earlier change, without stopping the node', async () => {
+  test('validates new options against the result of a concurrent reconfigure() call', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     const first = watchOutcome(node.reconfigure({ heartbeatTicks: 5 }))
@@ -119,7 +119,7 @@ describe('reconfigure', () => {
 })
 
 describe('a single-node cluster', () => {
-  test('has a leader before the first tick, even after a restart', async () => {
+  test('a single node becomes leader immediately on startup', async () => {
     await using world = new World()
     const { node } = await world.start('a', { membership: voters('a') })
     expect(node.status()).toMatchObject({ role: 'leader', term: 2 })
@@ -127,7 +127,7 @@ describe('a single-node cluster', () => {
     expect(again.node.status()).toMatchObject({ role: 'leader', term: 3 })
   })
 
-  test('waits for any earlier lease to expire after a restart', async () => {
+  test('a restarted node waits an election timeout before campaigning if leases are enabled', async () => {
     await using world = new World()
     const options = { membership: voters('a'), reads: 'lease' } as const
     expect((await world.start('a', options)).node.status().role).toBe('leader')
@@ -138,7 +138,7 @@ describe('a single-node cluster', () => {
     expect(node.status().role).toBe('leader')
   })
 
-  test('does not wait for a learner', async () => {
+  test('a sole voter becomes leader even if a learner is down', async () => {
     await using world = new World()
     const members = { ...voters('a', 'l'), voters: ['a'], learners: ['l'] }
     const { node } = await world.start('a', { membership: members })
@@ -147,7 +147,7 @@ describe('a single-node cluster', () => {
 })
 
 describe('a leader whose process was paused', () => {
-  test('queues proposals until its leadership is confirmed, and loses none', async () => {
+  test('a proposal on a deposed leader succeeds once the node finds the new leader', async () => {
     await using world = await World.of(ids)
     world.tickMs = 100
     await world.tick(2)
@@ -210,7 +210,7 @@ describe('queue limits', () => {
     expect(only(world.sent, 'read-index-reply')).toHaveLength(5)
   })
 
-  test('rejects proposals beyond the byte limit with PROPOSAL_DROPPED, unless the queue is empty', async () => {
+  test('rejects proposals with PROPOSAL_DROPPED once maxPendingProposalBytes is reached', async () => {
     await using world = await World.of(ids, { maxPendingProposalBytes: 100 })
     world.isolate('b')
     const { node } = world.at('b')
@@ -234,7 +234,7 @@ describe('queue limits', () => {
     expect(after.map(({ state }) => state())).toEqual(['done', 'done'])
   })
 
-  test('a node that is not leader never reports a forwarded command as too large', async () => {
+  test('only the leader checks the size of a forwarded command', async () => {
     await using world = await World.of(ids, { maxCommandBytes: 10 })
     const commands = [new Uint8Array(50)]
     await world.deliver({ type: 'propose', from: 'b', to: 'c', term: 2, id: 7, commands })

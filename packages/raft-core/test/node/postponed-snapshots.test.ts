@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { text } from '../support/messages.ts'
 import { ListMachine, World } from '../support/world.ts'
 
-test('snapshots are deferred while canSnapshot is false, without blocking commands', async () => {
+test('no snapshot is taken until canSnapshot() returns true', async () => {
   const stateMachine = Object.assign(new ListMachine(), {
     canSnapshot: (): boolean => stateMachine.state.includes('y'),
   })

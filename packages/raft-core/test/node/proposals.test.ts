@@ -7,7 +7,7 @@ const propose = (world: World, id: string, words: string, signal?: AbortSignal) 
   watchOutcome(world.at(id).node.propose(text(words), signal === undefined ? {} : { signal }))
 
 describe('a successful proposal', () => {
-  test('resolves with the log position and result once it is applied locally', async () => {
+  test("propose() resolves with the log position and the state machine's result", async () => {
     await using world = await World.of(ids)
     const outcome = propose(world, 'a', 'x')
     await world.settle()
@@ -15,7 +15,7 @@ describe('a successful proposal', () => {
     expect(world.at('a').machine.state).toEqual(['x'])
   })
 
-  test('works on a follower, and resolves when the follower has applied it', async () => {
+  test('a proposal on a follower resolves only after that follower has applied it', async () => {
     await using world = await World.of(ids)
     const { machine } = world.at('b')
     machine.isAsync = true
@@ -29,7 +29,7 @@ describe('a successful proposal', () => {
     expect(outcome.value()).toEqual({ index: 3, term: 2, result: 'x is number 1' })
   })
 
-  test('waits for a leader', async () => {
+  test('a proposal waits until a leader is elected', async () => {
     await using world = new World()
     for (const id of ids) await world.start(id, { membership: voters(...ids) })
     const outcomes = ids.map((id) => propose(world, id, `from ${id}`))
@@ -40,7 +40,7 @@ describe('a successful proposal', () => {
     expect(outcomes.map(({ state }) => state())).toEqual(['done', 'done', 'done'])
   })
 
-  test('stays queued while the leader applies backpressure', async () => {
+  test('proposals are queued while the leader applies backpressure', async () => {
     await using world = await World.of(ids, { maxUncommittedBytes: 400 })
     const outcomes = Array.from({ length: 20 }, (_, at) =>
       propose(world, at % 2 === 0 ? 'a' : 'b', `${at}`.padEnd(100, 'x')),
@@ -49,7 +49,7 @@ describe('a successful proposal', () => {
     expect(outcomes.map(({ state }) => state())).toEqual(Array(20).fill('done'))
   })
 
-  test('the commands of one node are applied in the order they were proposed', async () => {
+  test('commands from the same node are applied in the order they were proposed', async () => {
     await using world = await World.of(ids)
     const words = Array.from({ length: 50 }, (_, at) => `${at}`)
     for (const word of words) propose(world, 'b', word)
@@ -57,7 +57,7 @@ describe('a successful proposal', () => {
     for (const id of ids) expect(world.at(id).machine.state).toEqual(words)
   })
 
-  test('proposals from the same run loop iteration share one disk write', async () => {
+  test('concurrent proposals are batched into one disk write', async () => {
     await using world = await World.of(ids)
     world.at('a').storage.appends.isShut = true
     for (let i = 0; i < 100; i++) propose(world, 'a', `${i}`)
@@ -124,7 +124,7 @@ describe('a proposal that does not take effect', () => {
     }
   })
 
-  test('an overwritten proposal that cannot be retried fails with PROPOSAL_DROPPED', async () => {
+  test('fails with PROPOSAL_DROPPED if its entry is overwritten and the retry buffer was full', async () => {
     await using world = await World.of(ids, { maxPendingProposalBytes: 6 })
     world.isolate('a')
     propose(world, 'a', 'again')
@@ -162,7 +162,7 @@ describe('a proposal with an unknown outcome', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'a' })
   })
 
-  test('a proposal fails with OUTCOME_UNKNOWN if a received snapshot covers its log index', async () => {
+  test("fails with OUTCOME_UNKNOWN if a snapshot replaces the proposal's log entry", async () => {
     await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
     world.isolate('a')
     const outcome = propose(world, 'a', 'lost?')
@@ -177,7 +177,7 @@ describe('a proposal with an unknown outcome', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
   })
 
-  test('fails with STOPPED if the node is disposed first', async () => {
+  test('a pending proposal fails with STOPPED when the node is disposed', async () => {
     await using world = await World.of(ids)
     world.isolate('a')
     const outcome = propose(world, 'a', 'x')
@@ -214,7 +214,7 @@ describe('propose: signals', () => {
     expect(world.at('b').machine.state).toEqual([])
   })
 
-  test('aborting rejects the call but does not cancel a forwarded proposal', async () => {
+  test('aborting does not undo a proposal that is already in the log', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'append-entries-reply'
     const controller = new AbortController()
@@ -229,7 +229,7 @@ describe('propose: signals', () => {
   })
 })
 
-describe('a proposal whose isWanted returns false', () => {
+describe('cancelling a proposal with the isWanted callback', () => {
   test('a cancelled proposal is dropped if it is still waiting for a leader', async () => {
     await using world = await World.of(ids)
     world.isolate(...ids)
@@ -266,7 +266,7 @@ describe('a proposal whose isWanted returns false', () => {
 })
 
 describe('forwarding', () => {
-  test('a follower forwards its proposals in one message, up to 1 MiB', async () => {
+  test('a follower forwards proposals in batches of up to 1 MiB', async () => {
     await using world = await World.of(ids)
     const before = world.sent.length
     for (let i = 0; i < 3; i++) watchOutcome(world.at('b').node.propose(new Uint8Array(500_000)))
@@ -276,7 +276,7 @@ describe('forwarding', () => {
     expect(world.at('b').machine.state).toHaveLength(3)
   })
 
-  test('retries rejected proposals on the next tick', async () => {
+  test('a follower retries a rejected proposal at most once per tick', async () => {
     await using world = await World.of(ids, { maxUncommittedBytes: 400 })
     world.loses = ({ type }) => type === 'append-entries-reply'
     propose(world, 'a', 'x'.repeat(400))

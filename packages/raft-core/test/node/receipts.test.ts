@@ -37,13 +37,13 @@ function open() {
   return { log, append, select: (from: number, to: number) => book.select(message(from, to)) }
 }
 
-test('AppendEntries includes a deduplication record for each forwarded batch among its entries', () => {
+test('AppendEntries includes only the deduplication records for the entries that it carries', () => {
   const { append, select } = open()
   const [, second, third] = [append(1, 1, 2), append(1, 3, 3), append(1, 6, 2), append(1, 8, 1)]
   expect(select(5, 7)).toEqual({ completeFrom: 1, batches: [second, third] })
 })
 
-test('overwriting log entries replaces their deduplication records, regardless of term', () => {
+test('overwriting log entries also replaces their deduplication records', () => {
   const { append, select } = open()
   const kept = append(1, 1, 1)
   append(3, 2, 1)
@@ -52,7 +52,7 @@ test('overwriting log entries replaces their deduplication records, regardless o
   expect(select(1, 5)).toEqual({ completeFrom: 1, batches: [kept, replacing] })
 })
 
-test('compacting part of a forwarded batch drops its deduplication record', () => {
+test("a batch's deduplication record is discarded once its first entry is compacted", () => {
   const { log, append, select } = open()
   append(1, 1, 3)
   log.firstIndex = 2
@@ -60,7 +60,7 @@ test('compacting part of a forwarded batch drops its deduplication record', () =
   expect(select(2, 5)).toEqual({ completeFrom: 4, batches: [next] })
 })
 
-test('evicting the oldest deduplication records advances completeFrom', () => {
+test('evicts the oldest deduplication records and reports the first index still covered', () => {
   const { append, select } = open()
   for (let index = 1; index <= 5_000; index++) append(1, index, 1)
   const { completeFrom, batches } = select(1, 5_001)

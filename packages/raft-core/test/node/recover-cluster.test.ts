@@ -29,7 +29,7 @@ const recover = (disk: Disk, options: Partial<Parameters<typeof recoverCluster>[
   })
 
 describe('recoverCluster', () => {
-  test('creates a new cluster from one survivor, and reports what may be lost', async () => {
+  test('creates a new cluster from a single surviving node', async () => {
     const disk = survivor()
     expect(await recover(disk)).toEqual({
       membership: { ...voters('a'), removed: [peer('b'), peer('c')] },
@@ -39,7 +39,7 @@ describe('recoverCluster', () => {
     })
   })
 
-  test('the recovered node becomes leader immediately, applies its log and accepts proposals', async () => {
+  test('the recovered node keeps its data and accepts proposals', async () => {
     const disk = survivor()
     await recover(disk)
     await using world = new World()
@@ -142,7 +142,7 @@ describe('recoverCluster validation', () => {
     await expect(recover(disk)).rejects.toThrow('entries were lost')
   })
 
-  test('rejects a survivor that was removed from the cluster', async () => {
+  test('rejects a node that had already been removed from the cluster', async () => {
     const disk = diskWith({ term: 2, terms: [2] })
     const removal = { ...commands(3, 2)[0]!, type: 'membership' as const }
     const { encodeMembership } = await import('../../src/codec/index.ts')

@@ -28,7 +28,7 @@ describe('a removed node', () => {
     expect(events.filter(({ type }) => type === 'node-removed')).toMatchObject([{ index: 3 }])
   })
 
-  test('discovers a missed removal when it requests votes', async () => {
+  test('a node removed during a partition stops once it reconnects', async () => {
     await using world = await removedC({ isAway: true })
     await world.tick(40)
     expect(world.at('c').node.status().removed).toBe(false)
@@ -38,7 +38,7 @@ describe('a removed node', () => {
     expect(world.at('a').node.status()).toMatchObject({ role: 'leader', term: 2 })
   })
 
-  test('any member can report the removal, even after a restart with pre-vote disabled', async () => {
+  test('a removed node can learn of its removal from a follower', async () => {
     await using world = await removedC({ isAway: true })
     await world.restart('c', { preVote: false })
     await world.tick(40)
@@ -47,7 +47,7 @@ describe('a removed node', () => {
     expect(await world.at('c').node.stopped).toMatchObject({ code: 'REMOVED' })
   })
 
-  test('rejects pending and later requests with STOPPED and the cause', async () => {
+  test('a removed node rejects all requests with STOPPED', async () => {
     await using world = await removedC({ isAway: true })
     const { node } = world.at('c')
     const waiting = watchOutcome(node.propose(text('x')))
@@ -58,7 +58,7 @@ describe('a removed node', () => {
       expect(error).toMatchObject({ code: 'STOPPED', cause: { code: 'REMOVED' } })
   })
 
-  test('emits a final status with removed set, then closes its watches', async () => {
+  test('watch() reports the removal and then ends', async () => {
     await using world = await removedC({ isAway: true })
     const seen: NodeStatus[] = []
     const watching = (async () => {
@@ -94,7 +94,7 @@ describe('a removed node', () => {
   })
 })
 
-test('a leader that removes itself transfers leadership, resolves the change, and stops', async () => {
+test('a leader that removes itself transfers leadership before it stops', async () => {
   await using world = await World.of(ids)
   const change = watchOutcome(world.at('a').node.changeMembership([{ type: 'remove', id: 'a' }]))
   await world.tick(5)

@@ -16,7 +16,7 @@ async function missingC(): Promise<World> {
 }
 
 describe('replaceMember', () => {
-  test('adds the new node as a learner, then swaps it for the old member in one joint change', async () => {
+  test('adds the new node as a learner, then replaces the old member through joint consensus', async () => {
     await using world = await missingC()
     const { node, events } = world.at('a')
     const outcome = watchOutcome(node.replaceMember({ old: 'c', replacement: d }))
@@ -100,7 +100,7 @@ describe('replaceMember', () => {
   test.each([
     ['x', d, 'x is no member'],
     ['c', { id: 'b', address: '' }, 'promoted'],
-  ])('rejects replacing %s with %o', async (old, replacement) => {
+  ])('fails on a follower (old member: %s, replacement: %o)', async (old, replacement) => {
     await using world = await missingC()
     const outcome = watchOutcome(world.at('b').node.replaceMember({ old, replacement }))
     await world.tick(3)

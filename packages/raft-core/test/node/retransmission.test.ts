@@ -28,8 +28,8 @@ async function expectOnce(world: World): Promise<void> {
     expect(world.at(id).machine.state.filter((each) => each === 'x')).toEqual(['x'])
 }
 
-describe('an unacknowledged forwarded batch', () => {
-  test('a batch is resent one tick after the transport reports message loss', async () => {
+describe('retransmission of forwarded proposals', () => {
+  test('a follower resends a proposal one tick after the transport reports message loss', async () => {
     await using world = await World.of(ids)
     const outcome = await proposeLosing(world, isBatch)
     world.heal()
@@ -37,7 +37,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect(outcome.value()).toMatchObject({ result: 'x is number 1' })
   })
 
-  test('is resent after an election timeout if no loss is reported', async () => {
+  test('a follower resends an unacknowledged proposal after an election timeout', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     const outcome = watchOutcome(world.at('b').node.propose(text('x')))
@@ -47,7 +47,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('a large batch is resent only after its loss is confirmed', async () => {
+  test('a follower resends a large proposal only after the leader confirms that it is missing', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     const outcome = watchOutcome(world.at('b').node.propose(text('x'.repeat(5_000))))
@@ -59,7 +59,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect([outcome.state(), world.at('a').machine.state.length]).toEqual(['done', 1])
   })
 
-  test('is resent with exponential backoff while losses continue', async () => {
+  test('a follower resends a lost proposal with exponential backoff', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, isBatch)
     for (let tick = 0; tick < 14; tick++) {
@@ -69,7 +69,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect(copies(world).map(({ copy }) => copy?.number)).toEqual([1, 2, 3, 4])
   })
 
-  test('is applied only once if the first attempt was already appended', async () => {
+  test('the leader deduplicates a resent proposal that is already in its log', async () => {
     await using world = await World.of(ids)
     const outcome = await proposeLosing(world, toFollower)
     await world.tick(1)
@@ -78,7 +78,7 @@ describe('an unacknowledged forwarded batch', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('a batch is applied only once if the original arrives after the retry', async () => {
+  test('a proposal is applied only once if the original message arrives after the retry', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, isBatch)
     await expectOnce(world)
@@ -86,7 +86,7 @@ describe('an unacknowledged forwarded batch', () => {
     await expectOnce(world)
   })
 
-  test('is applied only once even if the leader evicted the deduplication record', async () => {
+  test('a resent proposal is applied only once even after its deduplication record is evicted', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, toFollower)
     const batch = { ...copies(world)[0]!, from: 'c', commands: [text('other')] }
@@ -100,7 +100,7 @@ describe('an unacknowledged forwarded batch', () => {
     await expectOnce(world)
   })
 
-  test('is applied only once if a restarted leader rejects the duplicate', async () => {
+  test('a resent proposal is applied only once even if the leader restarted', async () => {
     await using world = await World.of(ids)
     await proposeLosing(world, toFollower)
     await world.restart('a')
@@ -112,7 +112,7 @@ describe('an unacknowledged forwarded batch', () => {
 })
 
 describe('batch retransmission', () => {
-  test('is disabled if the leader does not support deduplication', async () => {
+  test('a follower does not resend proposals if the leader does not support deduplication', async () => {
     await using world = await World.of(ids)
     const handlers = world.receiver('b')
     const { onMessage } = handlers
@@ -128,7 +128,7 @@ describe('batch retransmission', () => {
     expect(copies(world)).toHaveLength(1)
   })
 
-  test('a batch is not resent if no caller is waiting for the result', async () => {
+  test('a follower does not resend a cancelled proposal', async () => {
     await using world = await World.of(ids)
     world.loses = isBatch
     let isWanted = true

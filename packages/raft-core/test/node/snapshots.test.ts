@@ -46,7 +46,7 @@ describe('graceful shutdown', () => {
 })
 
 describe('taking snapshots', () => {
-  test('takes a snapshot at the threshold and retains the last keepEntries log entries', async () => {
+  test('keeps the last keepEntries log entries after a snapshot', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 10, keepEntries: 3 })
     await proposeAll(world, 'a', 7)
     expect(world.at('a').storage.disk.snapshot).toBe(null)
@@ -69,7 +69,7 @@ describe('taking snapshots', () => {
     expect([snapshotIndex, firstIndex]).toEqual([10, 8])
   })
 
-  test('a snapshot is taken after snapshotBytes', async () => {
+  test('takes a snapshot once the applied commands exceed snapshotBytes', async () => {
     await using world = await World.of(['a'], { snapshotBytes: 1000, keepEntries: 0 })
     watchOutcome(world.at('a').node.propose(new Uint8Array(500)))
     await world.settle()
@@ -79,7 +79,7 @@ describe('taking snapshots', () => {
     expect([before, world.at('a').node.status().snapshotIndex]).toEqual([0, 4])
   })
 
-  test('snapshots are deferred until the log is as large as the last snapshot, even after a restart', async () => {
+  test('defers a snapshot until the log has grown by the size of the previous snapshot', async () => {
     const options = { snapshotBytes: 1_000, keepEntries: 0 }
     await using world = await World.of(['a'], options)
     const indexAfter = async (bytes: number): Promise<number> => {
@@ -98,7 +98,7 @@ describe('taking snapshots', () => {
     expect(await indexAfter(2_000)).toBe(8)
   })
 
-  test('a snapshot is taken after snapshotAgeMs, if anything was applied', async () => {
+  test('takes a snapshot after snapshotAgeMs only if there are new entries', async () => {
     await using world = await World.of(['a'], { snapshotAgeMs: 60_000, keepEntries: 0 })
     const { node } = world.at('a')
     await proposeAll(world, 'a', 1)
@@ -123,7 +123,7 @@ describe('taking snapshots', () => {
     expect(world.at('a').node.status().snapshotIndex).toBe(0)
   })
 
-  test('a busy asynchronous state machine does not starve snapshots', async () => {
+  test('takes snapshots on time even if an asynchronous state machine is always busy', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, maxApplyBytes: 1 })
     const { machine, events } = world.at('a')
     machine.isAsync = true
@@ -131,7 +131,7 @@ describe('taking snapshots', () => {
     expect(events.find((event) => event.type === 'snapshot-taken')?.position.index).toBe(5)
   })
 
-  test('a snapshot that becomes due is deferred until the running snapshot completes', async () => {
+  test('starts the next snapshot only after the current snapshot completes', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 0 })
     const { storage, node } = world.at('a')
     storage.snapshotWrites.isShut = true
@@ -143,7 +143,7 @@ describe('taking snapshots', () => {
     expect(node.status().snapshotIndex).toBe(node.status().lastIndex)
   })
 
-  test('concurrent requests share one snapshot, which is reused if there are no new entries', async () => {
+  test('concurrent snapshot() calls share one snapshot', async () => {
     await using world = await World.of(['a'])
     const { node, storage, events } = world.at('a')
     const taken = (): number => events.filter(({ type }) => type === 'snapshot-taken').length
@@ -203,7 +203,7 @@ describe('sending and installing snapshots', () => {
     return world
   }
 
-  test('a follower that needs compacted entries receives the latest snapshot, then the later entries', async () => {
+  test('a follower that needs compacted entries catches up from a snapshot', async () => {
     await using world = await lagging()
     world.heal()
     await world.tick(5)
@@ -231,7 +231,7 @@ describe('sending and installing snapshots', () => {
     expect(node.status().appliedIndex).toBe(world.at('a').node.status().appliedIndex)
   })
 
-  test('a received snapshot supersedes entries that are being read from storage', async () => {
+  test('a follower can install a snapshot while it is still replaying its log', async () => {
     await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
     await proposeAll(world, 'a', 2)
     await world.tick(2)
@@ -307,7 +307,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test("a snapshot transfer restarts if the leader's snapshot has the same index but different bytes", async () => {
+  test('a snapshot transfer restarts from the beginning if the snapshot data has changed', async () => {
     await using world = await lagging()
     let attempts = 0
     world.breaks = () => {
@@ -378,7 +378,7 @@ describe('sending and installing snapshots', () => {
     await world.tick(5)
   })
 
-  test('a follower that restarts before applying a received snapshot restores it at startup', async () => {
+  test('a follower restores a received snapshot after a restart', async () => {
     await using world = await lagging()
     world.at('c').storage.snapshotReads.isShut = true
     world.heal()
@@ -391,7 +391,7 @@ describe('sending and installing snapshots', () => {
     expect(again.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('the leader retains later log entries while sending a snapshot', async () => {
+  test('the leader keeps the entries that follow a snapshot while sending that snapshot', async () => {
     await using world = await lagging()
     world.at('c').storage.snapshotWrites.isShut = true
     world.heal()
@@ -417,7 +417,7 @@ describe('restarts', () => {
     expect(again.machine.state).toEqual(before)
   })
 
-  test('a state machine with a durableIndex skips the snapshot and applies only newer entries', async () => {
+  test("a restarted node does not reapply commands up to the state machine's durableIndex", async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, keepEntries: 2 })
     await proposeAll(world, 'a', 9)
     await proposeAll(world, 'a', 2)
@@ -450,7 +450,7 @@ describe('restarts', () => {
     expect(world.at('a').node.status().membership).toEqual(voters('a'))
   })
 
-  test('a node without a membership waits to be added', async () => {
+  test('a node started without a membership stays idle', async () => {
     await using world = new World()
     const { node } = await world.start('a')
     await world.tick(50)

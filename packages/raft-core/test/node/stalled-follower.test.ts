@@ -58,7 +58,7 @@ test('the leader retains its log after a snapshot transfer until the follower ca
   expect([world.streams.length, countRetained(world)]).toEqual([1, 0])
 })
 
-test('a stalled snapshot transfer is aborted, reported, and retried with twice the timeout', async () => {
+test('the leader aborts a stalled snapshot transfer and retries with a longer timeout', async () => {
   await using world = await withLaggingFollower()
   world.stalls = () => true
   await world.tick(5)
@@ -82,7 +82,7 @@ test('failed snapshot transfers are retried with exponential backoff', async () 
   expect(world.streams).toHaveLength(8)
 })
 
-test("queued snapshot transfers are bounded if the follower's disk hangs", async () => {
+test('a follower with a hung disk limits the number of queued snapshot transfers', async () => {
   await using world = await withLaggingFollower()
   world.at('c').storage.snapshotWrites.isShut = true
   await world.tick(5)
@@ -105,7 +105,7 @@ test('the leader defers a new snapshot while a snapshot transfer is starting', a
   expect(node.status().snapshotIndex).toBeGreaterThan(snapshotIndex)
 })
 
-test('a partitioned learner forgets its leader, and later learns of its removal', async () => {
+test('a learner removed during a partition learns of its removal when it reconnects', async () => {
   await using world = await World.of(['a', 'b', 'c'])
   const { node } = world.at('a')
   watchOutcome(node.changeMembership([{ type: 'demote-voter', id: 'c' }]))

@@ -33,7 +33,7 @@ describe('pending calls always settle', () => {
     expect(snapshot.error()).toBe('enough')
   })
 
-  test('a queued request rejects with STOPPED if an earlier job stops the node', async () => {
+  test('a queued request rejects with STOPPED if the node fails before handling it', async () => {
     const trace = vi.fn<() => void>()
     await using world = await World.of(['a'], { trace })
     const { node } = world.at('a')
@@ -47,7 +47,7 @@ describe('pending calls always settle', () => {
     expect(String(await node.stopped)).toContain('the log is closed')
   })
 
-  test('closing the node settles a pending operation and removes its abort listener', async () => {
+  test('closing the node removes the abort listener of a pending operation', async () => {
     await using world = await World.of(['a', 'b'])
     const { node } = world.at('a')
     const { signal } = new AbortController()

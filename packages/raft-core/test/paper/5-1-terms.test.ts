@@ -88,7 +88,7 @@ describe('§5.1 terms', () => {
     expect(reply).toMatchObject({ granted: false })
   })
 
-  test('a request with a stale term is rejected, with the newer term in the reply', () => {
+  test('a server rejects a request with a stale term and replies with its current term', () => {
     const a = server({ term: 4 })
     const [append] = a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 1] }))
     expect(append).toMatchObject({ type: 'append-entries-reply', accepted: false, term: 4 })
@@ -98,7 +98,7 @@ describe('§5.1 terms', () => {
     expect(beat).toMatchObject({ accepted: false, term: 4 })
   })
 
-  test('a stale reply and a stale TimeoutNow are dropped', () => {
+  test('a server ignores replies and TimeoutNow messages from an earlier term', () => {
     const a = server({ term: 4 })
     a.lead()
     const before = a.raft.commitIndex
@@ -109,7 +109,7 @@ describe('§5.1 terms', () => {
     expect(a.ignored.slice(-3)).toEqual(Array(3).fill('its term is over'))
   })
 
-  test('the term is durable before it is sent in a reply', () => {
+  test('a server persists a new term before replying', () => {
     const a = server({ term: 1 }, { slowDisk: true })
     expect(a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))).toEqual([])
     expect(a.disk.hardState.term).toBe(1)

@@ -32,7 +32,7 @@ describe('§5.2 elections', () => {
     expect(a.raft.leader).toBe('b')
   })
 
-  test('a follower that receives no communication over an election timeout starts an election', () => {
+  test('a follower starts an election if it receives no messages for an election timeout', () => {
     const a = server({}, plain)
     expect(a.tick(9)).toEqual([])
     expect(a.raft.role).toBe('follower')
@@ -52,7 +52,7 @@ describe('§5.2 elections', () => {
     [4, 1, 'candidate'],
     [4, 2, 'leader'],
   ] as const)(
-    'election outcome (servers: %i, votes from peers: %i, expected role: %s)',
+    'a candidate needs a majority to win (servers: %i, votes from peers: %i, expected role: %s)',
     (size, others, role) => {
       const members = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
       const a = server({ members: voters(...members) }, plain)
@@ -88,7 +88,7 @@ describe('§5.2 elections', () => {
     ])
   })
 
-  test('a vote is durable before it is sent, and survives a crash', () => {
+  test('a server persists its vote before replying', () => {
     const a = server({}, { ...plain, slowDisk: true })
     expect(a.receive(requestVote({ from: 'b', term: 2, last: [1, 1] }))).toEqual([])
     expect(a.persist()).toMatchObject([{ to: 'b', granted: true }])
@@ -111,7 +111,7 @@ describe('§5.2 elections', () => {
     ])
   })
 
-  test('granting a vote resets the election timer; rejecting does not', () => {
+  test('a vote request resets the election timer only if the vote is granted', () => {
     const a = server({ terms: [1] }, plain)
     a.tick(9)
     a.receive(requestVote({ from: 'b', term: 2, last: [1, 2] }))
@@ -139,7 +139,7 @@ describe('§5.2 elections', () => {
   })
 
   test.each(['append-entries', 'heartbeat'] as const)(
-    'a candidate becomes a follower on %s from a leader of the same term',
+    'a candidate becomes a follower when the leader of its term sends %s',
     (type) => {
       const a = candidate()
       a.receive(
@@ -153,14 +153,14 @@ describe('§5.2 elections', () => {
     },
   )
 
-  test('a candidate rejects a leader from an earlier term and continues in candidate state', () => {
+  test('a candidate rejects AppendEntries from an earlier term', () => {
     const a = candidate()
     const [reply] = a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1] }))
     expect(reply).toMatchObject({ accepted: false, term: 2 })
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('a candidate that neither wins nor loses starts a new election in the next term', () => {
+  test('a candidate starts a new election if the current election times out', () => {
     const a = candidate()
     a.tick(9)
     expect(a.raft.term).toBe(2)
@@ -172,7 +172,7 @@ describe('§5.2 elections', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test('each election uses a new random timeout in [T, 2T)', () => {
+  test('each election uses a new random timeout between one and two times electionTicks', () => {
     fc.assert(
       fc.property(
         fc.array(share, {
@@ -219,7 +219,7 @@ describe('§5.2 elections', () => {
     )
   })
 
-  test('a candidate requests lost votes again in the next election', () => {
+  test('a candidate starts a new election if its vote requests are lost', () => {
     const cluster = new Cluster(['a', 'b', 'c'], plain)
     cluster.campaign('a')
     expect(cluster.drop(ofType('request-vote'))).toBe(2)

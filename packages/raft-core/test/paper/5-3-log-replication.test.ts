@@ -77,7 +77,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(a.state).toEqual(['1/2', '2/3', '2/4'])
   })
 
-  test('counts itself towards the quorum only once its own entry is durable', () => {
+  test('the leader counts itself towards the quorum only after persisting the entry', () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -89,7 +89,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(a.raft.commitIndex).toBe(3)
   })
 
-  test('commits once a quorum of followers acknowledges, but applies only after the local write completes', () => {
+  test('the leader applies a committed entry only after persisting it locally', () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -115,7 +115,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(cluster.at('b').state).toEqual(['x', 'y'])
   })
 
-  test('announces the commit index, and resends it if the message is lost', () => {
+  test('followers learn the commit index even if a Commit message is lost', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.propose('a', 'x')
@@ -130,7 +130,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(cluster.at('c').state).toEqual(['x'])
   })
 
-  test('announces each commit index once to each follower', () => {
+  test('the leader sends each follower one Commit message per new commit index', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.propose('a', 'x')
@@ -146,7 +146,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(cluster.network).toEqual([])
   })
 
-  test('announces the commit index in the next iteration, after replying to clients', () => {
+  test('the leader can apply committed entries before it sends Commit messages', () => {
     const { raft } = leaderWithEntryInFlight()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     expect(raft.effects()).toMatchObject({ messages: [], more: true })
@@ -170,7 +170,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(more).toBe(false)
   })
 
-  test("caps the announced commit index at the follower's acknowledged index", () => {
+  test('the leader sends a new commit index only to followers that have acknowledged that entry', () => {
     const { raft } = leaderWithEntryInFlight()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     raft.effects()
@@ -202,7 +202,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('backtracks one term per rejection to find the last matching entry', () => {
+  test('the leader skips an entire conflicting term after a follower rejects AppendEntries', () => {
     const a = server({ terms: [2, 2, 2, 5, 5] })
     a.lead()
     const way = { from: 'b', term: 6 }
@@ -274,7 +274,7 @@ describe('§5.3 log replication: the follower', () => {
     },
   )
 
-  test('applies committed entries in log order, each once', () => {
+  test('applies each committed entry exactly once, in log order', () => {
     const a = server({ term: 2 })
     a.receive(
       appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2), commit: 2 }),
@@ -303,7 +303,7 @@ describe('§5.3 log replication: the follower', () => {
     expect(a.state).toEqual(['2/2'])
   })
 
-  test('batches appends that arrive during a write into one write and one reply', () => {
+  test('a follower batches the entries that arrive during a disk write', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const append = (index: number) =>
       appendEntries({
@@ -338,7 +338,7 @@ describe('Figure 7', () => {
     }))
   }
 
-  test("all six followers converge on the term 8 leader's log", () => {
+  test('the leader repairs the logs of all six followers', () => {
     const cluster = start()
     cluster.elect('s')
     for (const id of ids) {
@@ -358,9 +358,12 @@ describe('Figure 7', () => {
     expect(refusals).toEqual(['c', 'd'])
   })
 
-  test.each(Object.keys(followers))('follower %s converges after at most one rejection', (id) => {
-    expect(refusalsOf(id)).toBe(id === 'c' || id === 'd' ? 0 : 1)
-  })
+  test.each(Object.keys(followers))(
+    'the leader repairs the log of follower %s after at most one rejected AppendEntries',
+    (id) => {
+      expect(refusalsOf(id)).toBe(id === 'c' || id === 'd' ? 0 : 1)
+    },
+  )
 
   function refusalsOf(id: NodeId): number {
     const cluster = start()

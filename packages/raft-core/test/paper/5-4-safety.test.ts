@@ -143,7 +143,7 @@ describe('Figure 8', () => {
     }
   }
 
-  test('(c) the term 4 leader does not commit a term 2 entry just because a majority stores it', () => {
+  test('(c) an entry from an earlier term stays uncommitted even when a majority stores it', () => {
     const cluster = untilC()
     replicateTheOldEntry(cluster)
     expect(cluster.at('s3').terms).toEqual([1, 2])
@@ -165,7 +165,7 @@ describe('Figure 8', () => {
     expect(cluster.at('s1').terms).toEqual(cluster.at('s5').terms)
   })
 
-  test('(e) replicating a term 4 entry to a majority commits both entries and prevents s5 from winning', () => {
+  test('(e) committing an entry from the current term also commits entries from earlier terms', () => {
     const cluster = untilC()
     cluster.deliver((message) => to('s2', 's3')(message))
     for (let i = 0; i < 8; i++)

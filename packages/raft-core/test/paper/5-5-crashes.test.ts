@@ -32,7 +32,7 @@ describe('§5.5 follower and candidate crashes', () => {
     expect(a.events.filter(({ type }) => type === 'entries-appended')).toHaveLength(1)
   })
 
-  test('a follower that crashes between its write and its reply receives the same RPC again', () => {
+  test('an entry commits even if a follower crashes before acknowledging it', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.isolate('c')
@@ -73,7 +73,7 @@ describe('§5.5 follower and candidate crashes', () => {
     expect(cluster.at('a').state).toEqual(['x', 'y'])
   })
 
-  test('after a crash of all servers the cluster continues with all durable entries', () => {
+  test('committed entries survive a crash of all servers', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.propose('a', 'x')
@@ -84,7 +84,7 @@ describe('§5.5 follower and candidate crashes', () => {
     for (const id of ['a', 'b', 'c']) expect(cluster.at(id).state).toEqual(['x'])
   })
 
-  test('entries that were not durable are lost in a crash, and were never acknowledged', () => {
+  test('a follower does not acknowledge entries that a crash could lose', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     expect(
       a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) })),

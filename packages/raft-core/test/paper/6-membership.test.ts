@@ -79,7 +79,7 @@ describe('§6 joint consensus combines both memberships', () => {
   })
 
   test.each([['b'], ['d']])(
-    'any server from either configuration may serve as leader: %s',
+    'both old and new voters can be elected during joint consensus (candidate: %s)',
     (successor) => {
       const members = joint(['a', 'd', 'e'], ['a', 'b', 'c'])
       const candidate = new Server({ id: successor, membership: members, preVote: false })
@@ -98,7 +98,7 @@ describe('§6 joint consensus combines both memberships', () => {
     [['b', 'd'], 3, 3],
     [['c', 'e'], 3, 3],
   ] as const)(
-    'a commit needs both majorities (followers: %j, acknowledged index: %i, commit index: %i)',
+    'a commit needs a majority of both old and new voters (followers: %j, acknowledged index: %i, commit index: %i)',
     (others, index, commit) => {
       const a = inJoint()
       for (const id of others) a.receive(accepted({ from: id, term: 2, index }))
@@ -112,7 +112,7 @@ describe('§6 joint consensus combines both memberships', () => {
     [['b', 'd'], 'leader'],
     [['c', 'e'], 'leader'],
   ] as const)(
-    'an election needs both majorities (votes from: %j, expected role: %s)',
+    'an election needs a majority of both old and new voters (votes from: %j, expected role: %s)',
     (others, role) => {
       const a = new Server({ membership: joint(['a', 'd', 'e'], ['a', 'b', 'c']), preVote: false })
       a.tick(10)
@@ -155,7 +155,7 @@ describe('§6 joint consensus combines both memberships', () => {
     [['b', 'c'], 'follower'],
     [['b', 'e'], 'leader'],
   ] as const)(
-    'CheckQuorum needs both majorities (replies from: %j, expected role: %s)',
+    'CheckQuorum needs a majority of both old and new voters (replies from: %j, expected role: %s)',
     (others, role) => {
       const a = inJoint()
       a.tick(10)
@@ -226,7 +226,7 @@ describe('§6 memberships in the log', () => {
     expect([a.raft.lastIndex, ...halves(a.raft.membership)]).toEqual([3, 'ade', ''])
   })
 
-  test('the old majority can elect a server that has not received the joint membership', () => {
+  test('the old voters can elect a leader if they never received the membership change', () => {
     const cluster = led({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'b'], ['a', 'c'])
     change(cluster, 'a', replaceTwo)
@@ -256,7 +256,7 @@ describe('§6 memberships in the log', () => {
     expect(halves(cluster.at('d').raft.membership)).toEqual(['ade', ''])
   })
 
-  test('once the joint membership commits, only servers that have it can be elected', () => {
+  test('a server that is missing the committed joint configuration cannot be elected', () => {
     const cluster = led({ preVote: false, checkQuorum: false })
     cluster.cut(['a', 'c'])
     change(cluster, 'a', replaceTwo)
@@ -276,7 +276,7 @@ describe('§6 memberships in the log', () => {
     expect(cluster.at('c').raft.role).not.toBe('leader')
   })
 
-  test('the leader appends the new membership once the joint membership commits', () => {
+  test('the leader leaves joint consensus once the joint configuration is committed', () => {
     const a = inJoint()
     a.receive(
       accepted({ from: 'b', term: 2, index: 3 }),
@@ -286,7 +286,7 @@ describe('§6 memberships in the log', () => {
     expect(a.raft.membershipIndex).toBe(4)
   })
 
-  test('the leader does not append the new membership while the joint membership is uncommitted', () => {
+  test('the leader stays in joint consensus until the joint configuration is committed', () => {
     const a = inJoint()
     a.tick(5)
     a.receive(
@@ -296,7 +296,7 @@ describe('§6 memberships in the log', () => {
     expect(a.raft.membershipIndex).toBe(3)
   })
 
-  test('the new membership takes effect immediately and commits without the old majority', () => {
+  test('the entry that ends joint consensus needs only a majority of the new voters', () => {
     const a = inJoint()
     a.receive(
       accepted({ from: 'b', term: 2, index: 3 }),
@@ -438,7 +438,7 @@ describe('§6 a leader that is not part of the new membership', () => {
     expect(a.propose('x').accepted).toBe(1)
   })
 
-  test('transfers leadership and rejects commands once the new membership commits', () => {
+  test('a removed leader transfers leadership once its removal commits', () => {
     const a = led3()
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     const left = a.receive(accepted({ from: 'c', term: 2, index: 3 }))
@@ -446,7 +446,7 @@ describe('§6 a leader that is not part of the new membership', () => {
     expect(a.propose('x').accepted).toBe(0)
   })
 
-  test('steps down if no voter can take over', () => {
+  test('a removed leader is replaced by one of the remaining voters', () => {
     const cluster = led()
     change(cluster, 'a', [remove('a')])
     cluster.stabilize()
@@ -467,7 +467,7 @@ describe('§6 a leader that is not part of the new membership', () => {
 })
 
 describe('§6 removed servers', () => {
-  test('a server with recent leader contact neither updates its term nor grants a vote', () => {
+  test('a server ignores vote requests while it has an active leader', () => {
     const a = server({}, { random: () => 0.9 })
     a.receive(heartbeat({ from: 'b', term: 2 }))
     a.tick(9)
@@ -492,7 +492,7 @@ describe('§6 removed servers', () => {
     expect(cluster.at('c').raft.term).toBeGreaterThan(2)
   })
 
-  test('the leader replicates to a removed server for another election timeout', () => {
+  test('a removed server receives the log entry that removes it', () => {
     const cluster = led()
     change(cluster, 'a', [remove('c')])
     cluster.stabilize()
@@ -501,7 +501,7 @@ describe('§6 removed servers', () => {
     expect(cluster.at('c').tick(100)).toEqual([])
   })
 
-  test('the leader stops replicating to a removed server after the grace period', () => {
+  test('the leader stops replicating to a removed server after one election timeout', () => {
     const cluster = led()
     change(cluster, 'a', [remove('c')])
     cluster.stabilize()
@@ -529,7 +529,7 @@ describe('§6 removed servers', () => {
     expect(a.raft.peers.map((peer) => peer.id)).toEqual(['b'])
   })
 
-  test('removing voters unblocks the reads that were waiting for them', () => {
+  test('removing an unresponsive voter unblocks pending reads', () => {
     const a = server({ members: voters('a', 'b') })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))

@@ -58,7 +58,7 @@ describe('§7 log compaction: taking snapshots', () => {
     expect(change(7)).toEqual({ index: 11 })
   })
 
-  test('compaction discards covered entries but keeps the last included term', () => {
+  test('a follower accepts entries that directly follow the last compacted entry', () => {
     const a = server({ terms: [1, 2, 2], commit: 4 })
     a.takeSnapshot(1)
     expect(a.raft.firstIndex).toBe(4)
@@ -121,7 +121,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.raft.termAt(4)).toBe(3)
   })
 
-  test('uses the membership of the snapshot', () => {
+  test('adopts the membership stored in the snapshot', () => {
     const a = server()
     const membership = voters('a', 'd', 'e')
     a.receiveSnapshot(installSnapshot({ from: 'b', term: 1, at: [1, 9], membership }), state)
@@ -156,7 +156,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.state).toEqual(['1/2', '1/3'])
   })
 
-  test('after a crash between storing the snapshot and resetting the log, the snapshot is used', () => {
+  test('a follower finishes installing a snapshot after a crash', () => {
     const a = server({ terms: [1, 1] })
     const { meta } = installSnapshot({ from: 'b', term: 2, at: [2, 9] })
     a.disk.snapshot = { meta, bytes: state }
@@ -166,7 +166,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.disk.entries).toEqual([])
   })
 
-  test("adopts the snapshot's term if it crashed before persisting that term", () => {
+  test('a restarted follower raises its term to the term of its snapshot', () => {
     const a = server({ term: 1, votedFor: 'c' })
     const { meta } = installSnapshot({ from: 'b', term: 2, at: [2, 9] })
     a.disk.snapshot = { meta, bytes: state }
@@ -175,7 +175,7 @@ describe('§7 InstallSnapshot: the receiver', () => {
     expect(a.disk.hardState).toMatchObject({ term: 2, votedFor: null })
   })
 
-  test('resets the election timer', () => {
+  test('InstallSnapshot resets the election timer', () => {
     const a = server({}, { preVote: false })
     a.tick(9)
     a.receive(installSnapshot({ from: 'b', term: 1, at: [1, 9] }))
@@ -193,7 +193,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     return a
   }
 
-  test('sends a snapshot when it has discarded the next entry that a follower needs', () => {
+  test('sends a snapshot to a follower that needs compacted entries', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     expect(a.snapshotsDue).toEqual(['b'])
@@ -225,7 +225,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     ])
   })
 
-  test("treats the follower's acknowledgement as the end of the snapshot transfer", () => {
+  test('resumes replication as soon as the follower acknowledges the snapshot', () => {
     const a = compacted()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 2] }))
     a.input((raft) => raft.announceSnapshot('b', a.disk.snapshot!.meta))
@@ -247,7 +247,7 @@ describe('§7 InstallSnapshot: the leader', () => {
     expect(a.snapshotsDue).toEqual(['b'])
   })
 
-  test('an empty follower receives the entire state', () => {
+  test('a restarted follower catches up from a snapshot and the remaining log', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.crash('c')

@@ -29,7 +29,7 @@ describe('§8 client interaction', () => {
     expect([...cluster.servers.values()].map(({ raft }) => raft.leader)).toEqual(['b', 'b', 'b'])
   })
 
-  test('commands are appended in the order of proposal, and their position is returned', () => {
+  test('propose() appends commands in order and returns their log position', () => {
     const a = server()
     a.lead()
     expect(a.propose('x', 'y')).toMatchObject({ accepted: 2, first: { term: 2, index: 3 } })
@@ -39,7 +39,7 @@ describe('§8 client interaction', () => {
     expect(a.state).toEqual(['x', 'y', 'z'])
   })
 
-  test('maxUncommittedBytes limits proposals, but allows a single oversized command', () => {
+  test('a command larger than maxUncommittedBytes is accepted if nothing else is uncommitted', () => {
     const a = server({}, { maxUncommittedBytes: 500 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))

@@ -139,7 +139,7 @@ describe('§5.6 timing and availability', () => {
     )
   })
 
-  test('a steady leader is elected if broadcastTime << electionTimeout', () => {
+  test('leadership is stable if messages arrive well within the election timeout', () => {
     const cluster = new Cluster(ids)
     cluster.tick(40)
     const { leader, term } = cluster.at('a').raft

@@ -78,7 +78,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(a.disk.entries).toHaveLength(2)
   })
 
-  test('a pre-vote is sent immediately', () => {
+  test('pre-vote requests do not wait for a disk write', () => {
     const a = server({}, { slowDisk: true })
     expect(only(a.tick(10), 'pre-vote')).toHaveLength(2)
   })
@@ -96,7 +96,7 @@ describe("thesis 10.2.1 writing to the leader's disk in parallel", () => {
     expect(a.votedFor).toBe('a')
   })
 
-  test('a cluster whose leader has the slowest disk makes progress and loses nothing', () => {
+  test('committed entries survive even if the leader crashes before persisting them', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').slowDisk = true

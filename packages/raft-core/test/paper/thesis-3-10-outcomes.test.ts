@@ -12,9 +12,9 @@ function leader(options: ServerOptions = {}): Server {
   return a
 }
 
-describe('thesis 3.10 valid transferees', () => {
+describe('thesis 3.10 leadership transfer targets', () => {
   test.each(['a', 'd', 'x'])(
-    'rejects a leadership transfer to the leader itself, a learner or a non-member (target: %s)',
+    'rejects a leadership transfer to an ineligible node (target: %s)',
     (successor) => {
       const a = leader()
       const addLearner: MembershipChange = { type: 'add-learner', peer: { id: 'd', address: '' } }
@@ -26,7 +26,7 @@ describe('thesis 3.10 valid transferees', () => {
     },
   )
 
-  test('rejects a leadership transfer to an outgoing voter', () => {
+  test('rejects a leadership transfer to a voter that is being removed', () => {
     const joint: Membership = {
       ...voters('a', 'b', 'c', 'd', 'e'),
       voters: ['a', 'd', 'e'],
@@ -39,7 +39,7 @@ describe('thesis 3.10 valid transferees', () => {
     expect(a.input((raft) => raft.transferLeadership('d'))).toBe('d')
   })
 
-  test('finds an active successor even immediately after a quorum check', () => {
+  test('chooses a responsive voter as the target of a leadership transfer', () => {
     const a = leader()
     for (let tick = 0; tick < 10; tick++) {
       a.receive(heartbeatReply({ from: 'c', term: 2 }))
@@ -67,8 +67,8 @@ describe('thesis 3.10 valid transferees', () => {
   })
 })
 
-describe('thesis 3.10 transfer outcomes', () => {
-  test("the leader steps down on receiving the transferee's RequestVote", () => {
+describe('thesis 3.10 leadership transfer outcomes', () => {
+  test('the leader steps down when the transfer target requests its vote', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))
@@ -79,7 +79,7 @@ describe('thesis 3.10 transfer outcomes', () => {
     expect(cluster.at('a').votedFor).toBe('b')
   })
 
-  test('aborting a leadership transfer too early causes at most an extra election', () => {
+  test('no data is lost if TimeoutNow arrives after the leadership transfer was aborted', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))
@@ -99,7 +99,7 @@ describe('thesis 3.10 transfer outcomes', () => {
     for (const id of ['a', 'b', 'c']) expect(cluster.at(id).state).toEqual(['x', 'y'])
   })
 
-  test('a transfer target with an incomplete log loses the election without data loss', () => {
+  test('a server with an outdated log cannot win an election triggered by TimeoutNow', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.cut(['a', 'b'])
@@ -114,7 +114,7 @@ describe('thesis 3.10 transfer outcomes', () => {
     for (const id of ['a', 'b', 'c']) expect(cluster.at(id).state).toEqual(['x'])
   })
 
-  test('reads are still confirmed by heartbeats during a leadership transfer', () => {
+  test('the leader serves reads during a leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     a.readIndex(1)

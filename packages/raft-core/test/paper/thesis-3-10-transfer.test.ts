@@ -20,7 +20,7 @@ function leader(options = {}): Server {
 }
 
 describe('thesis 3.10 leadership transfer', () => {
-  test('transfers leadership to the given server without an election timeout', () => {
+  test('transfers leadership without waiting for an election timeout', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     expect(cluster.at('a').input((raft) => raft.transferLeadership('c'))).toBe('c')
@@ -95,7 +95,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(server().input((raft) => raft.transferLeadership('b'))).toBe(null)
   })
 
-  test('the transferee campaigns immediately and without pre-vote, although the leader is alive', () => {
+  test('TimeoutNow starts an election immediately, without a pre-vote', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('c').input((raft) => raft.step(timeoutNow({ from: 'a', to: 'c', term: 2 })))
@@ -129,7 +129,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('if TimeoutNow is lost, the leader continues after an election timeout and can retry', () => {
+  test('a leadership transfer can be retried if TimeoutNow is lost', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))
@@ -143,7 +143,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(cluster.at('b').raft.role).toBe('leader')
   })
 
-  test('leadership transfer state is reset when the same node is re-elected', () => {
+  test('a re-elected leader does not resume its earlier leadership transfer', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').input((raft) => raft.transferLeadership('b'))

@@ -33,17 +33,14 @@ describe('replies to a removed node', () => {
     ['request-vote', requestVote({ from: 'c', term: 9, last: [9, 9] })],
     ['append-entries', appendEntries({ from: 'c', term: 9, prev: [0, 0] })],
     ['heartbeat', heartbeat({ from: 'c', term: 9 })],
-  ])(
-    'answers a %s message with the committed membership, without processing the message',
-    (_, question) => {
-      const a = withoutC({ commit: 2 })
-      const left = a.receive(question)
-      expect(left).toEqual([
-        removed({ from: 'a', to: 'c', term: 1, index: 2, membership: without('c') }),
-      ])
-      expect([a.raft.term, a.raft.leader]).toEqual([1, 'b'])
-    },
-  )
+  ])('notifies a removed node of its removal when it sends a %s message', (_, question) => {
+    const a = withoutC({ commit: 2 })
+    const left = a.receive(question)
+    expect(left).toEqual([
+      removed({ from: 'a', to: 'c', term: 1, index: 2, membership: without('c') }),
+    ])
+    expect([a.raft.term, a.raft.leader]).toEqual([1, 'b'])
+  })
 
   test('does not respond to replies from a removed node', () => {
     const a = withoutC({ commit: 2 })
@@ -59,7 +56,7 @@ describe('replies to a removed node', () => {
     expect(answer).toMatchObject({ type: 'pre-vote-reply', granted: true })
   })
 
-  test('keeps the connection open for a grace period after the last request', () => {
+  test('a member connects to a removed node temporarily in order to reply', () => {
     const a = withoutC({ commit: 2 })
     expect(a.peers?.map(({ id }) => id)).toEqual(['a', 'b'])
     a.receive(preVote({ from: 'c', term: 9, last: [9, 9] }))
@@ -71,7 +68,7 @@ describe('replies to a removed node', () => {
     expect(a.peers?.map(({ id }) => id)).toEqual(['a', 'b'])
   })
 
-  test('followers accept a removed leader until it transfers leadership', () => {
+  test('followers keep replying to a leader that has removed itself', () => {
     const a = server()
     const entries = [membershipEntry(2, 1, without('b'))]
     a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries, commit: 2 }))
@@ -89,7 +86,7 @@ describe('a node that is notified of its removal', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('accepts the removal notice regardless of its own term', () => {
+  test('accepts a removal notice with a lower term', () => {
     const a = server({ term: 70 })
     a.receive(removed({ from: 'b', term: 1, index: 2, membership: without('a') }))
     expect(a.raft.isRemoved).toBe(true)
@@ -108,7 +105,7 @@ describe('a node that is notified of its removal', () => {
     expect(a.raft.isRemoved).toBe(false)
   })
 
-  test('ignores a removal notice that predates its current membership', () => {
+  test('ignores a removal notice that is not newer than its own committed membership', () => {
     const a = server()
     const entries = [membershipEntry(2, 1, voters('a', 'b', 'c', 'd'))]
     a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries, commit: 2 }))
@@ -117,7 +114,7 @@ describe('a node that is notified of its removal', () => {
     expect(a.ignored.at(-1)).toBe('this node knows the same or a later membership')
   })
 
-  test('stops after applying its own removal, even across a restart', () => {
+  test('a node considers itself removed only after its removal is committed', () => {
     const a = server()
     const entries = [membershipEntry(2, 1, without('a'))]
     a.receive(appendEntries({ from: 'b', term: 1, prev: [1, 1], entries, commit: 1 }))
@@ -154,7 +151,7 @@ describe('ids of removed nodes cannot be reused', () => {
     expect(applyChanges(left, [{ type, peer: peer('c') }], all)).toMatch(/c was removed/)
   })
 
-  test('the ids of removed learners and of nodes removed by joint consensus cannot be reused', () => {
+  test('records the ids of both removed voters and removed learners', () => {
     const left = change(
       change(voters('a', 'b', 'c'), { type: 'add-learner', peer: peer('x') }),
       { type: 'remove', id: 'b' },
@@ -164,7 +161,7 @@ describe('ids of removed nodes cannot be reused', () => {
     expect(left.removed.map(({ id }) => id).toSorted()).toEqual(['b', 'c', 'x'])
   })
 
-  test('during joint consensus the leaving nodes are still members', () => {
+  test('outgoing voters are not marked as removed during joint consensus', () => {
     const joint = applyChanges(
       voters('a', 'b', 'c'),
       [

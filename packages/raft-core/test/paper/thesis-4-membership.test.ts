@@ -50,7 +50,7 @@ function leader(options: ServerOptions = {}): Server {
 }
 
 describe('thesis 4.1 safety', () => {
-  test('a single-voter membership change takes effect immediately, without joint consensus', () => {
+  test('adding a single voter does not use joint consensus', () => {
     const a = leader()
     expect(ask(a, [addVoter('d')])).toEqual({ index: 3 })
     expect(a.raft.membership).toMatchObject({ voters: ['a', 'b', 'c', 'd'], outgoing: [] })
@@ -79,14 +79,14 @@ describe('thesis 4.1 safety', () => {
     expect(ask(a, [remove('c')])).toEqual({ index: 3 })
   })
 
-  test("membership changes wait for a new leader's no-op even if all earlier entries are committed", () => {
+  test('a new leader rejects membership changes until its no-op entry commits', () => {
     const a = server({ term: 4, commit: 3, terms: [1, 1] })
     a.lead()
     expect(a.raft.commitIndex).toBe(3)
     expect(ask(a, [addVoter('d')])).toMatchObject({ refused: 'pending' })
   })
 
-  test('a server whose latest membership is truncated falls back to the previous one', () => {
+  test('truncating a membership entry restores the previous membership', () => {
     const a = server()
     const next = membershipEntry(2, 2, voters('a', 'b', 'c', 'd'))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next] }))
@@ -134,7 +134,7 @@ describe('thesis 4.1 safety', () => {
     ])
   })
 
-  test('a server without a membership accepts entries and grants votes, but never campaigns', () => {
+  test('a server that has not joined a cluster can vote but never campaigns', () => {
     const a = new Server({ preVote: false })
     expect(a.tick(100)).toEqual([])
     expect(a.receive(requestVote({ from: 'b', term: 2, last: [0, 0] }))).toMatchObject([
@@ -220,7 +220,7 @@ describe('thesis 4.1 change validation', () => {
     expect(a.peer('b').matchIndex).toBe(matchIndex)
   })
 
-  test('expectedIndex rejects a change if the membership has changed', () => {
+  test('rejects a membership change whose expectedIndex is outdated', () => {
     const a = leader()
     expect(ask(a, [addLearner('d')], 1)).toEqual({ index: 3 })
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
@@ -230,7 +230,7 @@ describe('thesis 4.1 change validation', () => {
 })
 
 describe('thesis 4.2.1 catching up', () => {
-  test('an up-to-date learner can be promoted immediately after a quorum check', () => {
+  test('the periodic quorum check does not prevent promoting an up-to-date learner', () => {
     const a = leader()
     ask(a, [addLearner('d')])
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
@@ -271,7 +271,7 @@ describe('thesis 4.2.2 removing the leader', () => {
     expectNoCampaign(a)
   })
 
-  test('a new leader steps down if its own removal was committed in an earlier term', () => {
+  test('a new leader transfers leadership after committing its own pending removal', () => {
     const a = server({}, { preVote: false })
     const next = membershipEntry(2, 2, voters('b', 'c'))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next], commit: 1 }))
@@ -350,7 +350,7 @@ describe('membership persistence', () => {
     expect([a.raft.membershipIndex, a.raft.commitIndex]).toEqual([3, 2])
   })
 
-  test('loses a membership that was not durable before a crash', () => {
+  test('a crash discards a membership change that was not yet persisted', () => {
     const a = leader()
     a.slowDisk = true
     ask(a, [addVoter('d')])

@@ -55,7 +55,7 @@ function serves(a: Server): boolean {
 }
 
 describe('thesis 6.4.1 leases: the leader', () => {
-  test('serves local and follower reads without a heartbeat round', () => {
+  test('a leader with a lease serves reads without sending heartbeats', () => {
     const a = leader()
     expect(serves(a)).toBe(true)
     expect(a.reads).toEqual([{ id: 1, index: 2 }])
@@ -68,7 +68,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     [0, 1000],
     [0.2, 800],
     [0.5, 500],
-  ])('with a clock drift of %d, holds the lease for %d ms', (maxClockDrift, leaseMs) => {
+  ])('with maxClockDrift %d, the lease lasts %d ms', (maxClockDrift, leaseMs) => {
     const a = leader({ maxClockDrift })
     a.clock(1000 + leaseMs - 1)
     expect(serves(a)).toBe(true)
@@ -88,7 +88,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('measures the lease from the last heartbeat acknowledged, not the last heartbeat sent', () => {
+  test('an unacknowledged heartbeat does not extend the lease', () => {
     const a = leader()
     a.clock(1500)
     a.tick()
@@ -107,7 +107,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     }
   })
 
-  test('serves no read before an entry from its own term is committed', () => {
+  test('does not serve reads until an entry from its own term is committed', () => {
     const a = elected()
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     a.receive(heartbeatReply({ from: 'c', term: 2, round: 1 }))
@@ -124,7 +124,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('does not renew the lease from AppendEntries replies or from followers that grant a shorter lease', () => {
+  test('only heartbeat replies that grant the full lease duration renew the lease', () => {
     const a = elected()
     a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
     expect(serves(a)).toBe(false)
@@ -135,7 +135,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('sends heartbeats to renew the lease even during appends', () => {
+  test('keeps sending heartbeats under write load to renew the lease', () => {
     const a = leader()
     for (let index = 3; index < 9; index++) {
       a.propose('x')
@@ -158,7 +158,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('reconfirms leadership if its lease expires during a pause', () => {
+  test('does not serve reads from a lease that expired during a process pause', () => {
     const a = leader()
     a.clock(60_000)
     a.readIndex(1)
@@ -188,7 +188,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('keeps the lease while the transferee catches up', () => {
+  test('keeps its lease while the target of a leadership transfer is catching up', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('c'))
     expect(a.raft.transferring).toBe(true)
@@ -208,7 +208,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(true)
   })
 
-  test('uses a heartbeat round for each read by default', () => {
+  test('does not use leases if the reads option is "quorum"', () => {
     const a = leader({ reads: 'quorum' })
     a.receive(heartbeatReply({ from: 'b', term: 2, round: 1 }))
     expect(serves(a)).toBe(false)
@@ -229,7 +229,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
       .receive(requestVote({ from: 'c', term, last: [9, 9] }))
       .some((left) => 'granted' in left && left.granted)
 
-  test('reports the granted lease duration, or 0 if leases are disabled', () => {
+  test('heartbeat replies include the lease duration', () => {
     const promised = (options: ServerOptions): unknown =>
       server({ term: 2 }, options).receive(heartbeat({ from: 'b', term: 2 }))
     expect(promised(LEASES)).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 1000 }])
@@ -237,7 +237,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(promised({})).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 0 }])
   })
 
-  test('refuses to vote until an election timeout has elapsed on its clock', () => {
+  test('a follower measures the lease by its clock rather than by counting ticks', () => {
     const a = follower()
     a.clock(5999)
     for (let tick = 0; tick < 30; tick++) a.input((raft) => raft.tick())
@@ -248,7 +248,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(true)
   })
 
-  test('does not vote during the lease, even after seeing a higher term', () => {
+  test("a follower does not vote while the leader's lease is valid, even in a higher term", () => {
     const a = follower()
     a.receive(preVoteReply({ from: 'c', term: 8 }, false))
     expect([a.raft.term, a.raft.leader]).toEqual([8, null])
@@ -260,7 +260,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 8)).toBe(true)
   })
 
-  test('does not campaign during the lease', () => {
+  test("a follower does not campaign while the leader's lease is valid", () => {
     const a = follower()
     a.input((raft) => raft.campaign())
     expect(a.raft.role).toBe('follower')
@@ -271,7 +271,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(a.raft.role).toBe('pre-candidate')
   })
 
-  test('ignores the lease during a leadership transfer', () => {
+  test('a lease does not prevent a leadership transfer', () => {
     const a = follower()
     const vote = a.receive(requestVote({ from: 'c', term: 3, last: [9, 9], transfer: true }))
     expect(vote).toMatchObject([{ granted: true }])
@@ -280,7 +280,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(b.raft.role).toBe('candidate')
   })
 
-  test('extends its lease grant on AppendEntries as well as heartbeats', () => {
+  test('a follower refuses to vote for an election timeout after receiving AppendEntries', () => {
     const a = server({ term: 2 }, LEASES)
     a.clock(5000)
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
@@ -288,7 +288,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(false)
   })
 
-  test('waits for any previously granted lease to expire after a restart', () => {
+  test('a restarted follower waits an election timeout before voting', () => {
     const a = follower()
     a.clock(5500)
     a.crash()
@@ -298,7 +298,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(wanted(a, 3)).toBe(true)
   })
 
-  test('a new follower has granted no lease', () => {
+  test('a node that starts for the first time can vote immediately', () => {
     const a = new Server({ ...LEASES, membership: voters('a', 'b', 'c') })
     expect(wanted(a, 3)).toBe(true)
   })
@@ -317,7 +317,7 @@ describe('thesis 6.4.1 leases: leader and followers', () => {
     [0.81, 1],
     [1.2, 0.9],
   ])(
-    'with clock rates %d and %d, no leader is elected while another holds a lease',
+    'no new leader is elected during a lease (leader clock rate: %d, follower clock rate: %d)',
     (slow, fast) => {
       const cluster = new Cluster(['a', 'b', 'c'], LEASES)
       const rates = { a: slow, b: fast, c: fast }

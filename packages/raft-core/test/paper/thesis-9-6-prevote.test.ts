@@ -129,7 +129,7 @@ describe('thesis 9.6 preventing disruptions when a server rejoins', () => {
 })
 
 describe('thesis 4.2.3 disruptive servers', () => {
-  test('RequestVote is ignored within the minimum election timeout of leader contact', () => {
+  test('a follower ignores RequestVote if it recently received a message from the leader', () => {
     const a = server({ term: 2 })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
     a.tick(9)
@@ -139,7 +139,7 @@ describe('thesis 4.2.3 disruptive servers', () => {
     expect(a.raft.leader).toBe('b')
   })
 
-  test('RequestVote is handled once the minimum election timeout has elapsed', () => {
+  test('a follower grants votes again after an election timeout without leader contact', () => {
     const a = server({ term: 2 }, { random: () => 0.9 })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1] }))
     a.tick(10)
@@ -148,7 +148,7 @@ describe('thesis 4.2.3 disruptive servers', () => {
     ).toMatchObject([{ granted: true, term: 9 }])
   })
 
-  test('a leader with followers ignores RequestVote', () => {
+  test('an active leader ignores RequestVote', () => {
     const a = server()
     a.lead()
     expect(a.receive(requestVote({ from: 'c', term: 9, last: [8, 8] }))).toEqual([])
@@ -156,7 +156,7 @@ describe('thesis 4.2.3 disruptive servers', () => {
   })
 })
 
-describe('thesis 4.2.3 disruptive servers whose term is ahead', () => {
+describe('thesis 4.2.3 disruptive servers with a higher term', () => {
   test('a higher-term pre-vote from a removed server does not depose the leader', () => {
     const cluster = new Cluster(['a', 'b', 'c', 'z'], (id) =>
       id === 'z'
@@ -187,7 +187,7 @@ describe('thesis 4.2.3 disruptive servers whose term is ahead', () => {
 })
 
 describe('thesis 6.2 leaders without a majority', () => {
-  test('a leader without replies from a majority for an election timeout steps down', () => {
+  test('a leader steps down if a majority does not reply within an election timeout', () => {
     const a = server()
     a.lead()
     // A new leader gets a grace period of one election timeout.
@@ -199,7 +199,7 @@ describe('thesis 6.2 leaders without a majority', () => {
     expect(a.raft.term).toBe(2)
   })
 
-  test('a leader with replies from a majority, including itself, remains leader', () => {
+  test('a leader does not step down while a majority keeps replying', () => {
     const a = server()
     a.lead()
     for (let i = 0; i < 10; i++) {

@@ -19,7 +19,7 @@ describe('AddressRotation', () => {
     expect(addresses.failed('refused again')).toBeNull()
   })
 
-  test('reports the same error regardless of the starting address', () => {
+  test('the combined error message does not depend on which address was tried first', () => {
     const addresses = new AddressRotation('a:1,b:1')
     addresses.failed('refused')
     addresses.succeeded()

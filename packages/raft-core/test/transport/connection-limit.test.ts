@@ -28,7 +28,7 @@ function createFixture(maxConnections: number): LimitFixture {
   }
 }
 
-test('at the limit, a new connection evicts the oldest connection with a pending handshake', () => {
+test('evicts the oldest connection with an incomplete handshake when the limit is reached', () => {
   const { limit, refused, come } = createFixture(3)
   for (const port of [1, 2, 3]) expect(come(port)).toBe(true)
   limit.markIdentified({ remoteAddress: '::1', remotePort: 1 })

@@ -22,12 +22,12 @@ describe('numeric options', () => {
     },
   )
 
-  test('accept the maximum timer delay', () => {
+  test('accepts values up to 2^31 - 1', () => {
     const keepaliveMs = 2 ** 31 - 1
     expect(resolveNumbers({ keepaliveMs }, DEFAULTS)).toMatchObject({ keepaliveMs })
   })
 
-  test('require minReconnectMs <= maxReconnectMs', () => {
+  test('rejects a minReconnectMs greater than maxReconnectMs', () => {
     expect(() => resolveNetworkOptions({ ...NEEDED, minReconnectMs: 1_001 })).toThrow(
       new RangeError('maxReconnectMs must not be less than minReconnectMs'),
     )

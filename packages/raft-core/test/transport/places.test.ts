@@ -23,14 +23,14 @@ function calls(security: Security): boolean[] {
 }
 
 describe('TLS', () => {
-  test('is used for all connections if a certificate is set, except in mixed mode', () => {
+  test('all connections use TLS by default if a certificate is set', () => {
     expect(listens(TLS)).toEqual([true, true, true])
     expect(placeToCall('b:1', TLS)).toEqual({ host: 'b', port: 1, secure: true })
     expect(placeToCall('unixs:///b', TLS)).toEqual({ path: '/b', secure: true })
     expect(() => placeToCall('http://b:1', TLS)).toThrow('without TLS, but this node uses TLS')
   })
 
-  test('is configurable per endpoint in mixed mode', () => {
+  test('the `mixed` option allows both TLS and plaintext endpoints', () => {
     expect(listens(FROM_PLAIN)).toEqual([false, true, false])
     expect(listens(TO_PLAIN)).toEqual([true, true, false])
     expect(calls(FROM_PLAIN)).toEqual([false, true, false])
@@ -51,6 +51,6 @@ test('at least one listen endpoint is required', () => {
   )
 })
 
-test('an invalid address is not dialed', () => {
+test('rejects a malformed peer address', () => {
   expect(() => placeToCall('nonsense', PLAIN)).toThrow('invalid address nonsense')
 })

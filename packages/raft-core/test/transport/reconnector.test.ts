@@ -98,7 +98,7 @@ describe('reconnection', () => {
     expect(called).toEqual(['b:1', 'b:2', 'b:2'])
   })
 
-  test('skips the backoff when the peer connects, unless an attempt is in progress', () => {
+  test('hurry() skips the backoff delay and reconnects immediately', () => {
     const { reconnector, time, called } = start('b:1')
     reconnector.hurry()
     expect(called).toHaveLength(1)
@@ -109,7 +109,7 @@ describe('reconnection', () => {
     expect(called).toHaveLength(2)
   })
 
-  test('stops after close', () => {
+  test('stops reconnecting after close()', () => {
     const { reconnector, time, called, events } = start('b:1')
     reconnector.failed('nobody there')
     reconnector.close()
@@ -179,7 +179,7 @@ describe('peer-down detection', () => {
   })
 
   test.each(['read ECONNRESET', 'certificate has expired', 'connect EHOSTUNREACH'])(
-    'after the error "%s", retries three times immediately and does not report the peer as down',
+    'does not report the peer as down after the error "%s"',
     (why) => {
       const { reconnector, time, called, down } = ended('b:1')
       for (let attempt = 0; attempt < 3; attempt++) reconnector.failed(why)
@@ -196,7 +196,7 @@ describe('peer-down detection', () => {
   })
 
   test.each(['connected', 'failed'] as const)(
-    'calling %s() resets the count of connections closed by the peer',
+    'a call to %s() resets the count of consecutive dropped connections',
     (sign) => {
       const { reconnector, down } = ended('b:1')
       for (let attempt = 0; attempt < 2; attempt++) reconnector.hungUp('closed')
@@ -214,7 +214,7 @@ describe('peer-down detection', () => {
     expect(down).toEqual(['b'])
   })
 
-  test('ignores signs of a crash or restart while the peer still has an inbound connection', () => {
+  test('does not report a crash or restart while the peer is still connected', () => {
     const { reconnector, down } = ended('b:1', () => true)
     for (const incarnation of ['x', 'y', 'z']) {
       reconnector.hungUp('closed')
@@ -223,7 +223,7 @@ describe('peer-down detection', () => {
     expect(down).toEqual([])
   })
 
-  test('does not reconnect in a tight loop to a peer that keeps hanging up', () => {
+  test('backs off if the peer keeps closing the connection', () => {
     const { reconnector, called } = ended('b:1')
     reconnector.connected()
     reconnector.ended('it hung up')
@@ -234,7 +234,7 @@ describe('peer-down detection', () => {
 describe('tracing', () => {
   const unreachable = { type: 'peer-unreachable', peer: 'b' }
 
-  test('reports an unreachable peer once, until the error changes or the peer reconnects', () => {
+  test('emits one trace event for repeated identical connection errors', () => {
     const { reconnector, time, events } = start('b:1')
     const fail = (why: string): void => {
       reconnector.failed(why)
@@ -263,14 +263,14 @@ describe('tracing', () => {
     expect(events).toEqual([{ ...unreachable, address: 'nonsense,b:1', why }])
   })
 
-  test('reports an unsendable message once', () => {
+  test('emits one trace event for repeated oversized messages', () => {
     const { reconnector, events } = start('b:1')
     reconnector.refused('it is too large')
     reconnector.refused('it is too large')
     expect(events).toEqual([{ type: 'message-refused', peer: 'b', why: 'it is too large' }])
   })
 
-  test('onLost is rate-limited and never synchronous', () => {
+  test('calls onLost asynchronously and at most once every 100 ms', () => {
     const { reconnector, time, lost } = start('b:1')
     reconnector.lost()
     expect(lost).toEqual([])

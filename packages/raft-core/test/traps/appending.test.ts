@@ -14,7 +14,7 @@ import {
 import { diskWith, Server, server } from '../support/server.ts'
 
 describe('committing (§5.3, §5.4.2)', () => {
-  test('a sole voter commits entries from earlier terms only with an entry from its own term', () => {
+  test('a sole voter commits old entries only after persisting an entry from its current term', () => {
     const a = server({ members: voters('a'), terms: [1, 1] }, { slowDisk: true })
     a.tick(10)
     a.persist()
@@ -24,7 +24,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.commitIndex).toBe(4)
   })
 
-  test('a rejection changes nextIndex, never matchIndex', () => {
+  test('a rejected AppendEntries does not advance matchIndex', () => {
     const a = server({ terms: [1, 1, 1, 1] })
     a.lead()
     a.receive(refused({ from: 'b', term: 2, index: 5, hint: [1, 4] }))
@@ -32,7 +32,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.commitIndex).toBe(1)
   })
 
-  test('a follower acknowledges only up to the last entry in the message, even if its log is longer', () => {
+  test("a follower does not acknowledge entries beyond the end of the leader's message", () => {
     const a = server({ term: 3, terms: [1, 2, 2, 2] })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 2], entries: [] }))
     expect(reply).toMatchObject({ accepted: true, index: 2 })
@@ -78,7 +78,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.persist()).toMatchObject([{ index: 2 }, { index: 2 }])
   })
 
-  test('all deferred replies are sent once the write completes', () => {
+  test('a follower acknowledges both the old and the new leader once its disk write completes', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) }))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [2, 2], entries: commands(3, 2) }))
@@ -90,7 +90,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     ])
   })
 
-  test('an overwritten log index counts as durable only once the new entry is persisted', () => {
+  test('a follower does not apply a replacement entry until that entry is persisted', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const first = appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) })
     a.receive(first)
@@ -105,7 +105,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.disk.entries.map(({ term }) => term)).toEqual([1, 2])
   })
 
-  test('a re-elected leader does not count a disk write from its earlier term towards a commit', () => {
+  test('a deposed leader does not commit entries when its pending disk write completes', () => {
     const a = server()
     a.lead()
     a.slowDisk = true
@@ -192,7 +192,7 @@ describe('appending (§5.3)', () => {
     expect(a.raft.commitIndex).toBe(2)
   })
 
-  test('the commit index in a heartbeat is limited to the matchIndex of the follower', () => {
+  test("the commit index in a heartbeat never exceeds the follower's matchIndex", () => {
     const a = server({ terms: [1, 1] })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 4 }))
@@ -204,7 +204,7 @@ describe('appending (§5.3)', () => {
     ])
   })
 
-  test('accepts AppendEntries that start before the snapshot index, without truncating the log', () => {
+  test('a follower accepts AppendEntries that overlap its snapshot', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     const [reply] = a.receive(
@@ -216,7 +216,7 @@ describe('appending (§5.3)', () => {
     expect(empty).toMatchObject({ accepted: true, index: 4 })
   })
 
-  test('does not send empty AppendEntries to a paused follower whose entries are compacted', () => {
+  test('the leader sends no AppendEntries to an unresponsive follower that needs a snapshot', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 5 }))
@@ -230,7 +230,7 @@ describe('appending (§5.3)', () => {
     expect(() => a.receive(append)).not.toThrow()
   })
 
-  test("the leader sends a snapshot if a follower's rejection points to compacted entries", () => {
+  test('the leader sends a snapshot if it backtracks into the compacted part of its log', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     a.lead()
@@ -246,7 +246,7 @@ describe('appending (§5.3)', () => {
     expect(a.snapshotsDue).toEqual(['b'])
   })
 
-  test('entries that cannot be read are not sent', () => {
+  test('the leader sends nothing if the requested entries are no longer in storage', () => {
     const a = server({ terms: [1, 1, 1] }, { slowReads: true })
     a.lead()
     a.receive(accepted({ from: 'b', term: 2, index: 1 }))
@@ -274,12 +274,12 @@ describe('appending (§5.3)', () => {
     )
   })
 
-  test('a node whose log ends before its commit index does not start', () => {
+  test('startup fails if the log ends before the commit index', () => {
     const disk = diskWith({ term: 2, commit: 9 })
     expect(() => new Server({ disk })).toThrow('entries were lost')
   })
 
-  test('a node whose log starts after its snapshot does not start', () => {
+  test('startup fails if the log is compacted but the snapshot is missing', () => {
     const disk = diskWith({ terms: [1, 1], commit: 3 })
     disk.compact({ term: 1, index: 2 })
     expect(() => new Server({ disk })).toThrow('a snapshot was lost')
@@ -289,7 +289,7 @@ describe('appending (§5.3)', () => {
 describe('snapshots (§7)', () => {
   const bytes = text(JSON.stringify(['s']))
 
-  test('a duplicate snapshot received while the first is being stored changes nothing', () => {
+  test('an older snapshot does not replace a newer snapshot that was installed first', () => {
     const a = server()
     const first = installSnapshot({ from: 'b', term: 1, at: [1, 5] })
     const second = installSnapshot({ from: 'b', term: 1, at: [1, 9] })
@@ -300,7 +300,7 @@ describe('snapshots (§7)', () => {
     expect([a.raft.firstIndex, a.raft.commitIndex]).toEqual([10, 9])
   })
 
-  test('a snapshot from an earlier term is installed, but not acknowledged', () => {
+  test('a follower does not acknowledge a snapshot if the term changed during the transfer', () => {
     const a = server()
     const message = installSnapshot({ from: 'b', term: 1, at: [1, 5] })
     a.receive(message)
@@ -314,7 +314,7 @@ describe('snapshots (§7)', () => {
     expect(a.raft.commitIndex).toBe(5)
   })
 
-  test('later log entries are not compacted while a snapshot is being sent', () => {
+  test('the leader keeps the entries that follow a snapshot while sending that snapshot', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.crash('c')

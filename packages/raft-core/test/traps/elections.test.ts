@@ -23,7 +23,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect([a.raft.role, a.raft.term]).toEqual(['follower', 9])
   })
 
-  test('a leader is elected when one server has the longer log and the other has the higher term', () => {
+  test('the server with the longer log is elected even if another server has a higher term', () => {
     const cluster = new Cluster(['a', 'b', 'c'], (id) => ({
       disk: diskWith(
         id === 'a' ? { term: 5, terms: [4, 4, 4] } : { term: 8, terms: id === 'b' ? [4] : [] },
@@ -35,13 +35,13 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(leaders.map(({ id }) => id)).toEqual(['a'])
   })
 
-  test("a pre-vote rejected for a stale log still reports the voter's higher term", () => {
+  test("a pre-vote rejection includes the voter's current term", () => {
     const a = server({ term: 8, terms: [4] })
     const [reply] = a.receive(preVote({ from: 'b', term: 5, last: [1, 1] }))
     expect(reply).toMatchObject({ granted: false, term: 8 })
   })
 
-  test('a pre-candidate has no leader and keeps its term', () => {
+  test('starting a pre-vote clears the known leader but does not change the term', () => {
     const a = server({ term: 3 })
     a.receive(heartbeat({ from: 'b', term: 3 }))
     a.tick(10)
@@ -59,7 +59,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(a.raft.role).toBe('candidate')
   })
 
-  test("a granted pre-vote carries the voter's term without incrementing it", () => {
+  test("granting a pre-vote does not change the voter's term", () => {
     const a = server({ term: 3 })
     expect(a.receive(preVote({ from: 'b', term: 3, last: [1, 1] }))).toMatchObject([
       { granted: true, term: 3 },
@@ -85,7 +85,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     ])
   })
 
-  test('in a partial partition, a leader without a quorum steps down and the majority elects another', () => {
+  test('a leader that can reach only a minority is replaced', () => {
     const cluster = new Cluster(['l', 'b', 'c', 'd', 'e'])
     cluster.elect('l')
     // Leader l can reach only b, while b, c, d and e are fully connected.
@@ -99,7 +99,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     expect(cluster.at('e').state).toEqual(['x'])
   })
 
-  test('a leader that receives nothing steps down', () => {
+  test('a leader steps down if it can send but not receive messages', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.cutOneWay('b', 'a')
@@ -119,7 +119,7 @@ describe('liveness of elections (thesis 9.6, 6.2)', () => {
     ])
   })
 
-  test('a new leader waits one election timeout before its first quorum check', () => {
+  test('a new leader does not step down during its first election timeout', () => {
     const a = server()
     a.tick(9)
     a.lead()
@@ -135,7 +135,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.writing?.hardState).toMatchObject({ term: 2, votedFor: 'b' })
   })
 
-  test('a vote cast during a write is not sent until the next write persists it', () => {
+  test('a vote is not sent until it is persisted, even if an earlier disk write completes', () => {
     const a = server({}, { slowDisk: true, checkQuorum: false })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) }))
     a.receive(requestVote({ from: 'c', term: 3, last: [2, 2] }))
@@ -161,7 +161,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test("a candidate's own vote from an aborted election does not count in the next election", () => {
+  test('a candidate does not count its own vote from a previous term', () => {
     const a = server({ members: voters('a', 'b', 'c') }, { slowDisk: true, preVote: false })
     a.tick(10)
     expect(a.raft.term).toBe(2)
@@ -175,7 +175,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test("a candidate's own vote does not count after it loses the election", () => {
+  test('a candidate that has stepped down stays a follower when its vote is persisted', () => {
     const a = server({}, { slowDisk: true, preVote: false })
     a.tick(10)
     a.receive(heartbeat({ from: 'b', term: 2 }))
@@ -217,7 +217,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect([a.raft.role, a.raft.term]).toEqual(['follower', 5])
   })
 
-  test('a learner grants votes even if it has not yet learned of its promotion', () => {
+  test('a learner responds to vote requests', () => {
     const members = { ...voters('a', 'b', 'c'), voters: ['b', 'c'], learners: ['a'] }
     const a = server({ members })
     expect(a.receive(preVote({ from: 'b', term: 1, last: [1, 2] }))).toMatchObject([

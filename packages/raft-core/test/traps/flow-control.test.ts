@@ -16,7 +16,7 @@ function leader(options: ServerOptions = {}): Server {
 const toB = (a: Server) => only(a.takeSent(), 'append-entries').filter(({ to: id }) => id === 'b')
 
 describe('flow control (thesis 10.2.1)', () => {
-  test('a full in-flight window stops sending until a reply arrives', () => {
+  test('the leader stops sending entries when maxInflightMessages is reached', () => {
     const a = leader({ maxInflightMessages: 2 })
     for (const words of ['1', '2', '3', '4']) a.propose(words)
     expect(toB(a)).toHaveLength(2)
@@ -27,7 +27,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').nextIndex).toBe(7)
   })
 
-  test('the in-flight window has a byte limit, but always admits one message', () => {
+  test('a single message may exceed maxInflightBytes', () => {
     const a = leader({ maxInflightBytes: 1000 })
     a.input((raft) => raft.propose([new Uint8Array(5000)]))
     expect(toB(a)).toHaveLength(1)
@@ -37,7 +37,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').inflight.bytes).toBe(text('small').length)
   })
 
-  test('heartbeat replies resume replication without exceeding the in-flight limit', () => {
+  test('replication resumes after all in-flight messages are lost', () => {
     const cluster = new Cluster(['a', 'b', 'c'], { maxInflightMessages: 2, minBatchBytes: 0 })
     cluster.elect('a')
     for (let i = 1; i <= 6; i++) cluster.propose('a', `${i}`)
@@ -48,7 +48,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(cluster.at('a').peer('b').inflight.count).toBe(0)
   })
 
-  test('probing a follower clears its in-flight messages and bytes', () => {
+  test('the leader resets its in-flight window when a follower is reported unreachable', () => {
     const a = leader()
     a.propose('12345678')
     expect(a.peer('b').inflight.bytes).toBe(8)
@@ -56,7 +56,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b')).toMatchObject({ state: 'probe', nextIndex: 3, inflight: { bytes: 0 } })
   })
 
-  test('an unreachable follower does not prevent eviction or compaction', () => {
+  test('an unreachable follower does not prevent log compaction', () => {
     const a = leader({ maxWindowBytes: 0 })
     for (let i = 0; i < 5; i++) a.propose(`${i}`)
     a.receive(accepted({ from: 'b', term: 2, index: 7 }))
@@ -64,7 +64,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.raft.firstIndex).toBe(8)
   })
 
-  test('an up-to-date follower leaves the probe state', () => {
+  test('the leader resumes pipelining once a reconnected follower acknowledges its log', () => {
     const a = leader()
     a.input((raft) => raft.peerUnreachable('b'))
     a.takeSent()
@@ -74,7 +74,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').state).toBe('replicate')
   })
 
-  test('a lost probe is resent after a heartbeat reply', () => {
+  test('the leader resends its first AppendEntries once the follower replies to a heartbeat', () => {
     const a = server({ terms: [1] })
     a.lead()
     expect(only(a.tick(), 'append-entries')).toEqual([])
@@ -82,7 +82,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(only(a.tick(), 'append-entries').map((message) => message.to)).toEqual(['b'])
   })
 
-  test('a lost AppendEntries is detected by heartbeats', () => {
+  test('the leader resends entries after an AppendEntries message is lost', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.propose('a', 'lost')
@@ -92,7 +92,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(cluster.at('b').state).toEqual(['lost', 'arrives'])
   })
 
-  test('replication resumes once a follower with a stalled disk replies', () => {
+  test('a follower catches up after its stalled disk recovers', () => {
     const cluster = new Cluster(['a', 'b', 'c'], { maxInflightMessages: 2, minBatchBytes: 0 })
     cluster.elect('a')
     cluster.at('b').slowDisk = true
@@ -125,7 +125,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(left.map(({ entries }) => entries.length)).toEqual([1])
   })
 
-  test('a message is limited to maxMessageBytes, but always holds at least one entry', () => {
+  test('the leader splits entries into messages according to maxMessageBytes', () => {
     const a = leader({ maxMessageBytes: 500, maxInflightBytes: 1 << 20 })
     a.input((raft) => raft.propose([1, 1, 1, 9, 1].map((kb) => new Uint8Array(kb * 100))))
     expect(toB(a).map(({ entries }) => entries.map(({ index }) => index))).toEqual([
@@ -137,7 +137,7 @@ describe('flow control (thesis 10.2.1)', () => {
     ])
   })
 
-  test('entries for slow followers are read from disk, one read at a time, up to maxMessageBytes', () => {
+  test('the leader reads old entries from disk in batches for a lagging follower', () => {
     const a = server(
       { terms: Array.from({ length: 20 }, () => 1) },
       { maxMessageBytes: 20, minBatchBytes: 0 },
@@ -150,7 +150,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(Math.max(...sent.map(({ entries }) => entries.length))).toBeLessThan(20)
   })
 
-  test('an inactive follower gets its snapshot only after it replies again', () => {
+  test('the leader does not send a snapshot to an unresponsive follower', () => {
     const a = leader({ maxInflightMessages: 1 })
     a.receive(accepted({ from: 'c', term: 2, index: 2 }))
     for (let tick = 0; tick < 20; tick++) {
@@ -173,7 +173,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.snapshotsDue).toEqual(['c'])
   })
 
-  test('a snapshot transfer completes when the stream finishes or the follower acknowledges its index', () => {
+  test('replication resumes only once the follower acknowledges the snapshot index', () => {
     for (const behind of [false, true]) {
       const a = server({ terms: [1, 1, 1], commit: 4 })
       a.takeSnapshot()
@@ -187,7 +187,7 @@ describe('flow control (thesis 10.2.1)', () => {
 })
 
 describe('quotas (§8)', () => {
-  test('uncommitted bytes are limited, and the quota is released on commit', () => {
+  test('committing entries frees space under maxUncommittedBytes', () => {
     const a = leader({ maxUncommittedBytes: 1000 })
     for (let round = 0; round < 20; round++) {
       const from = a.raft.lastIndex
@@ -200,7 +200,7 @@ describe('quotas (§8)', () => {
     }
   })
 
-  test('uncommitted bytes are released when the entries are truncated', () => {
+  test('truncating entries frees space under maxUncommittedBytes', () => {
     const a = leader({ maxUncommittedBytes: 1000 })
     a.propose('x'.repeat(990))
     expect(a.propose('y'.repeat(100))).toMatchObject({ accepted: 0 })
@@ -219,13 +219,13 @@ describe('quotas (§8)', () => {
     expect(a.propose('y'.repeat(100))).toMatchObject({ accepted: 1 })
   })
 
-  test('empty commands count towards the limit too', () => {
+  test('empty commands count towards maxUncommittedBytes', () => {
     const a = leader({ maxUncommittedBytes: 1000 })
     const { accepted: taken } = a.propose(...Array.from({ length: 1000 }, () => ''))
     expect(taken).toBeLessThan(20)
   })
 
-  test('applied and durable entries are evicted down to maxWindowBytes', () => {
+  test('the entry cache evicts old entries when it exceeds maxWindowBytes', () => {
     const a = leader({ maxWindowBytes: 1000 })
     for (let i = 0; i < 100; i++) {
       a.propose('x'.repeat(100))
@@ -250,7 +250,7 @@ describe('quotas (§8)', () => {
     expect(seen).toEqual(Array.from({ length: 30 }, (_, at) => at + 3))
   })
 
-  test('replies waiting for the same write are coalesced', () => {
+  test('a follower sends one acknowledgement for all entries in a disk write', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(heartbeat({ from: 'b', term: 3 }))
     for (let i = 0; i < 100; i++)
@@ -284,7 +284,7 @@ describe('heartbeats', () => {
     for (let i = 0; i < 5; i++) expect(flow(a)).toEqual([])
   })
 
-  test('no heartbeats are skipped for a follower that is not receiving entries', () => {
+  test('the leader sends heartbeats to idle followers', () => {
     const a = leader()
     for (let i = 0; i < 5; i++) {
       flow(a)
@@ -292,7 +292,7 @@ describe('heartbeats', () => {
     }
   })
 
-  test('no heartbeats are skipped for an unresponsive follower', () => {
+  test('the leader sends heartbeats to a follower that stops acknowledging entries', () => {
     const a = leader({ maxInflightMessages: 100 })
     for (let i = 0; i < 3; i++) flow(a)
     a.propose('x')
@@ -301,7 +301,7 @@ describe('heartbeats', () => {
     expect(only(a.tick(), 'heartbeat').map((left) => left.to)).toContain('b')
   })
 
-  test("a pending read never waits for a follower's disk", () => {
+  test('the leader sends heartbeats under write load if a read is pending', () => {
     const a = leader()
     for (let i = 0; i < 3; i++) flow(a)
     a.readIndex(1)
@@ -309,7 +309,7 @@ describe('heartbeats', () => {
     expect(flow(a)).toEqual(['heartbeat'])
   })
 
-  test('with heartbeatTicks + 1 >= electionTicks every heartbeat is sent', () => {
+  test('the leader never skips heartbeats if the election timeout is very short', () => {
     const a = leader({ electionTicks: 3, heartbeatTicks: 2 })
     const types = Array.from({ length: 8 }, () => flow(a)).flat()
     expect(types).toEqual(['heartbeat', 'heartbeat', 'heartbeat', 'heartbeat'])
@@ -331,7 +331,7 @@ describe('heartbeats', () => {
 })
 
 describe('changing limits at runtime', () => {
-  test('shrinking the in-flight window blocks new messages without dropping pending messages', () => {
+  test('changing maxInflightMessages preserves messages that are already in flight', () => {
     const a = leader({ maxInflightMessages: 4 })
     for (const words of ['1', '2', '3']) a.propose(words)
     expect(toB(a)).toHaveLength(3)
@@ -348,7 +348,7 @@ describe('changing limits at runtime', () => {
     expect(a.peer('b').inflight).toMatchObject({ count: 0, bytes: 0 })
   })
 
-  test('entries read from storage are held back if the in-flight window shrinks during the read', () => {
+  test('the leader respects an in-flight limit that was lowered during a storage read', () => {
     const sizes = { minBatchBytes: 0, maxMessageBytes: 1 }
     const a = server({ terms: [1, 1, 1, 1] }, { slowReads: true, maxInflightMessages: 2, ...sizes })
     a.lead()
@@ -366,7 +366,7 @@ describe('changing limits at runtime', () => {
     expect(toB(a)).toHaveLength(1)
   })
 
-  test('a shorter election timeout applies to the current timer', () => {
+  test('lowering electionTicks shortens the running election timer', () => {
     const a = server()
     a.tick(6)
     a.input((raft) => raft.reconfigure(resolveOptions({ electionTicks: 4 })))
@@ -375,7 +375,7 @@ describe('changing limits at runtime', () => {
     expect(a.raft.role).toBe('pre-candidate')
   })
 
-  test('committed and durable entries are evicted even if the state machine is slow', () => {
+  test('a slow state machine does not prevent cache eviction', () => {
     const a = leader({ maxWindowBytes: 1000 })
     a.slowMachine = true
     for (let i = 0; i < 50; i++) {
@@ -397,7 +397,7 @@ describe('on a slow link', () => {
     })
   }
 
-  test('retries a large unanswered probe as an empty AppendEntries', () => {
+  test('the leader sends an empty AppendEntries instead of resending large unacknowledged entries', () => {
     const a = leader()
     a.propose('x'.repeat(5_000))
     a.input((raft) => raft.peerUnreachable('b'))

@@ -50,7 +50,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(stalls(a)).toEqual(['disk'])
   })
 
-  test('steps down if no voter has taken over after another election timeout', () => {
+  test('steps down if its disk is stalled for two election timeouts', () => {
     const a = stalled()
     for (let i = 0; i < 19; i++) tick(a)
     expect(a.raft.role).toBe('leader')
@@ -85,7 +85,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('continues the leadership transfer if TimeoutNow was already sent', () => {
+  test('disk recovery does not cancel a leadership transfer once TimeoutNow is sent', () => {
     const a = stalled()
     a.receive(accepted({ from: 'c', term: 2, index: 3 }))
     for (let i = 0; i < 10; i++) tick(a)
@@ -94,7 +94,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(true)
   })
 
-  test('allows three election timeouts for the leadership transfer if the disk stays slow', () => {
+  test('a leadership transfer caused by a slow disk expires after three election timeouts', () => {
     const a = stalled()
     for (let i = 0; i < 12; i++) tick(a)
     a.persist()
@@ -107,7 +107,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(false)
   })
 
-  test('does not cancel a manually requested leadership transfer', () => {
+  test('disk recovery does not cancel a manually requested leadership transfer', () => {
     const a = stalled()
     a.input((raft) => raft.transferLeadership('c'))
     a.slowDisk = false
@@ -115,7 +115,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.raft.transferring).toBe(true)
   })
 
-  test('does not treat writes faster than an election timeout as stalls', () => {
+  test('remains leader if every write completes within an election timeout', () => {
     const a = leader()
     a.slowDisk = true
     for (let round = 0; round < 10; round++) {
@@ -138,7 +138,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(stalls(a)).toEqual([])
   })
 
-  test('the cluster continues with a new leader, and loses no acknowledged entry', () => {
+  test('the cluster elects a new leader without losing committed entries', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').slowDisk = true
@@ -151,7 +151,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(cluster.at(led!).state).toEqual(['x', 'y'])
   })
 
-  test('limits unpersisted bytes even if the followers commit the entries', () => {
+  test('committed entries count towards maxUncommittedBytes until the leader persists them', () => {
     const a = leader({ maxUncommittedBytes: 1000 })
     a.slowDisk = true
     for (let i = 0; i < 20; i++) {
@@ -165,7 +165,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.propose('y').accepted).toBe(1)
   })
 
-  test('merges replies waiting for a disk write only if they are equivalent', () => {
+  test('a follower does not merge queued replies that carry different results', () => {
     const a = server({}, { slowDisk: true })
     const append = (prev: readonly [number, number], terms: readonly number[]) =>
       appendEntries({
@@ -188,7 +188,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     ])
   })
 
-  test('bounds the number of deferred messages', () => {
+  test("a follower's reply queue stays bounded while its disk is stalled", () => {
     const a = server({}, { slowDisk: true })
     a.input((raft) => raft.campaign())
     const term = 5
@@ -256,7 +256,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.raft.changeMembership(changes, null)).toHaveProperty('index')
   })
 
-  test('ignores replies that were received during the pause', () => {
+  test('replies to heartbeats sent before the pause do not confirm leadership', () => {
     const a = paused()
     a.receive(heartbeatReply({ from: 'b', term: 2 }), accepted({ from: 'c', term: 2, index: 2 }))
     expect(a.propose('x').accepted).toBe(0)
@@ -270,7 +270,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.raft.role).toBe('follower')
   })
 
-  test('waits a full election timeout before stepping down, regardless of its last quorum check', () => {
+  test('restarts its quorum check timer after the pause', () => {
     const a = leader({ electionTicks: 10, tickMs: 100 })
     a.clock(500)
     for (let i = 0; i < 9; i++) tick(a)
@@ -324,7 +324,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(stalls(a)).toEqual(['process'])
   })
 
-  test('a follower skips leadership confirmation after a process pause', () => {
+  test('a follower takes no action after a process pause', () => {
     const a = server()
     a.clock(5000)
     expect(a.clock(90_000)).toEqual([])
