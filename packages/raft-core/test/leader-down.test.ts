@@ -113,7 +113,7 @@ describe('a false leader-down report', () => {
     [THREE, ['b']],
     [FIVE, ['b', 'c']],
   ])(
-    'the leader stays in office if a minority wrongly reports it as down (members: %j, minority: %j)',
+    'the leader does not change if a minority wrongly considers it down (members: %j, minority: %j)',
     (ids, wrong) => {
       const cluster = ledByA(ids)
       for (let round = 0; round < 20; round++) {
