@@ -61,7 +61,7 @@ export function restartTests<Machine extends StateMachine>(
     await checkState(await restart(machine, log.length), log.length)
   })
 
-  test('durableIndex is correct after restoring a snapshot', async () => {
+  test('durableIndex is correct after a restore', async () => {
     for (const count of [half, half + 2]) {
       const machine = await after(2)
       await machine.restore(stream([await snapshotAfter(half)]))

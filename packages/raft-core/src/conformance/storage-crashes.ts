@@ -73,7 +73,7 @@ function appendTests(test: BenchTest): void {
     }
   })
 
-  test('an append survives a crash even if it sets only one field of the batch', async (bench) => {
+  test('an append survives a crash even if it sets only a single field of the batch', async (bench) => {
     const model = new StorageModel()
     for (const fields of [
       { hardState: { term: 1, votedFor: null, commitIndex: 0 } },
