@@ -1,10 +1,10 @@
 /** Concatenates byte arrays. */
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((length, part) => length + part.byteLength, 0))
+  const combined = new Uint8Array(parts.reduce((length, part) => length + part.byteLength, 0))
   let at = 0
   for (const part of parts) {
-    whole.set(part, at)
+    combined.set(part, at)
     at += part.byteLength
   }
-  return whole
+  return combined
 }

@@ -11,7 +11,7 @@ import { textOf } from './support/files.ts'
 import { accepted, command, voters } from './support/messages.ts'
 import { server } from './support/server.ts'
 
-type Damage = (raft: RaftState) => void
+type Corruption = (raft: RaftState) => void
 
 /** Overrides log properties to simulate an invalid state. */
 function overrideLog(raft: RaftState, says: Partial<Record<keyof Log, unknown>>): void {
@@ -34,7 +34,7 @@ function leader(): RaftState {
 }
 
 describe('an invalid state is detected', () => {
-  test.each<[string, Damage]>([
+  test.each<[string, Corruption]>([
     ['committed entries are in the log', (raft) => (raft.commitIndex = 99)],
     ['applied entries are committed', (raft) => (raft.appliedIndex = 99)],
     ['no entry has a later term than the node', (raft) => (raft.term = 1)],
@@ -96,16 +96,16 @@ describe('an invalid state is detected', () => {
       'the lease ends before TimeoutNow is sent',
       (raft) => (raft.transfer = { to: 'b', elapsed: 0, timeoutNowSent: true, isForced: false }),
     ],
-  ])('detects a violation of: %s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, corrupt) => {
     const raft = leader()
     expect(() => checkState(raft)).not.toThrow()
-    damage(raft)
+    corrupt(raft)
     expect(() => checkState(raft)).toThrow(rule)
   })
 })
 
 describe('an invalid lease is detected', () => {
-  test.each<[string, Damage]>([
+  test.each<[string, Corruption]>([
     [
       'only rounds that have begun have a send time',
       ({ lease }) => lease.rounds.push({ round: 9, sentAt: 0 }),
@@ -120,19 +120,19 @@ describe('an invalid lease is detected', () => {
       'only a leader has a lease',
       (raft) => Object.assign(raft, { role: 'follower', leader: null, peers: [] }),
     ],
-  ])('detects a violation of: %s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, corrupt) => {
     const a = server({ terms: [1, 1] }, { reads: 'lease' })
     a.clock(5000)
     a.lead()
     const raft = stateOf(a.raft)
     expect(() => checkState(raft)).not.toThrow()
-    damage(raft)
+    corrupt(raft)
     expect(() => checkState(raft)).toThrow(rule)
   })
 })
 
 describe('an invalid transition is detected', () => {
-  test.each<[string, Damage]>([
+  test.each<[string, Corruption]>([
     ['a term never decreases', (raft) => (raft.term = 1)],
     ['a vote within a term never changes', (raft) => (raft.votedFor = 'b')],
     ['commitIndex never decreases', (raft) => (raft.commitIndex = 1)],
@@ -151,13 +151,13 @@ describe('an invalid transition is detected', () => {
         raft.log.append(command(5, 3))
       },
     ],
-  ])('detects a violation of: %s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, corrupt) => {
     const raft = leader()
     raft.log.append(command(5, 2))
     raft.lease.isDisabled = true
     const before = summarize(raft)
     expect(() => checkStep(before, raft)).not.toThrow()
-    damage(raft)
+    corrupt(raft)
     expect(() => checkStep(before, raft)).toThrow(rule)
   })
 })
@@ -173,7 +173,7 @@ describe('an invalid initial state is detected', () => {
     },
   }
 
-  test.each<[string, Damage]>([
+  test.each<[string, Corruption]>([
     ['a term survives a restart', (raft) => (raft.term = 1)],
     ['a vote survives a restart', (raft) => (raft.votedFor = null)],
     ['the commit index survives a restart', (raft) => (raft.commitIndex = 0)],
@@ -185,10 +185,10 @@ describe('an invalid initial state is detected', () => {
         for (const index of [3, 4]) log.append(command(index, 1))
       },
     ],
-  ])('detects a violation of: %s', (rule, damage) => {
+  ])('detects a violation of: %s', (rule, corrupt) => {
     const raft = stateOf(server({ votedFor: 'b', terms: [1, 2] }).raft)
     expect(() => checkStart(stored, raft)).not.toThrow()
-    damage(raft)
+    corrupt(raft)
     expect(() => checkStart(stored, raft)).toThrow(rule)
   })
 })

@@ -84,89 +84,89 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
 )
 
 /** Maps a fraction to an integer in [least, most]. */
-const place = (least: number, most: number, at: number): number =>
+const scaleToRange = (least: number, most: number, at: number): number =>
   least + Math.min(most - least, Math.floor(at * (most - least + 1)))
 
-function run(real: Log, slow: ReferenceLog, op: Operation): void {
+function run(real: Log, model: ReferenceLog, op: Operation): void {
   switch (op.type) {
     case 'append': {
-      const index = slow.last + 1
-      const term = slow.termAt(slow.last) + op.rise
+      const index = model.last + 1
+      const term = model.termAt(model.last) + op.rise
       const entry: Entry = { index, term, type: 'command', data: new Uint8Array(op.size) }
       real.append(entry)
-      slow.entries.push(entry)
+      model.entries.push(entry)
       return
     }
     case 'take':
-      expect(real.takeUnsaved()).toEqual(slow.between(slow.unsaved, slow.last + 1))
-      slow.unsaved = slow.last + 1
+      expect(real.takeUnsaved()).toEqual(model.between(model.unsaved, model.last + 1))
+      model.unsaved = model.last + 1
       return
     case 'stabilize': {
-      const index = place(0, slow.unsaved - 1, op.at)
+      const index = scaleToRange(0, model.unsaved - 1, op.at)
       real.stabilize(index)
-      slow.stable = Math.max(slow.stable, index)
+      model.stable = Math.max(model.stable, index)
       return
     }
     case 'truncate': {
-      const index = place(slow.compacted.index + 1, slow.last + 1, op.at)
+      const index = scaleToRange(model.compacted.index + 1, model.last + 1, op.at)
       real.truncate(index)
-      slow.entries.length = index - slow.compacted.index - 1
-      slow.window = Math.min(slow.window, index)
-      slow.unsaved = Math.min(slow.unsaved, index)
-      slow.stable = Math.min(slow.stable, index - 1)
+      model.entries.length = index - model.compacted.index - 1
+      model.window = Math.min(model.window, index)
+      model.unsaved = Math.min(model.unsaved, index)
+      model.stable = Math.min(model.stable, index - 1)
       return
     }
     case 'compact': {
-      if (slow.stable === slow.compacted.index) return
-      const index = place(slow.compacted.index + 1, slow.stable, op.at)
-      const position = { term: slow.termAt(index), index }
+      if (model.stable === model.compacted.index) return
+      const index = scaleToRange(model.compacted.index + 1, model.stable, op.at)
+      const position = { term: model.termAt(index), index }
       expect(real.compact(index)).toEqual(position)
-      slow.entries = slow.entries.filter((entry) => entry.index > index)
-      slow.compacted = position
-      slow.window = Math.max(slow.window, index + 1)
+      model.entries = model.entries.filter((entry) => entry.index > index)
+      model.compacted = position
+      model.window = Math.max(model.window, index + 1)
       return
     }
     case 'evict': {
-      const index = place(0, slow.last, op.at)
+      const index = scaleToRange(0, model.last, op.at)
       real.evict(index, op.maxBytes)
       while (
-        slow.window <= Math.min(index, slow.stable) &&
-        slow.bytes(slow.window + 1, slow.last + 1) >= op.maxBytes
+        model.window <= Math.min(index, model.stable) &&
+        model.bytes(model.window + 1, model.last + 1) >= op.maxBytes
       )
-        slow.window += 1
+        model.window += 1
       return
     }
     case 'reset': {
-      const position = { term: slow.termAt(slow.last) + op.rise, index: slow.last + op.ahead }
+      const position = { term: model.termAt(model.last) + op.rise, index: model.last + op.ahead }
       real.reset(position)
-      slow.compacted = position
-      slow.entries = []
-      slow.stable = position.index
-      slow.unsaved = position.index + 1
-      slow.window = position.index + 1
+      model.compacted = position
+      model.entries = []
+      model.stable = position.index
+      model.unsaved = position.index + 1
+      model.window = position.index + 1
     }
   }
 }
 
-function expectSame(real: Log, slow: ReferenceLog): void {
-  expect(real.compacted).toEqual(slow.compacted)
-  expect(real.firstIndex).toBe(slow.compacted.index + 1)
-  expect(real.last).toEqual({ term: slow.termAt(slow.last), index: slow.last })
+function expectSame(real: Log, model: ReferenceLog): void {
+  expect(real.compacted).toEqual(model.compacted)
+  expect(real.firstIndex).toBe(model.compacted.index + 1)
+  expect(real.last).toEqual({ term: model.termAt(model.last), index: model.last })
   expect([real.windowStart, real.unsavedFrom, real.stableIndex]).toEqual([
-    slow.window,
-    slow.unsaved,
-    slow.stable,
+    model.window,
+    model.unsaved,
+    model.stable,
   ])
-  for (let index = slow.compacted.index; index <= slow.last; index++)
-    expect(real.termAt(index)).toBe(slow.termAt(index))
+  for (let index = model.compacted.index; index <= model.last; index++)
+    expect(real.termAt(index)).toBe(model.termAt(index))
 }
 
-function expectSameSlices(real: Log, slow: ReferenceLog): void {
-  for (let from = slow.window; from <= slow.last + 1; from++)
-    for (let to = from; to <= slow.last + 1; to++) {
-      expect(real.bytesBetween(from, to)).toBe(slow.bytes(from, to))
+function expectSameSlices(real: Log, model: ReferenceLog): void {
+  for (let from = model.window; from <= model.last + 1; from++)
+    for (let to = from; to <= model.last + 1; to++) {
+      expect(real.bytesBetween(from, to)).toBe(model.bytes(from, to))
       for (const maxBytes of [0, 161, 700, Number.POSITIVE_INFINITY])
-        expect(real.slice(from, to, maxBytes)).toEqual(cut(slow.between(from, to), maxBytes))
+        expect(real.slice(from, to, maxBytes)).toEqual(cut(model.between(from, to), maxBytes))
     }
 }
 
@@ -185,12 +185,12 @@ describe('Log', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
         const real = empty()
-        const slow = new ReferenceLog()
+        const model = new ReferenceLog()
         for (const op of operations) {
-          run(real, slow, op)
-          expectSame(real, slow)
+          run(real, model, op)
+          expectSame(real, model)
         }
-        expectSameSlices(real, slow)
+        expectSameSlices(real, model)
       }),
       { numRuns: 200 },
     )

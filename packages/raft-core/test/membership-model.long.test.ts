@@ -22,18 +22,17 @@ const change: fc.Arbitrary<MembershipChange> = fc.oneof(
 )
 const changes = fc.array(change, { minLength: 1, maxLength: 5 })
 
-type Standing = 'voter' | 'learner' | 'removed'
+type MemberRole = 'voter' | 'learner' | 'removed'
 
 /** Generates a membership that has at least one voter and is not in joint consensus. */
 const current: fc.Arbitrary<Membership> = fc
-  .array(fc.constantFrom<Standing | null>('voter', 'voter', 'learner', 'removed', null), {
+  .array(fc.constantFrom<MemberRole | null>('voter', 'voter', 'learner', 'removed', null), {
     minLength: ids.length,
     maxLength: ids.length,
   })
-  .filter((standings) => standings.includes('voter'))
-  .map((standings) => {
-    const of = (standing: Standing): readonly NodeId[] =>
-      ids.filter((_, at) => standings[at] === standing)
+  .filter((roles) => roles.includes('voter'))
+  .map((roles) => {
+    const of = (role: MemberRole): readonly NodeId[] => ids.filter((_, at) => roles[at] === role)
     const { peers } = voters(...of('voter'), ...of('learner'))
     return {
       voters: of('voter'),
@@ -45,12 +44,12 @@ const current: fc.Arbitrary<Membership> = fc
   })
 
 interface Model {
-  readonly standing: Map<NodeId, Standing>
+  readonly role: Map<NodeId, MemberRole>
   readonly address: Map<NodeId, string>
 }
 
 const modelOf = (membership: Membership): Model => ({
-  standing: new Map([
+  role: new Map([
     ...membership.voters.map((name) => [name, 'voter'] as const),
     ...membership.learners.map((name) => [name, 'learner'] as const),
     ...membership.removed.map((gone) => [gone.id, 'removed'] as const),
@@ -62,13 +61,16 @@ const modelOf = (membership: Membership): Model => ({
  * Reference model that applies the changes sequentially to a role map. Returns null if any change
  * is invalid.
  */
-function applyToModel(membership: Membership, asked: readonly MembershipChange[]): Model | null {
-  const { standing, address } = modelOf(membership)
-  const names = asked.map((one) => ('peer' in one ? one.peer.id : one.id))
+function applyToModel(
+  membership: Membership,
+  requested: readonly MembershipChange[],
+): Model | null {
+  const { role, address } = modelOf(membership)
+  const names = requested.map((one) => ('peer' in one ? one.peer.id : one.id))
   if (new Set(names).size < names.length) return null
-  for (const [at, one] of asked.entries()) {
+  for (const [at, one] of requested.entries()) {
     const name = names[at] as NodeId
-    const is = standing.get(name) ?? null
+    const is = role.get(name) ?? null
     const fits = {
       'add-voter': is === null,
       'add-learner': is === null,
@@ -79,11 +81,11 @@ function applyToModel(membership: Membership, asked: readonly MembershipChange[]
     }[one.type]
     if (!fits) return null
     if ('peer' in one) address.set(name, one.peer.address)
-    if (one.type === 'add-voter' || one.type === 'promote-learner') standing.set(name, 'voter')
-    if (one.type === 'add-learner' || one.type === 'demote-voter') standing.set(name, 'learner')
-    if (one.type === 'remove') standing.set(name, 'removed')
+    if (one.type === 'add-voter' || one.type === 'promote-learner') role.set(name, 'voter')
+    if (one.type === 'add-learner' || one.type === 'demote-voter') role.set(name, 'learner')
+    if (one.type === 'remove') role.set(name, 'removed')
   }
-  return [...standing.values()].includes('voter') ? { standing, address } : null
+  return [...role.values()].includes('voter') ? { role, address } : null
 }
 
 const caughtUp = (): boolean => true
@@ -107,13 +109,13 @@ function quorumsOverlap(before: Membership, after: Membership): boolean {
 describe('a membership change (§6)', () => {
   test('is applied atomically', () => {
     fc.assert(
-      fc.property(current, changes, (before, asked) => {
-        const next = applyChanges(before, asked, caughtUp)
-        const model = applyToModel(before, asked)
+      fc.property(current, changes, (before, requested) => {
+        const next = applyChanges(before, requested, caughtUp)
+        const model = applyToModel(before, requested)
         expect(typeof next === 'string').toBe(model === null)
         if (typeof next === 'string' || model === null) return
         const final = leaveJoint(next)
-        expect(modelOf(final).standing).toEqual(model.standing)
+        expect(modelOf(final).role).toEqual(model.role)
         for (const { id: name, address } of next.peers)
           expect(address).toBe(model.address.get(name))
       }),
@@ -123,8 +125,8 @@ describe('a membership change (§6)', () => {
 
   test('uses joint consensus if and only if more than one voter changes', () => {
     fc.assert(
-      fc.property(current, changes, (before, asked) => {
-        const next = applyChanges(before, asked, caughtUp)
+      fc.property(current, changes, (before, requested) => {
+        const next = applyChanges(before, requested, caughtUp)
         fc.pre(typeof next !== 'string')
         const joined = next.voters.filter((name) => !before.voters.includes(name))
         const left = before.voters.filter((name) => !next.voters.includes(name))
@@ -137,8 +139,8 @@ describe('a membership change (§6)', () => {
 
   test('every quorum before a membership change overlaps every quorum after it', () => {
     fc.assert(
-      fc.property(current, changes, (before, asked) => {
-        const next = applyChanges(before, asked, caughtUp)
+      fc.property(current, changes, (before, requested) => {
+        const next = applyChanges(before, requested, caughtUp)
         fc.pre(typeof next !== 'string')
         expect(quorumsOverlap(before, next)).toBe(true)
         expect(quorumsOverlap(next, leaveJoint(next))).toBe(true)
@@ -151,8 +153,8 @@ describe('a membership change (§6)', () => {
 
   test('produces sorted and consistent member lists', () => {
     fc.assert(
-      fc.property(current, changes, (before, asked) => {
-        const next = applyChanges(before, asked, caughtUp)
+      fc.property(current, changes, (before, requested) => {
+        const next = applyChanges(before, requested, caughtUp)
         fc.pre(typeof next !== 'string')
         for (const list of [
           next.voters,
@@ -173,9 +175,9 @@ describe('a membership change (§6)', () => {
 
   test('cannot promote a learner that has not caught up', () => {
     const before: Membership = { ...voters('a', 'b'), voters: ['a'], learners: ['b'] }
-    const asked: MembershipChange[] = [{ type: 'promote-learner', id: 'b' }]
-    expect(applyChanges(before, asked, () => false)).toMatch(/caught up/)
-    expect(applyChanges(before, asked, caughtUp)).toMatchObject({ voters: ['a', 'b'] })
+    const requested: MembershipChange[] = [{ type: 'promote-learner', id: 'b' }]
+    expect(applyChanges(before, requested, () => false)).toMatch(/caught up/)
+    expect(applyChanges(before, requested, caughtUp)).toMatchObject({ voters: ['a', 'b'] })
   })
 
   test('an empty membership change is rejected', () => {
@@ -183,11 +185,11 @@ describe('a membership change (§6)', () => {
   })
 
   test('keeps a demoted voter in the quorum until joint consensus ends', () => {
-    const asked: MembershipChange[] = [
+    const requested: MembershipChange[] = [
       { type: 'demote-voter', id: 'a' },
       { type: 'demote-voter', id: 'b' },
     ]
-    const next = applyChanges(voters('a', 'b', 'c'), asked, caughtUp) as Membership
+    const next = applyChanges(voters('a', 'b', 'c'), requested, caughtUp) as Membership
     expect(isVoter(next, 'a')).toBe(true)
     expect(next.learners).toEqual(['a', 'b'])
     expect(isVoter(leaveJoint(next), 'a')).toBe(false)

@@ -4,14 +4,14 @@ import type { MembershipChange, NodeId } from '../src/types.ts'
 import { Cluster } from './support/cluster.ts'
 import { Server, type ServerOptions } from './support/server.ts'
 
-const founders = ['a', 'b', 'c'] as const
+const initialMembers = ['a', 'b', 'c'] as const
 /**
  * Nodes that can be added to the cluster. The test needs several, because a removed node cannot be
  * added again.
  */
-const strangers = ['d', 'e', 'f', 'g'] as const
-const everybody = [...founders, ...strangers] as const
-const id = fc.constantFrom(...everybody)
+const spareNodes = ['d', 'e', 'f', 'g'] as const
+const allNodes = [...initialMembers, ...spareNodes] as const
+const id = fc.constantFrom(...allNodes)
 
 const change: fc.Arbitrary<MembershipChange> = fc.oneof(
   fc.record({ type: fc.constant('add-voter' as const), peer: peerOf(id) }),
@@ -100,12 +100,9 @@ function act(cluster: Cluster, step: Action, count: number): void {
 }
 
 function walk(steps: readonly Action[], options: ServerOptions): Cluster {
-  const cluster = new Cluster(founders, options)
-  for (const [at, stranger] of strangers.entries())
-    cluster.servers.set(
-      stranger,
-      new Server({ ...options, id: stranger, random: () => 0.35 + at / 7 }),
-    )
+  const cluster = new Cluster(initialMembers, options)
+  for (const [at, spare] of spareNodes.entries())
+    cluster.servers.set(spare, new Server({ ...options, id: spare, random: () => 0.35 + at / 7 }))
   cluster.elect('a')
   for (const [count, step] of steps.entries()) {
     act(cluster, step, count)

@@ -112,7 +112,7 @@ const beats: Expected = {
   newer: 'follower of 6, follows b, heartbeat-reply',
 }
 /** Expected outcomes for leader messages that get no reply. */
-const tells: Expected = {
+const noReply: Expected = {
   same: 'follower of 5, follows b',
   stale: REFUSES,
   newer: 'follower of 6, follows b',
@@ -124,12 +124,12 @@ const announces: Expected = {
 }
 const LEADS = 'ignored: this node leads the term'
 /** A node that is not the leader replies immediately that the read index request failed. */
-const cannotTell: Expected = {
+const readFails: Expected = {
   same: 'read-index-reply',
   stale: 'read-index-reply',
   newer: 'follower of 6, read-index-reply',
 }
-const told: Expected = {
+const readCompletes: Expected = {
   same: 'settles the read',
   stale: OVER,
   newer: 'follower of 6, settles the read',
@@ -147,7 +147,7 @@ const leaves: Expected = {
   newer: 'follower of 6, is removed',
 }
 const UNNAMED = 'ignored: this node does not know its own cluster id'
-const stranger: Expected = { same: UNNAMED, stale: OVER, newer: `follower of 6, ${UNNAMED}` }
+const foreignCluster: Expected = { same: UNNAMED, stale: OVER, newer: `follower of 6, ${UNNAMED}` }
 const MOVES = 'ignored: only a leader changes the membership'
 const noMove: Expected = { same: MOVES, stale: OVER, newer: `follower of 6, ${MOVES}` }
 const ALIVE = 'ignored: the leader is alive'
@@ -161,15 +161,15 @@ const table: Record<Role, Record<Type, Expected>> = {
     'request-vote-reply': noElection,
     'append-entries': { ...appends, same: 'follows b, appends, accepts' },
     'append-entries-reply': noAnswers,
-    commit: { ...tells, same: 'follows b' },
+    commit: { ...noReply, same: 'follows b' },
     heartbeat: { ...beats, same: 'follows b, heartbeat-reply' },
     'heartbeat-reply': noAnswers,
     'install-snapshot': { ...announces, same: 'follows b' },
     'timeout-now': { same: 'candidate of 6, request-vote', stale: OVER, newer: TAKES_OVER },
-    'read-index': cannotTell,
-    'read-index-reply': told,
+    'read-index': readFails,
+    'read-index-reply': readCompletes,
     removed: { ...leaves, same: 'is removed', stale: 'is removed' },
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: noMove,
   },
   'pre-candidate': {
@@ -179,15 +179,15 @@ const table: Record<Role, Record<Type, Expected>> = {
     'request-vote-reply': noElection,
     'append-entries': appends,
     'append-entries-reply': noAnswers,
-    commit: tells,
+    commit: noReply,
     heartbeat: beats,
     'heartbeat-reply': noAnswers,
     'install-snapshot': announces,
     'timeout-now': onlyFollowers,
-    'read-index': cannotTell,
-    'read-index-reply': told,
+    'read-index': readFails,
+    'read-index-reply': readCompletes,
     removed: leaves,
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: noMove,
   },
   candidate: {
@@ -198,15 +198,15 @@ const table: Record<Role, Record<Type, Expected>> = {
     'request-vote-reply': { ...noElection, same: 'leader of 5, append-entries' },
     'append-entries': appends,
     'append-entries-reply': noAnswers,
-    commit: tells,
+    commit: noReply,
     heartbeat: beats,
     'heartbeat-reply': noAnswers,
     'install-snapshot': announces,
     'timeout-now': onlyFollowers,
-    'read-index': cannotTell,
-    'read-index-reply': told,
+    'read-index': readFails,
+    'read-index-reply': readCompletes,
     removed: leaves,
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: noMove,
   },
   leader: {
@@ -217,16 +217,16 @@ const table: Record<Role, Record<Type, Expected>> = {
     // The new entry overwrites the old leader's no-op, so the log does not grow.
     'append-entries': { same: LEADS, stale: REFUSES, newer: 'follower of 6, follows b, accepts' },
     'append-entries-reply': { ...noAnswers, same: 'commits, commit' },
-    commit: { ...tells, same: LEADS },
+    commit: { ...noReply, same: LEADS },
     heartbeat: { ...beats, same: LEADS },
     'heartbeat-reply': { ...noAnswers, same: 'nothing' },
     'install-snapshot': { ...announces, same: LEADS },
     'timeout-now': onlyFollowers,
     // The leader sends no reply yet, because it must first confirm its leadership with a quorum.
     'read-index': { same: 'nothing', stale: 'nothing', newer: 'follower of 6, read-index-reply' },
-    'read-index-reply': told,
+    'read-index-reply': readCompletes,
     removed: leaves,
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: { ...noMove, same: 'ignored: the membership already has this address' },
   },
 }

@@ -26,31 +26,31 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('reset' as const), at: fc.nat(40) }) },
 )
 
-function run(runs: TermRuns, slow: ReferenceModel, op: Operation): void {
-  const last = slow.first + slow.terms.length - 1
-  const lastTerm = slow.terms.at(-1) as Term
+function run(runs: TermRuns, model: ReferenceModel, op: Operation): void {
+  const last = model.first + model.terms.length - 1
+  const lastTerm = model.terms.at(-1) as Term
   switch (op.type) {
     case 'append':
       runs.append(last + 1, lastTerm + op.rise)
-      slow.terms.push(lastTerm + op.rise)
+      model.terms.push(lastTerm + op.rise)
       break
     case 'truncate': {
-      const index = slow.first + 1 + Math.floor(op.at * (last - slow.first))
+      const index = model.first + 1 + Math.floor(op.at * (last - model.first))
       runs.truncate(index)
-      slow.terms.length = index - slow.first
+      model.terms.length = index - model.first
       break
     }
     case 'compact': {
-      const index = slow.first + Math.floor(op.at * (last - slow.first))
+      const index = model.first + Math.floor(op.at * (last - model.first))
       runs.compact(index)
-      slow.terms.splice(0, index - slow.first)
-      slow.first = index
+      model.terms.splice(0, index - model.first)
+      model.first = index
       break
     }
     case 'reset':
       runs.reset({ index: op.at, term: op.at })
-      slow.first = op.at
-      slow.terms = [op.at]
+      model.first = op.at
+      model.terms = [op.at]
       break
   }
 }
@@ -71,9 +71,9 @@ describe('TermRuns', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
         const runs = new TermRuns({ index: 0, term: 0 }, [])
-        const slow: ReferenceModel = { first: 0, terms: [0] }
-        for (const op of operations) run(runs, slow, op)
-        expectSame(runs, slow)
+        const model: ReferenceModel = { first: 0, terms: [0] }
+        for (const op of operations) run(runs, model, op)
+        expectSame(runs, model)
       }),
       { numRuns: 300 },
     )

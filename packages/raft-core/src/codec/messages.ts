@@ -402,11 +402,11 @@ function withEntries(writer: Writer, message: AppendEntries): Uint8Array {
   writeTail(writer, message)
   const ends = writer.finish()
   if (entries.length === 0) return ends
-  const whole = new Uint8Array(runEnd + ends.length - runStart)
-  whole.set(ends.subarray(0, runStart))
-  writeEntryRun(whole, runStart, entries, prevLog)
-  whole.set(ends.subarray(runStart), runEnd)
-  return whole
+  const combined = new Uint8Array(runEnd + ends.length - runStart)
+  combined.set(ends.subarray(0, runStart))
+  writeEntryRun(combined, runStart, entries, prevLog)
+  combined.set(ends.subarray(runStart), runEnd)
+  return combined
 }
 
 function readAppendEntries(

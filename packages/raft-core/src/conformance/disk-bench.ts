@@ -29,7 +29,7 @@ interface DiskBench<Part> {
 
 /** Registers a test with its own disk. */
 export type DiskTest<Part> = (
-  sentence: string,
+  title: string,
   body: (bench: DiskBench<Part>) => Promise<void>,
 ) => void
 
@@ -37,8 +37,8 @@ export function diskTest<Disk, Part extends Partial<AsyncDisposable>>(
   suite: DiskSuite<Disk, Part>,
   crash: (disk: Disk) => void | Promise<void>,
 ): DiskTest<Part> {
-  return (sentence, body) => {
-    suite.test(sentence, async () => {
+  return (title, body) => {
+    suite.test(title, async () => {
       const disk = await suite.createDisk()
       try {
         await body({
@@ -66,6 +66,6 @@ export function abandon(work: Promise<unknown> | undefined): void {
 }
 
 /** Waits for `count` microtasks, to vary the timing of a crash. */
-export async function rounds(count: number): Promise<void> {
+export async function waitMicrotasks(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await Promise.resolve()
 }

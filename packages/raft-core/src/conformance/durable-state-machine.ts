@@ -2,7 +2,7 @@ import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { SnapshotMeta } from '../types.ts'
 import { type ApplyBench, applyBench, applyEach, applyTests, stream } from './applying.ts'
 import { check, checkEqual, collect, rejection, seededRandom, type TestFunction } from './check.ts'
-import { abandon, type DiskSuite, rounds } from './disk-bench.ts'
+import { abandon, type DiskSuite, waitMicrotasks } from './disk-bench.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { chunksOf } from './storage-model.ts'
 import { metaAt } from './storage-snapshots.ts'
@@ -59,8 +59,8 @@ export function durableStateMachineConformance<Disk, Result>(
     create: async () => (await create().start()).machine,
     observe: suite.observe,
   })
-  const test: TestFunction = (sentence, body) =>
-    suite.test(sentence, async () => {
+  const test: TestFunction = (title, body) =>
+    suite.test(title, async () => {
       try {
         await body()
       } finally {
@@ -198,11 +198,11 @@ function persistTests(test: TestFunction, bench: Bench): void {
     const node = bench.create()
     await node.open()
     let old = 0
-    for (let moment = 0; moment < 3 * commands.length; moment++) {
-      const next = Math.min(old + 1 + (moment % 3), commands.length)
+    for (let crashPoint = 0; crashPoint < 3 * commands.length; crashPoint++) {
+      const next = Math.min(old + 1 + (crashPoint % 3), commands.length)
       await applyEach(node.machine, commands.slice(old, next))
       abandon(node.machine.persist(metaAt(next), { signal }))
-      await rounds(moment * 2)
+      await waitMicrotasks(crashPoint * 2)
       const left = (await node.crash())?.position.index ?? 0
       check(left === old || left === next, `the snapshot ends at ${left}, not at ${old} or ${next}`)
       old = left
@@ -258,12 +258,12 @@ function readTests(test: TestFunction, bench: Bench): void {
       if (at < commands.length) await next()
     }
     while (at < commands.length) await next()
-    const whole = await collect(late.chunks)
-    checkEqual(await collect(stream(chunks)), whole, 'the chunks')
-    checkEqual(early.bytes, whole.byteLength, 'the size of the snapshot')
+    const combined = await collect(late.chunks)
+    checkEqual(await collect(stream(chunks)), combined, 'the chunks')
+    checkEqual(early.bytes, combined.byteLength, 'the size of the snapshot')
     const copy = bench.create()
     await copy.open()
-    await receive(copy.machine, half, whole)
+    await receive(copy.machine, half, combined)
     await checkEquivalent(copy.machine, await after(half), half)
   })
 
@@ -395,10 +395,10 @@ function writeTests(test: TestFunction, bench: Bench): void {
 
   test('a crash during writeSnapshot leaves either the old or the new snapshot intact', async () => {
     const bytes = await snapshotOf(half)
-    for (let moment = 0; moment < 16; moment++) {
+    for (let crashPoint = 0; crashPoint < 16; crashPoint++) {
       const node = await behind()
       abandon(node.machine.writeSnapshot(metaAt(half), chunksOf(bytes, 100)))
-      await rounds(moment * 4)
+      await waitMicrotasks(crashPoint * 4)
       const left = (await node.crash())?.position.index ?? 0
       check(left === 2 || left === half, `the snapshot ends at ${left}, not at 2 or ${half}`)
       await checkEquivalent(node.machine, await after(left), left)

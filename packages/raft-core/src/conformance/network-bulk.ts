@@ -13,7 +13,14 @@ import type {
 } from './network-nodes.ts'
 import { SAMPLE_TERM, sampleMessages } from './samples.ts'
 import { eventually, rejection, settled } from './transport-cluster.ts'
-import { collect, each, forever, NOTHING, opening, whole } from './transport-streams.ts'
+import {
+  collect,
+  each,
+  neverAborted,
+  NOTHING,
+  snapshotMessage,
+  fromStart,
+} from './transport-streams.ts'
 
 interface Pair {
   readonly a: NetworkNode
@@ -41,8 +48,8 @@ export function bulkTests(
       const b = await nodes.start('b', options, { acceptsReordering: true })
       using proxy = await startProxy(b.address)
       const { address, connections } = proxy
-      b.meet(a)
-      a.meet({ id: 'b', address })
+      b.setPeers(a)
+      a.setPeers({ id: 'b', address })
       await a.reaches(b)
       await body({ a, b, connections, newest: () => connections.at(-1) as ProxiedConnection })
     })
@@ -101,12 +108,12 @@ function deliveryTests(test: PairTest): void {
       const [bytes, bytesPerMs] = [550_000, 100]
       newest().toServer.bytesPerMs = bytesPerMs
       collect(b)
-      const open = whole(each([new Uint8Array(bytes)]))
+      const open = fromStart(each([new Uint8Array(bytes)]))
       const openSlowly: typeof open = (held) => {
         newest().toServer.bytesPerMs = bytesPerMs
         return open(held)
       }
-      const sending = a.transport.sendSnapshot(opening(), openSlowly, forever())
+      const sending = a.transport.sendSnapshot(snapshotMessage(), openSlowly, neverAborted())
       await Promise.all([deliver(pair, bytes), settled('the snapshot', sending)])
       checkEqual(connections.length, 3, 'the number of connections')
     },
@@ -144,7 +151,10 @@ function failureTests(test: PairTest): void {
         newest().toClient.bytesPerMs = 0
         await open(NOTHING)
       }
-      await rejection('sending', a.transport.sendSnapshot(opening(), whole(each([])), forever()))
+      await rejection(
+        'sending',
+        a.transport.sendSnapshot(snapshotMessage(), fromStart(each([])), neverAborted()),
+      )
     },
   )
 

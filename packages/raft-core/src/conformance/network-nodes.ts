@@ -82,7 +82,7 @@ export class NetworkNode extends Member<NetworkTransport<SuiteTls>> {
   }
 
   /** Sets this node's peers. */
-  meet(...peers: readonly Peer[]): void {
+  setPeers(...peers: readonly Peer[]): void {
     this.transport.setPeers(peers)
   }
 
@@ -91,8 +91,8 @@ export class NetworkNode extends Member<NetworkTransport<SuiteTls>> {
   }
 
   /** Tries to connect to `peer`, waits for the attempt to fail, and returns the error message. */
-  async whyUnreachable(peer: Peer): Promise<string> {
-    this.meet(peer)
+  async connectionError(peer: Peer): Promise<string> {
+    this.setPeers(peer)
     await eventually('the peer is unreachable', () => this.has('peer-unreachable'))
     const [why = ''] = this.events.flatMap((event) =>
       event.type === 'peer-unreachable' ? event.why : [],

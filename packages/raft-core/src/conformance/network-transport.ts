@@ -50,7 +50,7 @@ function networkOf(open: OpenNetworkTransport): TransportNetwork {
   const transports = new Map<Transport, NetworkTransport<SuiteTls>>()
   return {
     transport(id, address) {
-      const listen = address?.split(',').map(placeAt) ?? ANY_PORT
+      const listen = address?.split(',').map(parseEndpoint) ?? ANY_PORT
       const transport = open({ id, cluster: 'test', listen, maxQueuedBytes: MOST_QUEUED_BYTES })
       transports.set(transport, transport)
       return transport
@@ -60,7 +60,7 @@ function networkOf(open: OpenNetworkTransport): TransportNetwork {
   }
 }
 
-function placeAt(address: string): Listening {
+function parseEndpoint(address: string): Listening {
   const place = parseAddress(address)
   if (place === null) throw new TypeError(`${address} is not a valid listen address`)
   const { secure: _, ...rest } = place
@@ -88,7 +88,7 @@ function messageTests(promise: NetworkTest): void {
   promise('drops oversized messages and emits a single trace event', async (nodes) => {
     const a = await nodes.start('a', { maxMessageBytes: 1_000 })
     const b = await nodes.start('b')
-    a.meet(b)
+    a.setPeers(b)
     await a.reaches(b)
     const commands = [new Uint8Array(990)]
     for (let id = 0; id < 3; id++)
@@ -103,7 +103,7 @@ function messageTests(promise: NetworkTest): void {
   promise('an invalid message is dropped', async (nodes) => {
     const a = await nodes.start('a')
     const b = await nodes.start('b')
-    a.meet(b)
+    a.setPeers(b)
     await a.reaches(b)
     a.count('b', -1, -1)
     a.count('b', 2, 2)
@@ -118,7 +118,7 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
     const a = await nodes.start('a')
     const b = await nodes.start('b')
     const address = `http://${b.address}`
-    a.meet({ id: 'b', address: `${await vacantAddress()},${address}` })
+    a.setPeers({ id: 'b', address: `${await vacantAddress()},${address}` })
     await a.reaches(b)
     checkEqual(a.events, [{ type: 'peer-connected', peer: 'b', address }], 'the trace events')
   })
@@ -127,7 +127,7 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
     const vacant = await vacantAddress()
     const nowhere = { id: 'b', address: `${vacant},nonsense` }
     const a = await nodes.start('a', { minReconnectMs: 1, maxReconnectMs: 1 })
-    const why = await a.whyUnreachable(nowhere)
+    const why = await a.connectionError(nowhere)
     const [there = '', ...elsewhere] = why.split('; ')
     check(there.startsWith(`${vacant}: `), `the error does not mention ${vacant}: ${why}`)
     check(there.includes('ECONNREFUSED'), `the error lacks the reason: ${why}`)
@@ -136,11 +136,15 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
       `the error does not mention the invalid address: ${why}`,
     )
     const c = await nodes.start('c')
-    a.meet(nowhere, c)
+    a.setPeers(nowhere, c)
     // Wait for a connection to node c. In the meantime, node a keeps retrying the unreachable peer.
     await a.reaches(c)
-    const told = a.events.filter(({ type }) => type === 'peer-unreachable')
-    checkEqual(told, [{ type: 'peer-unreachable', peer: 'b', address: nowhere.address, why }], 'it')
+    const reported = a.events.filter(({ type }) => type === 'peer-unreachable')
+    checkEqual(
+      reported,
+      [{ type: 'peer-unreachable', peer: 'b', address: nowhere.address, why }],
+      'it',
+    )
   })
 }
 
@@ -150,8 +154,8 @@ function endpointTests(
 ): void {
   promise('the error for a port that is already in use includes the address', async (nodes) => {
     const { address } = await nodes.start('a')
-    const second = nodes.start('b', { listen: placeAt(address) })
-    checkWords(await rejection('starting there', second), `cannot listen on ${address}`)
+    const second = nodes.start('b', { listen: parseEndpoint(address) })
+    checkErrorMessage(await rejection('starting there', second), `cannot listen on ${address}`)
   })
 
   promise('listens on a Unix socket and removes the socket file on shutdown', async (nodes) => {
@@ -160,7 +164,7 @@ function endpointTests(
     const b = await nodes.start('b', { listen: [ANY_PORT, { path }] })
     const [, address = ''] = b.address.split(',')
     checkEqual(address, `unix://${path}`, 'its second address')
-    a.meet({ id: 'b', address })
+    a.setPeers({ id: 'b', address })
     await a.reaches(b)
     await b.transport[Symbol.asyncDispose]()
     check(!isThere(path), 'the socket file was not removed')
@@ -169,13 +173,13 @@ function endpointTests(
   promise('closes all listeners if one of them fails to start', async (nodes) => {
     const path = await vacantPath()
     const { address } = await nodes.start('a')
-    const second = nodes.start('b', { listen: [{ path }, placeAt(address)] })
-    checkWords(await rejection('starting there', second), `cannot listen on ${address}: `)
+    const second = nodes.start('b', { listen: [{ path }, parseEndpoint(address)] })
+    checkErrorMessage(await rejection('starting there', second), `cannot listen on ${address}: `)
     check(!isThere(path), 'the socket file was not removed')
   })
 }
 
-function checkWords(reason: unknown, words: string): void {
+function checkErrorMessage(reason: unknown, words: string): void {
   check(
     reason instanceof Error && reason.message.includes(words),
     `unexpected error: ${String(reason)}`,

@@ -44,7 +44,7 @@ export class RaftCluster implements AsyncDisposable {
   /** The most recent state machine of each node. */
   readonly machines: Map<NodeId, Machine> = new Map()
   readonly #components: Components
-  readonly #standIns = new Map(NODE_IDS.map((id) => [id, fakeStorage()]))
+  readonly #fakeStorages = new Map(NODE_IDS.map((id) => [id, fakeStorage()]))
   readonly #storages = new Map<NodeId, Storage>()
   readonly #handlers = new Map<NodeId, TransportHandlers>()
   readonly #nodes = new Map<NodeId, RaftNode>()
@@ -62,7 +62,7 @@ export class RaftCluster implements AsyncDisposable {
 
   async start(id: NodeId): Promise<void> {
     const { openStorage, openMachine = fakeMachine, network } = this.#components
-    const storage = (await openStorage?.(id)) ?? this.#standIns.get(id)!
+    const storage = (await openStorage?.(id)) ?? this.#fakeStorages.get(id)!
     this.#storages.set(id, storage)
     const stateMachine = await openMachine(id, this.machines.get(id))
     this.machines.set(id, stateMachine)

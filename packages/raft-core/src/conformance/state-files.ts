@@ -1,6 +1,6 @@
 import type { StateFiles } from '../contracts/state-files.ts'
 import { check, checkEqual, checkRejects, collect, rejection, seededBytes } from './check.ts'
-import { abandon, type DiskSuite, diskTest, type DiskTest, rounds } from './disk-bench.ts'
+import { abandon, type DiskSuite, diskTest, type DiskTest, waitMicrotasks } from './disk-bench.ts'
 import { chunksOf } from './storage-model.ts'
 
 /** Options for {@link stateFilesConformance}. */
@@ -194,10 +194,10 @@ function crashTests(test: Test): void {
   })
 
   test('a crash during a write leaves the file either complete or absent', async (bench) => {
-    for (let moment = 0; moment < 24; moment++) {
+    for (let crashPoint = 0; crashPoint < 24; crashPoint++) {
       const files = await bench.open()
       for (const name of ['early', 'late']) abandon(files.write(name, chunksOf(BYTES, 99_999)))
-      await rounds(moment * 2)
+      await waitMicrotasks(crashPoint * 2)
       await bench.crash()
       await bench.session(async (reopened) => {
         for (const name of await reopened.names()) {

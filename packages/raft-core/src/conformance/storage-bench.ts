@@ -11,4 +11,4 @@ export interface Bench {
 }
 
 /** Registers a test with its own disk. */
-export type BenchTest = (sentence: string, body: (bench: Bench) => Promise<void>) => void
+export type BenchTest = (title: string, body: (bench: Bench) => Promise<void>) => void

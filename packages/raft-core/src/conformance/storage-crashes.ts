@@ -1,7 +1,7 @@
 import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
 import { check, checkEqual, seededBytes, seededRandom } from './check.ts'
 import { crashPoints } from './crash-points.ts'
-import { abandon, rounds } from './disk-bench.ts'
+import { abandon, waitMicrotasks } from './disk-bench.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 import {
   batchOf,
@@ -50,21 +50,21 @@ function appendTests(test: BenchTest): void {
   test('a crash during an append leaves the batch either complete or absent', async (bench) => {
     const random = seededRandom(7)
     let model = new StorageModel()
-    for (let moment = 0; moment < 16; moment++) {
+    for (let crashPoint = 0; crashPoint < 16; crashPoint++) {
       const storage = await bench.open()
       await checkAgainst(model, storage, await storage.load())
       const batch: AppendBatch = {
         ...randomBatch(random, model),
-        hardState: { term: 100 + moment, votedFor: null, commitIndex: moment },
+        hardState: { term: 100 + crashPoint, votedFor: null, commitIndex: crashPoint },
       }
       const after = model.copy()
       after.append(batch)
       const writing = storage.append(batch)
       abandon(writing)
-      await rounds(moment % 8)
+      await waitMicrotasks(crashPoint % 8)
       await bench.crash()
       model = await bench.session(async (reopened, stored) => {
-        const isThere = stored.hardState.term === 100 + moment
+        const isThere = stored.hardState.term === 100 + crashPoint
         check(isThere || writing !== undefined, 'an append that returns nothing is durable')
         const left = isThere ? after : model
         await checkAgainst(left, reopened, stored)

@@ -158,11 +158,11 @@ function writeTests(test: BenchTest): void {
     })
   })
 
-  const setAside = async (storage: Storage): Promise<void> => {
+  const interruptWrite = async (storage: Storage): Promise<void> => {
     const part = storage.writeSnapshot(metaAt(1), brokenAt(BYTES.subarray(0, 90_000)))
     await rejection(part, 'an interrupted snapshot write')
   }
-  const checkGone = async (storage: Storage): Promise<void> => {
+  const checkDiscarded = async (storage: Storage): Promise<void> => {
     const late = storage.writeSnapshot(metaAt(1), chunksOf(BYTES, 999), { after: 90_000 })
     await checkRejects(late, RangeError, 'resuming a discarded snapshot')
   }
@@ -170,27 +170,27 @@ function writeTests(test: BenchTest): void {
   test('dropUnfinished() discards a partially written snapshot', async (bench) => {
     await bench.session(async (storage) => {
       await storage.dropUnfinished()
-      await setAside(storage)
+      await interruptWrite(storage)
       await storage.dropUnfinished()
-      await checkGone(storage)
+      await checkDiscarded(storage)
     })
   })
 
   test('starting a new snapshot write discards the partial data of an interrupted write', async (bench) => {
     await bench.session(async (storage) => {
-      await setAside(storage)
+      await interruptWrite(storage)
       await storage.writeSnapshot(metaAt(2), chunksOf(BYTES, 999))
-      await checkGone(storage)
-      await setAside(storage)
+      await checkDiscarded(storage)
+      await interruptWrite(storage)
       await rejection(storage.writeSnapshot(metaAt(3), brokenAt(BYTES.subarray(0, 5))), 'another')
-      await checkGone(storage)
+      await checkDiscarded(storage)
       await checkSnapshot(storage, 2, BYTES)
     })
   })
 
   test('reopening the storage discards a partially written snapshot', async (bench) => {
-    await bench.session(setAside)
-    await bench.session(checkGone)
+    await bench.session(interruptWrite)
+    await bench.session(checkDiscarded)
   })
 
   test('readSnapshot() reports the snapshot size in bytes', async (bench) => {

@@ -59,8 +59,8 @@ export interface StorageConformance<Disk> {
  * })
  */
 export function storageConformance<Disk>(suite: StorageConformance<Disk>): void {
-  const test: BenchTest = (sentence, body) => {
-    suite.test(sentence, async () => {
+  const test: BenchTest = (title, body) => {
+    suite.test(title, async () => {
       const disk = await suite.createDisk()
       try {
         await body(benchOn(suite, disk))

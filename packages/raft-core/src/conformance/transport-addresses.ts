@@ -8,59 +8,59 @@ import {
   type Member,
   type ClusterTest,
 } from './transport-cluster.ts'
-import { collect, each, forever, opening } from './transport-streams.ts'
+import { collect, each, neverAborted, snapshotMessage } from './transport-streams.ts'
 
-export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<string>): void {
-  promise("falls back to a peer's second address if the first address fails", async (cluster) => {
-    await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('b')])
+export function addressTests(test: ClusterTest, vacantAddress: () => Promise<string>): void {
+  test("falls back to a peer's second address if the first address fails", async (cluster) => {
+    await startSender(cluster, 'b', [await vacantAddress(), cluster.address('b')])
     await cluster.reached('d', 'b')
   })
 
-  promise("a snapshot transfer falls back to the peer's second address", async (cluster) => {
-    const d = await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('b')])
+  test("a snapshot transfer falls back to the peer's second address", async (cluster) => {
+    const d = await startSender(cluster, 'b', [await vacantAddress(), cluster.address('b')])
     const received = collect(cluster.b)
     checkEqual(await sendSnapshot(d), 1, 'the number of open calls')
     checkEqual(joined(received.chunks), SNAPSHOT, 'the snapshot')
   })
 
-  promise('skips a malformed peer address', async (cluster) => {
+  test('skips a malformed peer address', async (cluster) => {
     const addresses = [await vacantAddress(), 'no address', cluster.address('b')]
-    const d = await callerOf(cluster, 'b', addresses)
+    const d = await startSender(cluster, 'b', addresses)
     const received = collect(cluster.b)
     await sendSnapshot(d)
     checkEqual(joined(received.chunks), SNAPSHOT, 'the snapshot')
     await cluster.reached('d', 'b')
   })
 
-  promise('skips a peer address that belongs to a different node', async (cluster) => {
+  test('skips a peer address that belongs to a different node', async (cluster) => {
     const { b, c } = cluster
-    const d = await callerOf(cluster, 'b', [cluster.address('c'), cluster.address('b')])
+    const d = await startSender(cluster, 'b', [cluster.address('c'), cluster.address('b')])
     await cluster.reached('d', 'b')
     d.count('b', 1, 10)
     await eventually('b receives all messages', () => b.rounds('d').length === 10)
     const received = collect(b)
-    const strayed = collect(c)
+    const misdelivered = collect(c)
     await sendSnapshot(d)
     checkEqual(joined(received.chunks), SNAPSHOT, 'the snapshot')
-    check(strayed.message === null, 'the snapshot was offered to c')
-    check(c.received.length === 0 && !c.greeted.has('d'), 'c received a message addressed to b')
+    check(misdelivered.message === null, 'the snapshot was offered to c')
+    check(c.received.length === 0 && !c.lastProbes.has('d'), 'c received a message addressed to b')
   })
 
-  promise("a snapshot transfer fails if none of the peer's addresses work", async (cluster) => {
-    const d = await callerOf(cluster, 'b', [await vacantAddress(), cluster.address('c')])
+  test("a snapshot transfer fails if none of the peer's addresses work", async (cluster) => {
+    const d = await startSender(cluster, 'b', [await vacantAddress(), cluster.address('c')])
     await rejection('sending to an unreachable peer', sendSnapshot(d))
   })
 
-  promise("retries all of a peer's addresses after a disconnect", async (cluster) => {
+  test("retries all of a peer's addresses after a disconnect", async (cluster) => {
     const vacant = await vacantAddress()
-    await callerOf(cluster, 'b', [vacant, cluster.address('b')])
+    await startSender(cluster, 'b', [vacant, cluster.address('b')])
     await cluster.reached('d', 'b')
     await cluster.b.transport[Symbol.asyncDispose]()
     await cluster.start('b', vacant)
     await cluster.reached('d', 'b')
   })
 
-  promise('accepts connections on every listen address', async (cluster) => {
+  test('accepts connections on every listen address', async (cluster) => {
     const first = await vacantAddress()
     await cluster.c.transport[Symbol.asyncDispose]()
     const second = cluster.address('c')
@@ -72,10 +72,10 @@ export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<
     await cluster.reached('b', 'd')
   })
 
-  promise('start() releases all listen addresses if one of them is in use', async (cluster) => {
+  test('start() releases all listen addresses if one of them is in use', async (cluster) => {
     const vacant = await vacantAddress()
     const half = cluster.network.transport('d', join([vacant, cluster.address('c')]))
-    await rejection('starting with an address that is in use', half.start(SILENT))
+    await rejection('starting with an address that is in use', half.start(NOOP_HANDLERS))
     await cluster.start('d', vacant)
     await half[Symbol.asyncDispose]()
     cluster.a.transport.setPeers(cluster.peers())
@@ -85,7 +85,7 @@ export function addressTests(promise: ClusterTest, vacantAddress: () => Promise<
 
 const SNAPSHOT = seededBytes(1_000, 1)
 
-const SILENT = {
+const NOOP_HANDLERS = {
   onMessage: (): void => {},
   onSnapshot: (): Promise<void> => Promise.resolve(),
   onUnreachable: (): void => {},
@@ -96,7 +96,7 @@ function join(addresses: readonly string[]): string {
 }
 
 /** Starts node d and configures it to reach `peer` through `addresses` only. */
-async function callerOf(
+async function startSender(
   cluster: Cluster,
   peer: string,
   addresses: readonly string[],
@@ -113,6 +113,9 @@ async function sendSnapshot({ id, transport }: Member): Promise<number> {
     opened += 1
     return { offset: 0, chunks: each([SNAPSHOT]) }
   }
-  await settled('sending', transport.sendSnapshot({ ...opening(), from: id }, open, forever()))
+  await settled(
+    'sending',
+    transport.sendSnapshot({ ...snapshotMessage(), from: id }, open, neverAborted()),
+  )
   return opened
 }

@@ -27,8 +27,8 @@ export class Member<Kind extends Transport = Transport> {
   readonly unreachable: NodeId[] = []
   readonly down: NodeId[] = []
   /** The sequence number of the last connectivity probe from each peer. */
-  readonly greeted: Map<NodeId, number> = new Map()
-  #greetingsAwaited = 0
+  readonly lastProbes: Map<NodeId, number> = new Map()
+  #probeCount = 0
   #node: () => TransportHandlers | undefined = () => undefined
   /** Handles the next incoming snapshot. */
   onSnapshot: OnSnapshot = (): Promise<void> =>
@@ -45,7 +45,7 @@ export class Member<Kind extends Transport = Transport> {
       onMessage: (message) => {
         // Connectivity probes are sent repeatedly, so record them separately from test messages.
         if (message.type === 'timeout-now' && message.term !== SAMPLE_TERM)
-          this.greeted.set(message.from, message.term)
+          this.lastProbes.set(message.from, message.term)
         else this.received.push(message)
         this.#node()?.onMessage(message)
       },
@@ -60,7 +60,7 @@ export class Member<Kind extends Transport = Transport> {
     this.#node = node
   }
 
-  greet(to: NodeId, number: number = 1): void {
+  sendProbe(to: NodeId, number: number = 1): void {
     this.transport.send({ type: 'timeout-now', from: this.id, to, term: number })
   }
 
@@ -69,10 +69,10 @@ export class Member<Kind extends Transport = Transport> {
    * probe from an earlier call does not count.
    */
   async reaches(to: Member): Promise<void> {
-    const number = ++to.#greetingsAwaited
+    const number = ++to.#probeCount
     await eventually(`${this.id} can reach ${to.id}`, () => {
-      this.greet(to.id, number)
-      return (to.greeted.get(this.id) ?? 0) >= number
+      this.sendProbe(to.id, number)
+      return (to.lastProbes.get(this.id) ?? 0) >= number
     })
   }
 
@@ -139,7 +139,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Gives every node the current peer list. */
-  introduce(): void {
+  updatePeers(): void {
     for (const { transport } of this.#members.values()) transport.setPeers(this.peers())
   }
 
@@ -149,7 +149,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   async connect(): Promise<void> {
-    this.introduce()
+    this.updatePeers()
     for (const from of this.#members.keys())
       for (const to of this.#members.keys()) if (from !== to) await this.reached(from, to)
   }

@@ -8,7 +8,7 @@ import { type Member, pause } from './transport-cluster.ts'
 /** Describes a receiver that has no part of the snapshot yet. */
 export const NOTHING: HeldSnapshot = { bytes: 0, checksum: 0 }
 
-export function opening(): InstallSnapshot {
+export function snapshotMessage(): InstallSnapshot {
   const membership = bootstrapMembership([
     { id: 'a', address: 'somewhere:1' },
     { id: 'b', address: 'http://[::1]:2380' },
@@ -50,7 +50,7 @@ export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<void> 
 }
 
 /** Sends the snapshot from the start, ignoring the peer's resume offset. */
-export function whole(chunks: AsyncIterable<Uint8Array>): OpenSnapshot {
+export function fromStart(chunks: AsyncIterable<Uint8Array>): OpenSnapshot {
   return async () => ({ offset: 0, chunks })
 }
 
@@ -59,7 +59,7 @@ export async function* each(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8
 }
 
 export interface Tracked extends AsyncIterable<Uint8Array> {
-  readonly givenBytes: number
+  readonly bytesRead: number
   readonly released: boolean
 }
 
@@ -69,12 +69,12 @@ export interface Tracked extends AsyncIterable<Uint8Array> {
 export function tracked(chunks: Iterable<Uint8Array>): Tracked {
   const iterator = chunks[Symbol.iterator]()
   const source = {
-    givenBytes: 0,
+    bytesRead: 0,
     released: false,
     async next(): Promise<IteratorResult<Uint8Array>> {
       await pause(0)
       const next = iterator.next()
-      if (next.done !== true) source.givenBytes += next.value.length
+      if (next.done !== true) source.bytesRead += next.value.length
       return next
     },
     return(): Promise<IteratorResult<Uint8Array>> {
@@ -99,7 +99,7 @@ export async function* failing(reason: Error): AsyncGenerator<Uint8Array> {
   throw reason
 }
 
-export async function* heldBack(opened: Promise<void>): AsyncGenerator<Uint8Array> {
+export async function* pausedUntil(opened: Promise<void>): AsyncGenerator<Uint8Array> {
   yield seededBytes(100_000, 1)
   await opened
   yield seededBytes(100_000, 2)
@@ -113,6 +113,6 @@ export function latch(): { readonly open: () => void; readonly opened: Promise<v
   return { open: () => gate.abort(), opened }
 }
 
-export function forever(): { readonly signal: AbortSignal } {
+export function neverAborted(): { readonly signal: AbortSignal } {
   return { signal: new AbortController().signal }
 }

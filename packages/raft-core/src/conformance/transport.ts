@@ -36,7 +36,7 @@ export interface TransportConformance {
 
 /** Registers the tests of the transport contract. */
 export function transportConformance(conformance: TransportConformance): void {
-  const promise: ClusterTest = (name, body) =>
+  const test: ClusterTest = (name, body) =>
     conformance.test(name, async () => {
       const cluster = await openCluster(conformance.open)
       try {
@@ -45,41 +45,41 @@ export function transportConformance(conformance: TransportConformance): void {
         await cluster[Symbol.asyncDispose]()
       }
     })
-  startTests(promise)
-  deliveryTests(promise)
-  lossTests(promise, conformance.floodMessages)
-  peerTests(promise)
-  snapshotTests(promise)
-  if (conformance.reportsDown === true) downTests(promise)
-  if (conformance.vacantAddress !== undefined) addressTests(promise, conformance.vacantAddress)
-  promise(REPLICATION_TEST, async (network) => {
+  startTests(test)
+  deliveryTests(test)
+  lossTests(test, conformance.floodMessages)
+  peerTests(test)
+  snapshotTests(test)
+  if (conformance.reportsDown === true) downTests(test)
+  if (conformance.vacantAddress !== undefined) addressTests(test, conformance.vacantAddress)
+  test(REPLICATION_TEST, async (network) => {
     await network.drain()
     await checkReplication({ network })
   })
 }
 
-function startTests(promise: ClusterTest): void {
-  promise('start resolves when peers can reach this node', async (cluster) => {
+function startTests(test: ClusterTest): void {
+  test('start resolves when peers can reach this node', async (cluster) => {
     const late = await cluster.start('d')
     cluster.a.transport.setPeers(cluster.peers())
     await cluster.reached('a', 'd')
-    check(late.greeted.has('a'), 'd received no messages')
+    check(late.lastProbes.has('a'), 'd received no messages')
   })
 
-  promise('start rejects if the address is in use', async (cluster) => {
+  test('start rejects if the address is in use', async (cluster) => {
     const second = cluster.network.transport('a', cluster.address('a'))
-    const reason = await rejection('listening twice on one address', second.start(SILENT))
+    const reason = await rejection('listening twice on one address', second.start(NOOP_HANDLERS))
     check(reason instanceof Error, 'the reason is not an Error')
     await second[Symbol.asyncDispose]()
     await cluster.reached('b', 'a')
   })
 
-  promise('start() rejects if it is called twice', async (cluster) => {
-    await rejection('a second start', cluster.a.transport.start(SILENT))
+  test('start() rejects if it is called twice', async (cluster) => {
+    await rejection('a second start', cluster.a.transport.start(NOOP_HANDLERS))
     await cluster.reached('b', 'a')
   })
 
-  promise('send never throws, even before start or after disposal', async (cluster) => {
+  test('send never throws, even before start or after disposal', async (cluster) => {
     const early = cluster.network.transport('d')
     early.send(heartbeat('d', 'a', 1))
     early.setPeers(cluster.peers())
@@ -91,13 +91,13 @@ function startTests(promise: ClusterTest): void {
     check(cluster.a.rounds('d').length === 0, 'a transport that never ran sent something')
   })
 
-  promise('disposal is idempotent, even before start', async (cluster) => {
+  test('disposal is idempotent, even before start', async (cluster) => {
     await cluster.a.transport[Symbol.asyncDispose]()
     await cluster.a.transport[Symbol.asyncDispose]()
     const early = cluster.network.transport('d')
     await early[Symbol.asyncDispose]()
     await early[Symbol.asyncDispose]()
-    await rejection('start after disposal', early.start(SILENT))
+    await rejection('start after disposal', early.start(NOOP_HANDLERS))
   })
 }
 
@@ -112,13 +112,13 @@ async function checkDelivery({ a, b }: Cluster, message: Message): Promise<void>
   checkEqual(message, expected, `the ${expected.type} message after send`)
 }
 
-function deliveryTests(promise: ClusterTest): void {
-  promise('every type of message arrives unchanged', async (cluster) => {
+function deliveryTests(test: ClusterTest): void {
+  test('every type of message arrives unchanged', async (cluster) => {
     for (const message of sampleMessages())
       if (message.type !== 'install-snapshot') await checkDelivery(cluster, message)
   })
 
-  promise('large batches arrive unchanged and before later messages', async (cluster) => {
+  test('large batches arrive unchanged and before later messages', async (cluster) => {
     for (const sizes of [[2 << 20], Array.from({ length: 10_000 }, () => 3)]) {
       const message = appendEntries(sizes, 1)
       const commands = message.entries.map(({ data }) => data)
@@ -134,7 +134,7 @@ function deliveryTests(promise: ClusterTest): void {
     }
   })
 
-  promise('messages from the same sender arrive in order', async ({ a, b, c }) => {
+  test('messages from the same sender arrive in order', async ({ a, b, c }) => {
     for (let first = 1; first <= 10_000; first += 500) {
       a.count('b', first, first + 499)
       c.count('b', first, first + 499)
@@ -148,7 +148,7 @@ function deliveryTests(promise: ClusterTest): void {
     }
   })
 
-  promise('a message is delivered only to its receiver', async ({ a, b, c }) => {
+  test('a message is delivered only to its receiver', async ({ a, b, c }) => {
     a.count('b', 1, 100)
     a.count('c', 101, 200)
     await eventually('both heard', () => b.rounds('a').length * c.rounds('a').length === 10_000)
@@ -156,14 +156,14 @@ function deliveryTests(promise: ClusterTest): void {
     check(Math.min(...c.rounds('a')) === 101, 'c received a message addressed to b')
   })
 
-  promise('a large message arrives intact', async ({ a, b }) => {
+  test('a large message arrives intact', async ({ a, b }) => {
     const message = appendEntries([8 << 20], 1)
     a.transport.send(message)
     await eventually('8 MiB arrived', () => b.received.length === 1)
     checkEqual(b.received[0], message, '8 MiB')
   })
 
-  promise('later messages do not overwrite the data of delivered entries', async ({ a, b }) => {
+  test('later messages do not overwrite the data of delivered entries', async ({ a, b }) => {
     const sizes = [0, 1, 17, 256, 4_095, 70_000, 3]
     const messages = Array.from({ length: 60 }, (_, at) => appendEntries(sizes, at * 8 + 1))
     for (const message of messages) {
@@ -175,15 +175,15 @@ function deliveryTests(promise: ClusterTest): void {
   })
 }
 
-function lossTests(promise: ClusterTest, floodMessages: number): void {
-  promise('a message to an unknown peer is dropped', async (cluster) => {
+function lossTests(test: ClusterTest, floodMessages: number): void {
+  test('a message to an unknown peer is dropped', async (cluster) => {
     cluster.a.count('nobody', 1, 1_000)
     cluster.a.count('a', 1, 10)
     await cluster.reached('a', 'b')
     check(cluster.a.received.length === 0, 'a message to an unknown peer was delivered')
   })
 
-  promise('messages are dropped when the send queue is full', async (cluster) => {
+  test('messages are dropped when the send queue is full', async (cluster) => {
     const { a, b } = cluster
     const template = appendEntries([64 << 10], 1)
     for (let round = 1; round <= floodMessages; round++) a.transport.send({ ...template, round })
@@ -198,7 +198,7 @@ function lossTests(promise: ClusterTest, floodMessages: number): void {
     checkEqual(a.down, [], 'the peers that were reported as down')
   })
 
-  promise('a full queue for one peer does not block others', async (cluster) => {
+  test('a full queue for one peer does not block others', async (cluster) => {
     const { a, c } = cluster
     const template = appendEntries([64 << 10], 1)
     for (let round = 1; round <= floodMessages; round++) a.transport.send(template)
@@ -206,7 +206,7 @@ function lossTests(promise: ClusterTest, floodMessages: number): void {
     await eventually('c receives all messages', () => c.rounds('a').length === 10)
   })
 
-  promise('nothing is delivered after disposal', async (cluster) => {
+  test('nothing is delivered after disposal', async (cluster) => {
     const { a, b } = cluster
     a.count('b', 1, 1_000)
     await b.transport[Symbol.asyncDispose]()
@@ -218,7 +218,7 @@ function lossTests(promise: ClusterTest, floodMessages: number): void {
     check(b.received.length === before, 'a disposed transport delivered')
   })
 
-  promise('onUnreachable reports lost messages', async (cluster) => {
+  test('onUnreachable reports lost messages', async (cluster) => {
     const { a, b } = cluster
     await b.transport[Symbol.asyncDispose]()
     await eventually('a reports b as unreachable', () => {
@@ -228,7 +228,7 @@ function lossTests(promise: ClusterTest, floodMessages: number): void {
     check(!a.unreachable.includes('c'), 'a healthy peer was reported as unreachable')
   })
 
-  promise('onUnreachable is never called from within send', async (cluster) => {
+  test('onUnreachable is never called from within send', async (cluster) => {
     const { a, b } = cluster
     await b.transport[Symbol.asyncDispose]()
     await eventually('a reports b as unreachable', () => {
@@ -240,15 +240,15 @@ function lossTests(promise: ClusterTest, floodMessages: number): void {
   })
 }
 
-function downTests(promise: ClusterTest): void {
-  promise('onDown reports a stopped peer even on an idle connection', async (cluster) => {
+function downTests(test: ClusterTest): void {
+  test('onDown reports a stopped peer even on an idle connection', async (cluster) => {
     const { a, b, c } = cluster
     await b.transport[Symbol.asyncDispose]()
     await eventually('both peers report b as down', () => a.down.length > 0 && c.down.length > 0)
     checkEqual([...new Set([...a.down, ...c.down])], ['b'], 'the peers that were reported as down')
   })
 
-  promise('onDown does not report a peer whose messages still arrive', async (cluster) => {
+  test('onDown does not report a peer whose messages still arrive', async (cluster) => {
     const { a, b } = cluster
     const vacated = await cluster.start('d')
     await vacated.transport[Symbol.asyncDispose]()
@@ -258,8 +258,8 @@ function downTests(promise: ClusterTest): void {
   })
 }
 
-function peerTests(promise: ClusterTest): void {
-  promise('reconnects to a peer after the peer restarts', async (cluster) => {
+function peerTests(test: ClusterTest): void {
+  test('reconnects to a peer after the peer restarts', async (cluster) => {
     const address = cluster.address('b')
     await cluster.b.transport[Symbol.asyncDispose]()
     cluster.a.count('b', 1, 100)
@@ -269,16 +269,16 @@ function peerTests(promise: ClusterTest): void {
     await cluster.reached('b', 'a')
   })
 
-  promise('setPeers changes the address of a peer', async (cluster) => {
+  test('setPeers changes the address of a peer', async (cluster) => {
     await cluster.b.transport[Symbol.asyncDispose]()
     await cluster.start('b')
-    cluster.introduce()
+    cluster.updatePeers()
     await cluster.reached('a', 'b')
     await cluster.reached('b', 'a')
     await cluster.reached('a', 'c')
   })
 
-  promise('a peer removed by setPeers receives no more messages', async (cluster) => {
+  test('a peer removed by setPeers receives no more messages', async (cluster) => {
     const { a, b, c } = cluster
     a.transport.setPeers(cluster.peers().filter(({ id }) => id !== 'b'))
     a.count('b', 1, 100)
@@ -286,25 +286,22 @@ function peerTests(promise: ClusterTest): void {
     await eventually('c heard', () => c.rounds('a').length === 100)
     await cluster.reached('c', 'b')
     check(b.rounds('a').length === 0, 'b still received messages from a')
-    cluster.introduce()
+    cluster.updatePeers()
     await cluster.reached('a', 'b')
   })
 
-  promise(
-    'no messages are lost when setPeers is called with an unchanged list',
-    async (cluster) => {
-      const { a, b } = cluster
-      for (let round = 1; round <= 200; round++) {
-        a.count('b', round, round)
-        cluster.introduce()
-      }
-      await eventually('b receives all messages', () => b.rounds('a').length === 200)
-      check(isAscending(b.rounds('a')), 'messages were reordered')
-    },
-  )
+  test('no messages are lost when setPeers is called with an unchanged list', async (cluster) => {
+    const { a, b } = cluster
+    for (let round = 1; round <= 200; round++) {
+      a.count('b', round, round)
+      cluster.updatePeers()
+    }
+    await eventually('b receives all messages', () => b.rounds('a').length === 200)
+    check(isAscending(b.rounds('a')), 'messages were reordered')
+  })
 }
 
-const SILENT = {
+const NOOP_HANDLERS = {
   onMessage: (): void => {},
   onSnapshot: (): Promise<void> => Promise.resolve(),
   onUnreachable: (): void => {},

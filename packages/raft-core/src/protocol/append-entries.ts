@@ -7,7 +7,7 @@ import { ignore, send, sendWhenDurable } from './effects.ts'
 import { appendToLog, truncateLog } from './log-changes.ts'
 import { recordReply } from './peers.ts'
 import { becomeProbe, becomeReplicate, type Progress } from './progress.ts'
-import { type RaftState, statedPriority } from './state.ts'
+import { type RaftState, reportedPriority } from './state.ts'
 import { continueTransfer, extendTransfer } from './transfer.ts'
 
 /** AppendEntries RPC (Fig. 2, §5.3): the request, the reply, and how the leader processes it. */
@@ -102,7 +102,7 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
     // for not finding it is that this node has compacted it.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
-  const fresh = dropKnown(raft, entries)
+  const fresh = skipExistingEntries(raft, entries)
   if (fresh.length > 0) {
     const from = (fresh[0] as Entry).index
     if (from <= log.lastIndex) truncateLog(raft, from)
@@ -118,7 +118,7 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
  * Removes the leading entries that this node already has, and returns the rest (Fig. 2, steps 3 and
  * 4). Without this step, a delayed or duplicate message could truncate newer entries from the log.
  */
-function dropKnown(raft: RaftState, entries: readonly Entry[]): readonly Entry[] {
+function skipExistingEntries(raft: RaftState, entries: readonly Entry[]): readonly Entry[] {
   const { log } = raft
   const first = entries[0]
   if (first === undefined || first.index === log.lastIndex + 1) return entries
@@ -161,6 +161,6 @@ export function answer(
     index: outcome.index,
     hint: outcome.hint,
     round: outcome.round,
-    ...statedPriority(raft),
+    ...reportedPriority(raft),
   })
 }

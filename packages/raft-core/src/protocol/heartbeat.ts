@@ -6,7 +6,7 @@ import { extendLease, promiseMs } from './lease.ts'
 import { recordReply } from './peers.ts'
 import type { Progress } from './progress.ts'
 import { recoverLostMessage } from './replicate.ts'
-import { ownAddress, type RaftState, statedPriority } from './state.ts'
+import { ownAddress, type RaftState, reportedPriority } from './state.ts'
 
 // Leader side.
 
@@ -92,6 +92,6 @@ export function handleHeartbeat(raft: RaftState, message: Heartbeat): void {
     term: raft.term,
     round: message.round,
     promiseMs: promiseMs(raft),
-    ...statedPriority(raft),
+    ...reportedPriority(raft),
   })
 }

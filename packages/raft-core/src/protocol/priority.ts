@@ -34,7 +34,7 @@ const MAX_PROBATION_TIMEOUTS = 320
  * How long to remember a leadership transfer attempt, in election timeouts. Must exceed
  * `MAX_PROBATION_TIMEOUTS`, or the backoff would be reset before it elapsed.
  */
-const MEMORY_TIMEOUTS = 600
+const HISTORY_TIMEOUTS = 600
 /**
  * A leadership transfer counts as successful if the target is still leader after this many election
  * timeouts.
@@ -56,7 +56,7 @@ export function tickPriority(raft: RaftState): void {
   )
   if (successor === undefined) return
   successor.steadyTicks = 0
-  noteTakeOver(raft, successor.id)
+  recordTransferAttempt(raft, successor.id)
   startTransfer(raft, successor.id)
 }
 
@@ -87,7 +87,7 @@ function probation(raft: RaftState, { id }: Progress): number {
  * the backoff before the next attempt. Followers also keep count, because any of them may become
  * the next leader.
  */
-export function noteTakeOver(raft: RaftState, id: NodeId): void {
+export function recordTransferAttempt(raft: RaftState, id: NodeId): void {
   if (!isVoter(membership(raft), id)) return
   const earlier = raft.takeOvers.get(id)
   // Avoid counting the same transfer twice. The old leader calls this function when it starts the
@@ -96,10 +96,10 @@ export function noteTakeOver(raft: RaftState, id: NodeId): void {
   raft.takeOvers.set(id, { count: (earlier?.count ?? 0) + 1, ticksAgo: 0 })
 }
 
-export function tickTakeOvers({ takeOvers, leader, options }: RaftState): void {
+export function tickTransferHistory({ takeOvers, leader, options }: RaftState): void {
   for (const [id, takeOver] of takeOvers) {
     takeOver.ticksAgo += 1
-    const timeouts = id === leader ? SUCCESS_TIMEOUTS : MEMORY_TIMEOUTS
+    const timeouts = id === leader ? SUCCESS_TIMEOUTS : HISTORY_TIMEOUTS
     if (takeOver.ticksAgo >= timeouts * options.electionTicks) takeOvers.delete(id)
   }
 }

@@ -18,7 +18,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([])
  * The leader collects larger batches as more messages are in flight. With this many messages in
  * flight, it waits for a full batch of `minBatchBytes`.
  */
-const FULL_FLOOR_MESSAGES = 8
+const FULL_BATCH_MESSAGES = 8
 /**
  * Unacknowledged entries up to this size are simply resent. For larger entries, the sender first
  * checks whether they were really lost. Small entries fit in one packet, so that check would save
@@ -54,7 +54,7 @@ function sendNext(raft: RaftState, peer: Progress): boolean {
     fetchEntries(raft, peer)
     return false
   }
-  if (log.bytesBetween(peer.nextIndex, log.lastIndex + 1) < batchFloor(raft, peer)) return false
+  if (log.bytesBetween(peer.nextIndex, log.lastIndex + 1) < batchThreshold(raft, peer)) return false
   sendEntries(raft, peer, nextEntries(raft, peer))
   return true
 }
@@ -64,9 +64,9 @@ function sendNext(raft: RaftState, peer: Progress): boolean {
  * grows with the number of in-flight messages, because larger batches are more efficient under
  * load. It drops to zero at each tick, so entries are never delayed for more than one tick.
  */
-function batchFloor({ options }: RaftState, { inflight, idleTicks }: Progress): number {
+function batchThreshold({ options }: RaftState, { inflight, idleTicks }: Progress): number {
   if (inflight.count < 2 || idleTicks > 0) return 0
-  return options.minBatchBytes * Math.min(1, inflight.count / FULL_FLOOR_MESSAGES)
+  return options.minBatchBytes * Math.min(1, inflight.count / FULL_BATCH_MESSAGES)
 }
 
 /**

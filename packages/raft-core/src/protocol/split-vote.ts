@@ -16,7 +16,7 @@ const SPLIT_VOTE_TICKS = 2
  * timeout, and the other takes the longest. If the leader is known to be down, the better candidate
  * waits only `SPLIT_VOTE_TICKS`.
  */
-export function noteRival(raft: RaftState, message: RequestVote): void {
+export function resolveSplitVote(raft: RaftState, message: RequestVote): void {
   if (raft.role !== 'candidate' || message.term !== raft.term) return
   const { electionTicks } = raft.options
   const shortest =

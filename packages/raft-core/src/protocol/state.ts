@@ -276,7 +276,7 @@ export function isDiskStalled({ effects, options }: RaftState): boolean {
  * A node reports priority 0 if its state machine is lagging, or if its current or previous disk
  * write was slow. This keeps the leader from choosing an unhealthy successor.
  */
-export function statedPriority(raft: RaftState): { readonly priority?: number } {
+export function reportedPriority(raft: RaftState): { readonly priority?: number } {
   const { maxPromotionLag, electionTicks } = raft.options
   const isBehind =
     raft.commitIndex - raft.appliedIndex > maxPromotionLag || raft.unappliedTicks >= electionTicks

@@ -12,7 +12,7 @@ import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
 import { handleRankedPreVote } from './leader-down.ts'
 import { grantLease } from './lease.ts'
 import { handleMoved } from './address-change.ts'
-import { noteOutdatedCandidate, noteTakeOver } from './priority.ts'
+import { noteOutdatedCandidate, recordTransferAttempt } from './priority.ts'
 import { handleReadIndex, handleReadIndexReply } from './read-index.ts'
 import { handleRemoved, isRemoved, rejectRemoved } from './removal.ts'
 import {
@@ -24,7 +24,7 @@ import {
   requestVotes,
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
-import { noteRival } from './split-vote.ts'
+import { resolveSplitVote } from './split-vote.ts'
 import { isDiskStalled, type RaftState } from './state.ts'
 
 /**
@@ -70,12 +70,12 @@ function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
 /** Returns the sender's id if only leaders send this message type, otherwise null. */
 function leaderOf(message: ProtocolMessage): NodeId | null {
   const { type } = message
-  const speaks =
+  const isFromLeader =
     type === 'append-entries' ||
     type === 'commit' ||
     type === 'heartbeat' ||
     type === 'install-snapshot'
-  return speaks ? message.from : null
+  return isFromLeader ? message.from : null
 }
 
 /**
@@ -105,9 +105,9 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
     case 'pre-vote-reply':
       return handlePreVoteReply(raft, message)
     case 'request-vote':
-      if (message.transfer) noteTakeOver(raft, message.from)
+      if (message.transfer) recordTransferAttempt(raft, message.from)
       noteOutdatedCandidate(raft, message)
-      noteRival(raft, message)
+      resolveSplitVote(raft, message)
       return handleRequestVote(raft, message)
     case 'request-vote-reply':
       return handleRequestVoteReply(raft, message)

@@ -5,7 +5,7 @@ import { tickLeaderDown } from './leader-down.ts'
 import { isLeaseGranted, startLeaseRound } from './lease.ts'
 import { reportAddress } from './address-change.ts'
 import { tickLeaving } from './peers.ts'
-import { tickPriority, tickTakeOvers } from './priority.ts'
+import { tickPriority, tickTransferHistory } from './priority.ts'
 import { probeForRemoval } from './removal.ts'
 import { campaign, mayCampaign } from './request-vote.ts'
 import { becomeFollower, restartElectionTimer } from './roles.ts'
@@ -19,7 +19,7 @@ export function tick(raft: RaftState): void {
   if (raft.appliedIndex < raft.commitIndex) raft.unappliedTicks += 1
   tickWrite(raft)
   tickLeaderDown(raft)
-  tickTakeOvers(raft)
+  tickTransferHistory(raft)
   if (raft.role === 'leader') tickLeader(raft)
   else if (raft.electionElapsed >= raft.electionTimeout) tickElection(raft)
   reportAddress(raft)

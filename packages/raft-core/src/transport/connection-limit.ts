@@ -20,7 +20,7 @@ export class ConnectionLimit {
   /** Connections with a pending handshake, by remote address, oldest first. */
   readonly #unidentified = new Map<string, InboundSocket>()
   readonly #identified = new Set<string>()
-  #localCallers = 0
+  #localConnections = 0
 
   constructor(options: Pick<ResolvedNetworkOptions<object>, 'maxConnections' | 'trace'>) {
     this.#options = options
@@ -42,7 +42,7 @@ export class ConnectionLimit {
       this.#unidentified.delete(addressOf(oldest))
     }
     const isLocal = socket.remoteAddress === undefined
-    const key = isLocal ? `local ${(this.#localCallers += 1)}` : addressOf(socket)
+    const key = isLocal ? `local ${(this.#localConnections += 1)}` : addressOf(socket)
     // Unix socket connections are never evicted, because file permissions already restrict who can
     // connect.
     if (isLocal) this.#identified.add(key)

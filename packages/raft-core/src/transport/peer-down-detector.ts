@@ -2,7 +2,7 @@
  * A peer is considered down after it closes this many connections without sending data. A single
  * closed connection could be due to a proxy reload or a connection limit.
  */
-const HANG_UPS = 3
+const MAX_EMPTY_CONNECTIONS = 3
 
 /**
  * Matches connection errors that mean no process is listening at the address. The error message is
@@ -38,7 +38,7 @@ export class PeerDownDetector {
    * peer is considered down.
    */
   endRound(): boolean {
-    const needed = this.#round.has('hung up') ? HANG_UPS : 1
+    const needed = this.#round.has('hung up') ? MAX_EMPTY_CONNECTIONS : 1
     this.#rounds = this.#round.has('other') ? 0 : this.#rounds + 1
     this.#round.clear()
     return this.#rounds >= needed

@@ -163,7 +163,7 @@ export class Reconnector {
       this.#parts.onDown !== undefined && now - this.#probedAt >= this.#parts.options.maxReconnectMs
     this.#probesLeft = mayProbe ? PROBES : 0
     if (mayProbe) this.#probedAt = now
-    this.#callLater(why, this.#addresses.current)
+    this.#scheduleReconnect(why, this.#addresses.current)
   }
 
   /**
@@ -194,7 +194,7 @@ export class Reconnector {
     if (why === null) return this.open()
     const isAbsent = this.#downDetector.endRound()
     if (isAbsent) this.#probesLeft = 0
-    this.#callLater(why, this.address)
+    this.#scheduleReconnect(why, this.address)
     if (isAbsent) this.#reportDown()
   }
 
@@ -208,7 +208,7 @@ export class Reconnector {
     if (isHeard?.(peer) !== true) onDown?.(peer)
   }
 
-  #callLater(why: string, address: string): void {
+  #scheduleReconnect(why: string, address: string): void {
     const { peer, options } = this.#parts
     if (why !== this.#why) {
       this.#why = why

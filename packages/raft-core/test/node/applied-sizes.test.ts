@@ -14,9 +14,9 @@ test('the log size after compaction is close to keepBytes', () => {
       const sizes = new AppliedSizes(START)
       const entries: number[] = []
       let bytes = 0
-      for (const helping of applied) {
-        entries.push(...helping)
-        bytes += helping.reduce((sum, size) => sum + size, 0)
+      for (const batch of applied) {
+        entries.push(...batch)
+        bytes += batch.reduce((sum, size) => sum + size, 0)
         const now = { index: START + entries.length, bytes }
         sizes.note(now, keepBytes)
         const cut = sizes.cut(now, keepBytes)

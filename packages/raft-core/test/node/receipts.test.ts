@@ -13,7 +13,7 @@ function open() {
     },
     termAt: (index: number) => terms[index - 1] ?? 0,
   }
-  const book = new ReceiptTracker(log)
+  const tracker = new ReceiptTracker(log)
   const message = (from: number, to: number): AppendEntries => ({
     type: 'append-entries',
     from: 'a',
@@ -31,10 +31,10 @@ function open() {
     terms.splice(index - 1, Infinity, ...Array<number>(accepted).fill(term))
     const receipt = { node: 'c', id: term * 100_000 + index, accepted, first: { term, index } }
     const receipts = { completeFrom: 1, batches: [receipt] }
-    expect(book.copyFrom({ ...message(index, index + accepted), receipts })).toEqual([])
+    expect(tracker.copyFrom({ ...message(index, index + accepted), receipts })).toEqual([])
     return receipt
   }
-  return { log, append, select: (from: number, to: number) => book.select(message(from, to)) }
+  return { log, append, select: (from: number, to: number) => tracker.select(message(from, to)) }
 }
 
 test('AppendEntries includes only the deduplication records for the entries that it carries', () => {

@@ -38,8 +38,11 @@ const addLearner = (id: NodeId): MembershipChange => ({
 })
 const remove = (id: NodeId): MembershipChange => ({ type: 'remove', id })
 
-const ask = (on: Server, changes: readonly MembershipChange[], expected: number | null = null) =>
-  on.input((raft) => raft.changeMembership(changes, expected))
+const requestChange = (
+  on: Server,
+  changes: readonly MembershipChange[],
+  expected: number | null = null,
+) => on.input((raft) => raft.changeMembership(changes, expected))
 
 /** Creates a leader in term 2 whose no-op at index 2 is committed. */
 function leader(options: ServerOptions = {}): Server {
@@ -52,7 +55,7 @@ function leader(options: ServerOptions = {}): Server {
 describe('thesis 4.1 safety', () => {
   test('adding a single voter does not use joint consensus', () => {
     const a = leader()
-    expect(ask(a, [addVoter('d')])).toEqual({ index: 3 })
+    expect(requestChange(a, [addVoter('d')])).toEqual({ index: 3 })
     expect(a.raft.membership).toMatchObject({ voters: ['a', 'b', 'c', 'd'], outgoing: [] })
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     expect(a.raft.commitIndex).toBe(2)
@@ -62,28 +65,28 @@ describe('thesis 4.1 safety', () => {
 
   test('rejects a membership change until the previous change is committed', () => {
     const a = leader()
-    ask(a, [addVoter('d')])
-    expect(ask(a, [addVoter('e')])).toMatchObject({ refused: 'pending' })
+    requestChange(a, [addVoter('d')])
+    expect(requestChange(a, [addVoter('e')])).toMatchObject({ refused: 'pending' })
     a.receive(
       accepted({ from: 'b', term: 2, index: 3 }),
       accepted({ from: 'c', term: 2, index: 3 }),
     )
-    expect(ask(a, [addVoter('e')])).toEqual({ index: 4 })
+    expect(requestChange(a, [addVoter('e')])).toEqual({ index: 4 })
   })
 
   test('rejects membership changes until the leader commits an entry in its own term', () => {
     const a = server()
     a.lead()
-    expect(ask(a, [remove('c')])).toMatchObject({ refused: 'pending' })
+    expect(requestChange(a, [remove('c')])).toMatchObject({ refused: 'pending' })
     a.receive(accepted({ from: 'b', term: 2, index: 2 }))
-    expect(ask(a, [remove('c')])).toEqual({ index: 3 })
+    expect(requestChange(a, [remove('c')])).toEqual({ index: 3 })
   })
 
   test('a new leader rejects membership changes until its no-op entry commits', () => {
     const a = server({ term: 4, commit: 3, terms: [1, 1] })
     a.lead()
     expect(a.raft.commitIndex).toBe(3)
-    expect(ask(a, [addVoter('d')])).toMatchObject({ refused: 'pending' })
+    expect(requestChange(a, [addVoter('d')])).toMatchObject({ refused: 'pending' })
   })
 
   test('truncating a membership entry restores the previous membership', () => {
@@ -154,7 +157,7 @@ describe('thesis 4.1 safety', () => {
 
   test('the leader replicates to a new server as soon as the membership entry is appended', () => {
     const a = leader()
-    ask(a, [addVoter('d')])
+    requestChange(a, [addVoter('d')])
     expect(only(a.takeSent(), 'append-entries').map((message) => message.to)).toContain('d')
   })
 })
@@ -188,7 +191,7 @@ describe('thesis 4.1 change validation', () => {
   ])('%s is rejected, and changes nothing', (_, changes, why) => {
     const a = led()
     const before = a.raft.membership
-    expect(ask(a, changes)).toMatchObject({
+    expect(requestChange(a, changes)).toMatchObject({
       refused: 'invalid',
       why: expect.stringMatching(why) as string,
     })
@@ -198,23 +201,23 @@ describe('thesis 4.1 change validation', () => {
 
   test('demoting every voter is rejected, even with learners', () => {
     const changes = ['a', 'b', 'c'].map((id) => ({ type: 'demote-voter', id }) as const)
-    expect(ask(led(), changes)).toMatchObject({ refused: 'invalid' })
+    expect(requestChange(led(), changes)).toMatchObject({ refused: 'invalid' })
   })
 
   test('only a leader changes the membership', () => {
-    expect(ask(server(), [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
+    expect(requestChange(server(), [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
   })
 
   test('rejects membership changes during a leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
-    expect(ask(a, [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
+    expect(requestChange(a, [addVoter('d')])).toMatchObject({ refused: 'not-leader' })
   })
 
   test("an address change preserves a member's voting rights and replication progress", () => {
     const a = leader()
     const { matchIndex } = a.peer('b')
-    ask(a, [{ type: 'move', peer: { id: 'b', address: 'elsewhere' } }])
+    requestChange(a, [{ type: 'move', peer: { id: 'b', address: 'elsewhere' } }])
     expect(a.raft.membership.peers).toContainEqual({ id: 'b', address: 'elsewhere' })
     expect(a.raft.membership).toMatchObject({ voters: ['a', 'b', 'c'], outgoing: [] })
     expect(a.peer('b').matchIndex).toBe(matchIndex)
@@ -222,30 +225,30 @@ describe('thesis 4.1 change validation', () => {
 
   test('rejects a membership change whose expectedIndex is outdated', () => {
     const a = leader()
-    expect(ask(a, [addLearner('d')], 1)).toEqual({ index: 3 })
+    expect(requestChange(a, [addLearner('d')], 1)).toEqual({ index: 3 })
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
-    expect(ask(a, [addLearner('e')], 1)).toMatchObject({ refused: 'invalid' })
-    expect(ask(a, [addLearner('e')], 3)).toEqual({ index: 4 })
+    expect(requestChange(a, [addLearner('e')], 1)).toMatchObject({ refused: 'invalid' })
+    expect(requestChange(a, [addLearner('e')], 3)).toEqual({ index: 4 })
   })
 })
 
 describe('thesis 4.2.1 catching up', () => {
   test('the periodic quorum check does not prevent promoting an up-to-date learner', () => {
     const a = leader()
-    ask(a, [addLearner('d')])
+    requestChange(a, [addLearner('d')])
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
     for (let tick = 0; tick < 10; tick++) {
       for (const id of ['b', 'd']) a.receive(heartbeatReply({ from: id, term: 2 }))
       a.tick(1)
     }
-    expect(ask(a, [{ type: 'promote-learner', id: 'd' }])).toEqual({ index: 4 })
+    expect(requestChange(a, [{ type: 'promote-learner', id: 'd' }])).toEqual({ index: 4 })
   })
 
   test('promoting a learner preserves its replication progress', () => {
     const a = leader()
-    ask(a, [addLearner('d')])
+    requestChange(a, [addLearner('d')])
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
-    ask(a, [{ type: 'promote-learner', id: 'd' }])
+    requestChange(a, [{ type: 'promote-learner', id: 'd' }])
     expect(a.peer('d')).toMatchObject({ state: 'replicate', matchIndex: 3 })
   })
 })
@@ -255,8 +258,8 @@ describe('thesis 4.2.2 removing the leader', () => {
     const a = server({}, { preVote: false })
     const next = membershipEntry(2, 2, voters('b', 'c'))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next], commit: 1 }))
-    const asked = only(a.tick(40), 'request-vote')
-    expect(asked.map((message) => message.to)).toEqual(expect.arrayContaining(['b', 'c']))
+    const requests = only(a.tick(40), 'request-vote')
+    expect(requests.map((message) => message.to)).toEqual(expect.arrayContaining(['b', 'c']))
     // The candidate's own vote does not count, because it is not in the new membership.
     a.receive(vote({ from: 'b', term: a.raft.term }))
     expect(a.raft.role).toBe('candidate')
@@ -333,7 +336,7 @@ describe('thesis 4.3 a new leader during a membership change', () => {
     cluster.servers.set('d', new Server({ id: 'd', random: () => 0.9 }))
     cluster.elect('a')
     cluster.cut(['a', 'c'])
-    expect(ask(cluster.at('a'), [remove('a'), addVoter('d')])).toHaveProperty('index')
+    expect(requestChange(cluster.at('a'), [remove('a'), addVoter('d')])).toHaveProperty('index')
     expect(cluster.at('a').input((raft) => raft.transferLeadership('b'))).toBe('b')
     cluster.stabilize()
     expect(cluster.at('b').raft.role).toBe('leader')
@@ -344,7 +347,7 @@ describe('thesis 4.3 a new leader during a membership change', () => {
 describe('membership persistence', () => {
   test('restores the latest durable membership after a crash, even if it is uncommitted', () => {
     const a = leader()
-    ask(a, [addVoter('d')])
+    requestChange(a, [addVoter('d')])
     a.crash()
     expect(a.raft.membership.voters).toEqual(['a', 'b', 'c', 'd'])
     expect([a.raft.membershipIndex, a.raft.commitIndex]).toEqual([3, 2])
@@ -353,7 +356,7 @@ describe('membership persistence', () => {
   test('a crash discards a membership change that was not yet persisted', () => {
     const a = leader()
     a.slowDisk = true
-    ask(a, [addVoter('d')])
+    requestChange(a, [addVoter('d')])
     expect(a.raft.membership.voters).toContain('d')
     a.slowDisk = false
     a.crash()
@@ -362,7 +365,7 @@ describe('membership persistence', () => {
 
   test('restores the membership from the snapshot after compaction', () => {
     const a = leader()
-    ask(a, [addLearner('d')])
+    requestChange(a, [addLearner('d')])
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     a.takeSnapshot()
     a.crash()
@@ -372,10 +375,10 @@ describe('membership persistence', () => {
 
   test('restores memberships from both the snapshot and the later log', () => {
     const a = leader()
-    ask(a, [addLearner('d')])
+    requestChange(a, [addLearner('d')])
     a.receive(accepted({ from: 'b', term: 2, index: 3 }))
     a.takeSnapshot()
-    ask(a, [addLearner('e')])
+    requestChange(a, [addLearner('e')])
     a.crash()
     expect(a.raft.membership.learners).toEqual(['d', 'e'])
     // The uncommitted membership can still be truncated.
@@ -385,7 +388,7 @@ describe('membership persistence', () => {
 
   test('a snapshot preserves a joint membership', () => {
     const a = leader()
-    ask(a, [remove('b'), addVoter('d')])
+    requestChange(a, [remove('b'), addVoter('d')])
     for (const id of ['c', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
     expect(a.raft.snapshotMeta.membership).toMatchObject({
       voters: ['a', 'c', 'd'],

@@ -33,13 +33,13 @@ import {
 /** A log position, written as [term, index]. */
 export type At = readonly [term: Term, index: LogIndex]
 
-interface Way {
+interface Envelope {
   readonly from: NodeId
   readonly to?: NodeId
   readonly term: Term
 }
 
-const header = <Type extends MessageType>(type: Type, { from, to = 'a', term }: Way) => ({
+const header = <Type extends MessageType>(type: Type, { from, to = 'a', term }: Envelope) => ({
   type,
   from,
   to,
@@ -79,124 +79,144 @@ export const membershipEntry = (index: LogIndex, term: Term, membership: Members
 })
 
 export const appendEntries = (
-  way: Way & {
+  envelope: Envelope & {
     readonly prev: At
     readonly entries?: readonly Entry[]
     readonly commit?: LogIndex
     readonly round?: number
   },
 ): AppendEntries => ({
-  ...header('append-entries', way),
-  prevLog: position(way.prev),
-  entries: way.entries ?? [],
-  commitIndex: way.commit ?? 0,
-  round: way.round ?? 0,
+  ...header('append-entries', envelope),
+  prevLog: position(envelope.prev),
+  entries: envelope.entries ?? [],
+  commitIndex: envelope.commit ?? 0,
+  round: envelope.round ?? 0,
 })
 
 export const accepted = (
-  way: Way & { readonly index: LogIndex; readonly round?: number },
+  envelope: Envelope & { readonly index: LogIndex; readonly round?: number },
 ): AppendEntriesReply => ({
-  ...header('append-entries-reply', way),
+  ...header('append-entries-reply', envelope),
   accepted: true,
-  index: way.index,
+  index: envelope.index,
   hint: { term: 0, index: 0 },
-  round: way.round ?? 0,
+  round: envelope.round ?? 0,
 })
 
 export const refused = (
-  way: Way & { readonly index: LogIndex; readonly hint: At; readonly round?: number },
+  envelope: Envelope & { readonly index: LogIndex; readonly hint: At; readonly round?: number },
 ): AppendEntriesReply => ({
-  ...header('append-entries-reply', way),
+  ...header('append-entries-reply', envelope),
   accepted: false,
-  index: way.index,
-  hint: position(way.hint),
-  round: way.round ?? 0,
+  index: envelope.index,
+  hint: position(envelope.hint),
+  round: envelope.round ?? 0,
 })
 
-export const commit = (way: Way & { readonly commit?: LogIndex }): Commit => ({
-  ...header('commit', way),
-  commitIndex: way.commit ?? 0,
+export const commit = (envelope: Envelope & { readonly commit?: LogIndex }): Commit => ({
+  ...header('commit', envelope),
+  commitIndex: envelope.commit ?? 0,
 })
 
 export const heartbeat = (
-  way: Way & { readonly commit?: LogIndex; readonly round?: number; readonly address?: string },
+  envelope: Envelope & {
+    readonly commit?: LogIndex
+    readonly round?: number
+    readonly address?: string
+  },
 ): Heartbeat => ({
-  ...header('heartbeat', way),
-  commitIndex: way.commit ?? 0,
-  round: way.round ?? 0,
-  address: way.address ?? '',
+  ...header('heartbeat', envelope),
+  commitIndex: envelope.commit ?? 0,
+  round: envelope.round ?? 0,
+  address: envelope.address ?? '',
 })
 
 export const heartbeatReply = (
-  way: Way & { readonly round?: number; readonly promiseMs?: number },
+  envelope: Envelope & { readonly round?: number; readonly promiseMs?: number },
 ): HeartbeatReply => ({
-  ...header('heartbeat-reply', way),
-  promiseMs: way.promiseMs ?? 1000,
-  round: way.round ?? 0,
+  ...header('heartbeat-reply', envelope),
+  promiseMs: envelope.promiseMs ?? 1000,
+  round: envelope.round ?? 0,
 })
 
 export const requestVote = (
-  way: Way & { readonly last: At; readonly transfer?: boolean; readonly address?: string },
+  envelope: Envelope & {
+    readonly last: At
+    readonly transfer?: boolean
+    readonly address?: string
+  },
 ): RequestVote => ({
-  ...header('request-vote', way),
-  lastLog: position(way.last),
-  transfer: way.transfer ?? false,
-  address: way.address ?? '',
+  ...header('request-vote', envelope),
+  lastLog: position(envelope.last),
+  transfer: envelope.transfer ?? false,
+  address: envelope.address ?? '',
 })
 
-export const vote = (way: Way, granted = true): RequestVoteReply => ({
-  ...header('request-vote-reply', way),
+export const vote = (envelope: Envelope, granted = true): RequestVoteReply => ({
+  ...header('request-vote-reply', envelope),
   granted,
 })
 
-export const preVote = (way: Way & { readonly last: At; readonly address?: string }): PreVote => ({
-  ...header('pre-vote', way),
-  lastLog: position(way.last),
-  address: way.address ?? '',
+export const preVote = (
+  envelope: Envelope & { readonly last: At; readonly address?: string },
+): PreVote => ({
+  ...header('pre-vote', envelope),
+  lastLog: position(envelope.last),
+  address: envelope.address ?? '',
 })
 
-export const preVoteReply = (way: Way, granted = true): PreVoteReply => ({
-  ...header('pre-vote-reply', way),
+export const preVoteReply = (envelope: Envelope, granted = true): PreVoteReply => ({
+  ...header('pre-vote-reply', envelope),
   granted,
 })
 
-export const timeoutNow = (way: Way): TimeoutNow => header('timeout-now', way)
+export const timeoutNow = (envelope: Envelope): TimeoutNow => header('timeout-now', envelope)
 
-export const readIndex = (way: Way & { readonly id: number }): ReadIndex => ({
-  ...header('read-index', way),
-  id: way.id,
+export const readIndex = (envelope: Envelope & { readonly id: number }): ReadIndex => ({
+  ...header('read-index', envelope),
+  id: envelope.id,
 })
 
 export const readIndexReply = (
-  way: Way & { readonly id: number; readonly index: LogIndex },
-): ReadIndexReply => ({ ...header('read-index-reply', way), id: way.id, index: way.index })
-
-export const removed = (
-  way: Way & { readonly index: LogIndex; readonly membership: Membership },
-): Removed => ({ ...header('removed', way), index: way.index, membership: way.membership })
-
-export const otherCluster = (way: Way & { readonly clusterId: ClusterId }): OtherCluster => ({
-  ...header('other-cluster', way),
-  clusterId: way.clusterId,
+  envelope: Envelope & { readonly id: number; readonly index: LogIndex },
+): ReadIndexReply => ({
+  ...header('read-index-reply', envelope),
+  id: envelope.id,
+  index: envelope.index,
 })
 
-export const moved = (way: Way & { readonly address: string }): Moved => ({
-  ...header('moved', way),
-  address: way.address,
+export const removed = (
+  envelope: Envelope & { readonly index: LogIndex; readonly membership: Membership },
+): Removed => ({
+  ...header('removed', envelope),
+  index: envelope.index,
+  membership: envelope.membership,
+})
+
+export const otherCluster = (
+  envelope: Envelope & { readonly clusterId: ClusterId },
+): OtherCluster => ({
+  ...header('other-cluster', envelope),
+  clusterId: envelope.clusterId,
+})
+
+export const moved = (envelope: Envelope & { readonly address: string }): Moved => ({
+  ...header('moved', envelope),
+  address: envelope.address,
 })
 
 export const installSnapshot = (
-  way: Way & {
+  envelope: Envelope & {
     readonly at: At
     readonly membership?: Membership
     readonly membershipIndex?: LogIndex
   },
 ): InstallSnapshot => ({
-  ...header('install-snapshot', way),
+  ...header('install-snapshot', envelope),
   meta: {
-    position: position(way.at),
-    membership: way.membership ?? voters('a', 'b', 'c'),
-    membershipIndex: way.membershipIndex ?? 1,
+    position: position(envelope.at),
+    membership: envelope.membership ?? voters('a', 'b', 'c'),
+    membershipIndex: envelope.membershipIndex ?? 1,
   },
 })
 
