@@ -40,7 +40,7 @@ export class Reader {
    * in use.
    */
   constructor(bytes: Uint8Array) {
-    checkBytes('the input of a decoder', bytes)
+    checkBytes('the decoder input', bytes)
     this.#bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
@@ -171,14 +171,14 @@ export class Writer {
 
   /** Writes bytes without a length prefix. */
   raw(value: Uint8Array): void {
-    checkBytes('a field of bytes', value)
+    checkBytes('a byte array field', value)
     const at = this.#reserve(value.byteLength)
     this.#bytes.set(value, at)
   }
 
   /** Writes a byte array with a u32 length prefix. */
   bytes(value: Uint8Array): void {
-    checkBytes('a field of bytes', value)
+    checkBytes('a byte array field', value)
     this.u32(value.byteLength)
     this.raw(value)
   }
@@ -188,7 +188,7 @@ export class Writer {
    * UTF-8 cannot encode.
    */
   string(value: string): void {
-    checkString('a field of text', value)
+    checkString('a string field', value)
     if (isAscii(value)) {
       this.u32(value.length)
       this.#ascii(value)
@@ -199,7 +199,7 @@ export class Writer {
 
   /** Writes a UTF-8 string of up to 255 bytes, such as a node id, with a u8 length prefix. */
   shortString(value: string): void {
-    checkString('a field of text', value)
+    checkString('a string field', value)
     if (isAscii(value)) {
       this.u8(value.length)
       this.#ascii(value)

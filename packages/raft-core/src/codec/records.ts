@@ -105,7 +105,7 @@ export function writeEntry(writer: Writer, entry: Entry): void {
 
 export function readEntry(reader: Reader): Entry {
   const index = reader.u64()
-  if (index === 0) throw new CodecError('no entry has index 0')
+  if (index === 0) throw new CodecError('an entry index must not be 0')
   const term = reader.u64()
   const type = ENTRY_TYPES[reader.u8()]
   if (type === undefined) throw new CodecError('an entry has an unknown type')
@@ -168,7 +168,7 @@ export function readSnapshotMeta(reader: Reader): SnapshotMeta {
   const membership = readMembership(reader)
   const membershipIndex = reader.u64()
   if (membershipIndex > position.index)
-    throw new CodecError('the membership of a snapshot has a later index than the snapshot')
+    throw new CodecError("the snapshot's membership index is greater than its last index")
   return { position, membership, membershipIndex }
 }
 
@@ -255,7 +255,7 @@ function validateMembership({
 }: Membership): string | null {
   const ids = peers.map((peer) => peer.id)
   if (![voters, outgoing, learners, ids].every(areSorted))
-    return 'a list of a membership is not sorted or contains a duplicate'
+    return 'a member list is unsorted or contains a duplicate'
   const named = new Set([...voters, ...outgoing, ...learners])
   if (named.size !== ids.length || !ids.every((id) => named.has(id)))
     return 'the members and the addresses of a membership do not match'

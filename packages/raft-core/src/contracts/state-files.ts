@@ -54,6 +54,6 @@ export function checkStateFileName(name: string): void {
   checkString('name', name)
   if (!NAME.test(name))
     throw new RangeError(
-      `the name of a state file has 1 to 64 lower-case letters, digits and hyphens, not ${name}`,
+      `a state file name must have 1 to 64 lower-case letters, digits and hyphens, not ${name}`,
     )
 }

@@ -69,6 +69,6 @@ export function placeToCall(
   if (secure === true && tls === null)
     throw new Error(`${address} requires TLS, but this node has no certificate`)
   if (secure === false && tls !== null && mixed === null)
-    throw new Error(`${address} is without TLS, but this node uses TLS`)
+    throw new Error(`${address} is a plaintext address, but this node uses TLS`)
   return { ...place, secure: tls !== null && (mixed === null || secure === true) }
 }

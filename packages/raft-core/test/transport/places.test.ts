@@ -27,7 +27,9 @@ describe('TLS', () => {
     expect(listens(TLS)).toEqual([true, true, true])
     expect(placeToCall('b:1', TLS)).toEqual({ host: 'b', port: 1, secure: true })
     expect(placeToCall('unixs:///b', TLS)).toEqual({ path: '/b', secure: true })
-    expect(() => placeToCall('http://b:1', TLS)).toThrow('without TLS, but this node uses TLS')
+    expect(() => placeToCall('http://b:1', TLS)).toThrow(
+      'plaintext address, but this node uses TLS',
+    )
   })
 
   test('the `mixed` option allows both TLS and plaintext endpoints', () => {
