@@ -66,8 +66,8 @@ export function checkInteger(name: string, value: unknown, least: number = 0): v
 }
 
 /**
- * Requires a Uint8Array. Also accepts Buffers and arrays from another realm, such as a Jest
- * sandbox.
+ * Throws unless `value` is a Uint8Array or a Buffer. A Uint8Array from another realm, such as a
+ * Jest sandbox, is also accepted.
  */
 export function checkBytes(name: string, value: unknown): void {
   if (!(value instanceof Uint8Array) && typeOf(value) !== 'Uint8Array')

@@ -7,8 +7,8 @@ export interface Environment {
   now(): number
   /**
    * Returns the wall-clock time in milliseconds since the Unix epoch. Raft itself never reads this
-   * clock. Higher layers use it, for example, to pick counter values that were not used before a
-   * backup was restored.
+   * clock. Higher layers use it, for example, to keep counters increasing after a backup is
+   * restored.
    */
   timeOfDay?(): number
   /** Returns a uniformly distributed number in [0, 1). */
@@ -78,8 +78,9 @@ interface Port {
 }
 
 /**
- * Returns `setImmediate`, or an equivalent for browsers. A microtask would run too early: waiting
- * for pending I/O lets the node handle several incoming messages with one disk write.
+ * Returns `setImmediate`, or an equivalent for browsers. Unlike a microtask, such a callback runs
+ * after pending I/O. The node can therefore collect several incoming messages and handle them with
+ * one disk write.
  */
 function createSchedule(): Schedule {
   const { setImmediate } = globalThis as { setImmediate?: Schedule }

@@ -47,8 +47,8 @@ export interface Receipt {
 }
 
 /**
- * Records which log entries came from which forwarded batch. A follower uses these records to find
- * its own commands in the log, even after a leader change.
+ * Maps forwarded proposals to the log entries that the leader created for them. After a leader
+ * change, a follower uses this mapping to determine whether its proposals reached the log.
  */
 export interface Receipts {
   /**
@@ -168,8 +168,9 @@ export interface Heartbeat extends Header<'heartbeat'>, WithAddress, WithReceipt
 export interface HeartbeatReply extends Header<'heartbeat-reply'>, WithPriority {
   readonly round: number
   /**
-   * The lease duration in milliseconds, or 0 if leases are disabled (thesis 6.4.1). The follower
-   * will not vote for this long after receiving the heartbeat, measured on its own clock.
+   * How long the follower promises not to vote after receiving the heartbeat, in milliseconds on
+   * its own clock. The leader's lease is based on this promise (thesis 6.4.1). 0 if leases are
+   * disabled.
    */
   readonly promiseMs: number
 }
@@ -235,8 +236,8 @@ export interface ProposeReply extends Header<'propose-reply'> {
    */
   readonly accepted: number
   /**
-   * The log position of the first command. The index is 0 if that command exceeds the leader's size
-   * limit.
+   * The log position of the first command in the batch. An index of 0 means that the leader
+   * rejected this command as too large.
    */
   readonly first: Position
 }

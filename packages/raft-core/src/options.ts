@@ -6,8 +6,8 @@ import { checkObject } from './checks.ts'
  */
 export interface ProtocolOptions {
   /**
-   * The minimum election timeout, in ticks. A follower starts an election after a random period of
-   * one to two times this value without leader contact (§5.2). Default 10.
+   * The minimum election timeout, in ticks (§5.2). The actual timeout is chosen at random, between
+   * this value and twice this value. Default 10.
    */
   readonly electionTicks: number
   /** The heartbeat interval, in ticks. Must be less than `electionTicks`. Default 1. */
@@ -43,13 +43,13 @@ export interface ProtocolOptions {
    */
   readonly reads: 'quorum' | 'lease'
   /**
-   * Maximum relative clock drift between nodes, in [0, 1). The leader lease is shorter than the
-   * election timeout by this fraction. Default 0.2.
+   * The maximum difference in clock speed between nodes, as a fraction in [0, 1). The leader
+   * shortens its lease accordingly: with 0.2, the lease lasts 80% of the election timeout. Default
+   * 0.2.
    */
   readonly maxClockDrift: number
   /**
-   * The tick interval in milliseconds. Timeouts are counted in ticks, so the protocol layer needs
-   * this value only to time leases and detect process pauses. Default 100.
+   * The duration of one tick, in milliseconds. Most timeouts are specified in ticks. Default 100.
    */
   readonly tickMs: number
   /** Maximum command size in bytes. Default 2 MiB. */
@@ -124,9 +124,11 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly maxPendingProposals: number
   /**
-   * The maximum total size of commands that no leader has accepted yet, in bytes. Further proposals
-   * are rejected, but a single command may exceed the limit. The node also keeps up to this many
-   * bytes of accepted commands, so that it can retry them after a leader change. Default 256 MiB.
+   * The maximum total size of proposals waiting to be accepted by a leader, in bytes. Further
+   * proposals are rejected, but a single command may exceed the limit. Default 256 MiB.
+   *
+   * The same limit applies separately to the retry buffer, which keeps accepted proposals so that
+   * they can be resent after a leader change.
    */
   readonly maxPendingProposalBytes: number
   /**

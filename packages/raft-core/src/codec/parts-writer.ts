@@ -5,7 +5,10 @@ export function isLarge(value: Uint8Array): boolean {
   return value.byteLength >= 8_192
 }
 
-/** A writer for vectored I/O, which references large values instead of copying them. */
+/**
+ * A writer that produces a list of buffers, as used by `writev`. Large values are added to the list
+ * without being copied.
+ */
 export class PartsWriter extends Writer {
   readonly #parts: Uint8Array[] = []
   /** Bytes before this offset have already been added to `#parts`. */

@@ -28,7 +28,9 @@ export const RECORD_VERSION = 1
 /** The size of an encoded entry without its data, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 22
 
-/** Minimum encoded size of a peer: the length prefixes of its id and address. */
+/**
+ * The encoded size of a peer with an empty id and address, which is just the two length prefixes.
+ */
 const LEAST_PEER_BYTES = 5
 
 const ENTRY_TYPES: readonly EntryType[] = ['command', 'no-op', 'membership']

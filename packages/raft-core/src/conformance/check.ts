@@ -68,7 +68,7 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
 export type Random = (limit: number) => number
 
 /**
- * Seeded random numbers (mulberry32), the same on every machine.
+ * Creates a deterministic random number generator (mulberry32).
  *
  * @internal
  */

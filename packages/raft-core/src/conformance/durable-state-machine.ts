@@ -14,8 +14,8 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
   DurableStateMachine<Result> & Partial<AsyncDisposable>
 > {
   /**
-   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
-   * disposes the open state machine again. Pending calls need not settle.
+   * Simulates a power loss by discarding all unsynced data. The suite then abandons the open state
+   * machine without disposing it, so its pending calls may stay pending.
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**

@@ -6,8 +6,8 @@ import { chunksOf } from './storage-model.ts'
 /** Options for {@link stateFilesConformance}. */
 export interface StateFilesConformance<Disk> extends DiskSuite<Disk, StateFiles> {
   /**
-   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
-   * disposes the open {@link StateFiles} again. Pending calls need not settle.
+   * Simulates a power loss by discarding all unsynced data. The suite then abandons the open
+   * {@link StateFiles} instance without disposing it, so its pending calls may stay pending.
    */
   readonly crash: (disk: Disk) => void | Promise<void>
 }

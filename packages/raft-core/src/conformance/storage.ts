@@ -29,14 +29,15 @@ export interface StorageConformance<Disk> {
   /** Deletes the disk. Called after each test, once all storage instances are disposed. */
   readonly removeDisk?: (disk: Disk) => Promise<void>
   /**
-   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
-   * disposes the open storage again. Pending calls need not settle.
+   * Simulates a power loss by discarding all unsynced data. The suite then abandons the open
+   * storage without disposing it, so its pending calls may stay pending.
    */
   readonly crash?: (disk: Disk) => Promise<void>
   /** Corrupts at least one byte of the latest snapshot's data. Called while no storage is open. */
   readonly damageSnapshot?: (disk: Disk) => Promise<void>
   /**
-   * Set to true if opening a second storage on a disk that is already in use fails. Default false.
+   * Set to true if the storage locks its disk, so that a second instance fails to open it. Default
+   * false.
    */
   readonly exclusive?: boolean
   /**

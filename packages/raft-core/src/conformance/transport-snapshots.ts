@@ -56,7 +56,7 @@ function contentTests(test: ClusterTest): void {
       checkEqual(joined(received.chunks), joined(sent), 'the snapshot')
     })
 
-  // Test sizes just below, at and just above common buffer, frame and flow-control limits.
+  // These sizes are at and around common buffer and frame size limits.
   const edges = [16_384, 65_536, 262_144, MIB].flatMap((size) => [size - 1, size, size + 1])
   const readers = {
     slow: { everyBytes: 1, pauseMs: 0 },

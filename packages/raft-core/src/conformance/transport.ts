@@ -105,8 +105,8 @@ function startTests(test: ClusterTest): void {
 async function checkDelivery({ a, b }: Cluster, message: Message): Promise<void> {
   const expected = structuredClone(message)
   a.transport.send(message)
-  // Wait for a later message. Delivery is ordered, so by then the test message has either arrived
-  // or been lost.
+  // Send a second message and wait for it. Messages arrive in order, so the first message cannot
+  // still be in flight afterwards.
   await a.reaches(b)
   checkEqual(b.received.splice(0), [expected], `the list of received ${expected.type} messages`)
   checkEqual(message, expected, `the ${expected.type} message after send`)

@@ -25,8 +25,8 @@ import type {
  */
 export interface Storage extends AsyncDisposable {
   /**
-   * Loads the persisted state, which is an empty {@link Stored} for a new storage. A second call
-   * rejects with a TypeError, so that two nodes cannot share a storage.
+   * Loads the persisted state. A new storage returns an empty log and no snapshot. A second call
+   * rejects with a TypeError, which prevents two nodes from sharing one storage instance.
    */
   load(): Promise<Stored>
 
@@ -52,10 +52,12 @@ export interface Storage extends AsyncDisposable {
   ): Promise<readonly Entry[]>
 
   /**
-   * Discards the entries up to and including `position`, which the latest snapshot covers. A
-   * position before the first entry is a no-op, and a position past the last entry rejects with a
-   * RangeError. Compaction need not be durable: discarded entries may reappear after a crash,
-   * provided that the log has no gaps.
+   * Discards the entries up to and including `position`. The node calls this method only for
+   * entries that are in the latest snapshot. Does nothing if the entries are already compacted.
+   * Rejects with a RangeError if `position` is past the end of the log.
+   *
+   * Compaction need not be durable. Discarded entries may reappear after a crash, provided that the
+   * log has no gaps.
    */
   compact(position: Position): Promise<void>
 
@@ -107,8 +109,8 @@ export interface Stored {
   /** The last entry's index, or `compacted.index` if the log is empty. */
   readonly lastIndex: LogIndex
   /**
-   * The term of every entry after `compacted`, run-length encoded, in ascending order. Empty if the
-   * log is empty.
+   * The terms of the log entries, run-length encoded and ordered by index. Empty if the log is
+   * empty.
    */
   readonly termRuns: readonly TermRun[]
   /** Every entry of type `membership` in the log, in ascending order. */

@@ -85,8 +85,8 @@ export interface TransportHandlers {
    */
   onSnapshot(message: InstallSnapshot, open: OpenSnapshot): Promise<void>
   /**
-   * Called when messages to a peer are being lost. This is a best-effort hint, and may be early,
-   * late or missing.
+   * Called when the transport fails to deliver messages to a peer. This notification is only a
+   * hint, so it does not need to be timely or reliable.
    */
   onUnreachable(peer: NodeId): void
   /**

@@ -30,8 +30,8 @@ export function handleMoved(raft: RaftState, message: Moved): void {
 }
 
 /**
- * Proposes an address change. The proposal fails if another membership change is in progress, and
- * the member then retries.
+ * Proposes a new address for a member. If another membership change is in progress, nothing
+ * happens, and the member reports its address again on the next tick.
  */
 function move(raft: RaftState, id: NodeId, address: string): void {
   changeMembership(raft, [{ type: 'move', peer: { id, address } }], null)

@@ -10,7 +10,7 @@ import { becomeProbe, becomeReplicate, type Progress } from './progress.ts'
 import { type RaftState, reportedPriority } from './state.ts'
 import { continueTransfer, extendTransfer } from './transfer.ts'
 
-/** AppendEntries RPC (Fig. 2, §5.3): the request, the reply, and how the leader processes it. */
+/** Implements the AppendEntries RPC for both leaders and followers (Fig. 2, §5.3). */
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
@@ -146,7 +146,9 @@ export function rejectStaleLeader(raft: RaftState, message: { readonly from: Nod
   answer(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
 }
 
-/** Replies to the leader once the acknowledged entries and the current term are durable. */
+/**
+ * Sends an AppendEntries reply. The reply is delayed until this node's log and term are on disk.
+ */
 export function answer(
   raft: RaftState,
   { from: to }: { readonly from: NodeId },

@@ -3,9 +3,9 @@ import { quorumValue } from './quorum.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Returns whether a majority has replied since the last quorum check (CheckQuorum, thesis 6.2). If
- * not, the leader must step down: it may have been replaced, or its heartbeats may be preventing an
- * election.
+ * Returns whether a majority has replied since the last quorum check (CheckQuorum, thesis 6.2). A
+ * leader that fails this check must step down. It cannot commit anything, and its heartbeats could
+ * keep the followers from electing a new leader.
  */
 export function hasActiveQuorum(raft: RaftState): boolean {
   const replied = quorumValue(membership(raft), (id) => {

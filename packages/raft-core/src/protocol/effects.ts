@@ -49,7 +49,7 @@ export function send(raft: RaftState, message: Message): void {
   raft.effects.messages.push(message)
 }
 
-/** Sends a message after the current state of this node is durable. */
+/** Sends a message once all of this node's pending state changes have been written to disk. */
 export function sendWhenDurable(raft: RaftState, message: Message): void {
   const { effects } = raft
   if (isUnsaved(raft)) hold(effects.held, message)

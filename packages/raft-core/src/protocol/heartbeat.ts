@@ -78,10 +78,9 @@ export function handleHeartbeatReply(raft: RaftState, message: HeartbeatReply): 
 // leader.
 
 /**
- * Handles a heartbeat by advancing the commit index and replying. The reply does not wait for
- * pending disk writes, so a slow disk does not delay reads. Replying early is safe because the
- * reply makes no claim about durability. It only confirms that this node had not seen a newer
- * leader.
+ * Handles a heartbeat by advancing the commit index and replying. The reply is sent without waiting
+ * for disk writes, so that a slow disk does not delay linearizable reads. This is safe because the
+ * reply acknowledges only the sender's leadership, not any log entries.
  */
 export function handleHeartbeat(raft: RaftState, message: Heartbeat): void {
   adoptCommitIndex(raft, message)

@@ -51,7 +51,10 @@ export class Inflight {
     this.#totalBytes += bytes
   }
 
-  /** Removes the messages whose entries are all at or before `index`. */
+  /**
+   * Removes the messages that the follower has acknowledged. `index` is the last acknowledged log
+   * index.
+   */
   acknowledge(index: LogIndex): void {
     while (this.#count > 0 && (this.#lastIndex[this.#start] as LogIndex) <= index) {
       this.#totalBytes -= this.#bytes[this.#start] as number

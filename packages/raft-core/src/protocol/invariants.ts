@@ -5,7 +5,7 @@ import type { RaftState } from './state.ts'
 
 /**
  * Checks the Raft invariants that can be verified on a single node (Fig. 3). Tests run these checks
- * after every input. Production code does not run them, and relies on inline assertions instead.
+ * after every input. By default, production nodes rely on inline assertions instead.
  */
 
 /**

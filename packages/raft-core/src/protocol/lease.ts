@@ -4,14 +4,14 @@ import { quorumValue } from './quorum.ts'
 import { electionMs, membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Leader leases allow linearizable reads without a heartbeat round (thesis 6.4.1). A follower does
- * not vote for an election timeout after receiving a heartbeat. Once a majority acknowledges a
- * heartbeat, no other leader can be elected within an election timeout of its send time, so the
+ * Leader leases allow linearizable reads without a heartbeat round (thesis 6.4.1).
+ *
+ * After receiving a heartbeat, a follower refuses to vote until an election timeout has passed. If
+ * a majority acknowledges the heartbeat, no other leader can be elected during that time, so the
  * leader can serve reads locally.
  *
- * The lease is measured from the send time, because the followers' timers start before their
- * replies arrive. It is also shortened by the maximum clock drift, because each node uses its own
- * clock.
+ * The leader does not know when each follower received the heartbeat, so it measures the lease from
+ * the time of sending. It also shortens the lease to allow for clock drift.
  */
 
 // Leader side.
@@ -76,8 +76,8 @@ export function disableLease(raft: RaftState): void {
 // Follower side.
 
 /**
- * Records the time of leader contact. If leases are enabled, this node then refuses to vote for one
- * election timeout.
+ * Records that a message from the leader just arrived. If leases are enabled, this node will not
+ * vote until an election timeout has passed.
  */
 export function grantLease(raft: RaftState): void {
   raft.leaderContactAt = raft.now

@@ -34,8 +34,9 @@ export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
 }
 
 /**
- * Truncates the log, and ensures that a pending disk write does not mark the truncated indexes as
- * durable.
+ * Removes the entry at `index` and all later entries. A disk write in progress may include the
+ * removed entries. Its `lastIndex` is lowered, so that replacement entries are not mistaken for
+ * durable when that write completes.
  */
 export function truncateLog(raft: RaftState, index: LogIndex): void {
   assert(index > raft.commitIndex, 'a committed entry is never truncated')

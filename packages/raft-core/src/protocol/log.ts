@@ -35,7 +35,7 @@ export class Log {
   readonly #entries: Entry[] = []
   /**
    * Prefix sums of the entry sizes, for computing the size of any range in constant time. Element
-   * `i` covers all entries up to and including `#entries[i]`, including evicted entries.
+   * `i` is the total size of `#entries[i]` and all earlier entries, even evicted ones.
    */
   readonly #bytesUpTo: number[] = []
   #head = 0

@@ -10,7 +10,6 @@ export const NO_MEMBERSHIP: Membership = Object.freeze({
   removed: [],
 })
 
-/** A membership with its log index. */
 interface IndexedMembership {
   readonly index: LogIndex
   readonly membership: Membership
@@ -28,7 +27,6 @@ export class MembershipHistory {
     this.#memberships = [{ index, membership }]
   }
 
-  /** The current membership. */
   get current(): Membership {
     return this.#newest.membership
   }

@@ -16,9 +16,7 @@ export interface PendingEffects {
   /** The disk write in progress, and the messages to send when it completes. */
   writing: Writing | null
   hardStateChanged: boolean
-  /**
-   * True if the stored node id or cluster id is outdated, and must be included in the next write.
-   */
+  /** True if the node id and cluster id must be persisted with the next disk write. */
   ownerChanged: boolean
   savedCommitIndex: LogIndex
   reset: Position | null
@@ -39,8 +37,8 @@ interface Writing {
   lastIndex: LogIndex
   readonly held: readonly Message[]
   /**
-   * Messages that were queued during this write and depend only on the data in it. They are sent
-   * when the write completes.
+   * Messages queued after this write started. The state that they report is part of this write, so
+   * they can be sent as soon as it completes.
    */
   readonly late: Message[]
 }

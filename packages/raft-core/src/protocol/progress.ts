@@ -22,7 +22,8 @@ export interface Progress {
   /** The highest commit index sent to the follower. */
   sentCommit: LogIndex
   /**
-   * True if a probe is in flight. Replication to this follower is paused until the reply arrives.
+   * True while the leader waits for the reply to an AppendEntries sent in the `probe` state. No
+   * further entries are sent in the meantime.
    */
   probing: boolean
   readonly inflight: Inflight
@@ -44,8 +45,8 @@ export interface Progress {
   /** Ticks since `matchIndex` last advanced. */
   stalledTicks: number
   /**
-   * When the transport first and last reported message loss to this follower, or null if it has
-   * not. Both times are in ticks since `matchIndex` last advanced (see blocked-replication.ts).
+   * The times of the first and the latest report that messages to this follower were lost, measured
+   * by `stalledTicks`. Reset to null when replication makes progress (see blocked-replication.ts).
    */
   losses: { readonly first: number; readonly last: number } | null
   /** Ticks since AppendEntries was last sent to the follower. */

@@ -49,6 +49,6 @@ function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => numbe
     }
     scratch[at] = value
   }
-  // The values are in descending order, so a majority of them are >= the value at index floor(n/2).
+  // Return the median. A majority of the values are at least this large.
   return scratch[Math.floor(size / 2)] as number
 }

@@ -168,8 +168,8 @@ export class Raft {
   }
 
   /**
-   * Proposes a membership change. Unless `expectedIndex` is null, it must match the current
-   * membership index, which prevents concurrent callers from overwriting each other's changes.
+   * Proposes a membership change. If `expectedIndex` is not null, the change is rejected unless it
+   * equals `membershipIndex`. Use this compare-and-swap check to detect concurrent changes.
    */
   changeMembership(
     changes: readonly MembershipChange[],

@@ -6,10 +6,10 @@ import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
 /**
- * Handles removed nodes (thesis 4.2.3). The leader briefly keeps replicating to a removed node, so
- * that the node learns of its removal. A node that is down or partitioned misses that entry and
- * would request votes indefinitely. Members therefore answer its requests with a removal notice,
- * and the node shuts down.
+ * Ensures that removed nodes learn of their removal and shut down (thesis 4.2.3). Normally, the
+ * leader replicates the membership change to the removed node. If that node is down or partitioned
+ * at the time, it later keeps requesting votes. Members answer those requests with a `removed`
+ * message.
  */
 
 /**
@@ -25,13 +25,11 @@ const REPLY_TIMEOUTS = 4
 const MAX_REMOVED_SENDERS = 16
 
 /**
- * Whether the removal of node `id` is committed. Returns false as long as the leader is still
- * replicating to that node.
+ * Returns whether messages from node `id` must be rejected because its removal has been committed.
  */
 export function isRemoved(raft: RaftState, id: NodeId): boolean {
-  // Accept messages from the current leader and from followers that still receive entries. This
-  // covers nearly all messages. It also lets a leader that removed itself finish transferring
-  // leadership.
+  // Fast path: the current leader and the followers that it replicates to are never treated as
+  // removed. This also lets a leader that removed itself finish transferring leadership.
   if (raft.leader === id || progressOf(raft, id) !== null) return false
   return names(raft.memberships.committed(raft.commitIndex).removed, id)
 }

@@ -3,9 +3,9 @@ import { outranks } from './leader-down.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * How many ticks a candidate waits before retrying after a split vote. The next tick may be
- * imminent, so waiting for two guarantees the other candidate one full tick interval in which to
- * win.
+ * How many ticks a candidate waits before retrying after a split vote. The delay gives the other
+ * candidate a chance to win. One tick would not be enough, because the next tick could fire
+ * immediately.
  */
 const SPLIT_VOTE_TICKS = 2
 

@@ -48,8 +48,8 @@ export interface RaftState {
   /** The current time, as last passed to `Raft.clock`. It never decreases. */
   now: number
   /**
-   * Time of the last message from any leader. With leases enabled, this node does not vote for an
-   * election timeout afterwards.
+   * When this node last received a message from a leader. If leases are enabled, the node does not
+   * vote until an election timeout after this time.
    */
   leaderContactAt: number
 

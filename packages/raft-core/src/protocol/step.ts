@@ -67,7 +67,10 @@ function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
   return raft.options.checkQuorum && message.term > raft.term && hasActiveLeader(raft)
 }
 
-/** Returns the sender's id if only leaders send this message type, otherwise null. */
+/**
+ * Returns the sender's id if the message type shows that the sender is a leader. Otherwise, returns
+ * null.
+ */
 function leaderOf(message: ProtocolMessage): NodeId | null {
   const { type } = message
   const isFromLeader =
@@ -79,8 +82,9 @@ function leaderOf(message: ProtocolMessage): NodeId | null {
 }
 
 /**
- * Whether to handle a message even if its term is stale. Stale requests get a reply, so that the
- * sender learns the current term. Removal notices are valid in any term.
+ * Returns true for message types that are processed even if their term is stale. Vote and read
+ * requests need a reply, from which the sender learns the current term. A `removed` message is
+ * valid in any term.
  */
 function isAnsweredInAnyTerm({ type }: ProtocolMessage): boolean {
   return (
@@ -150,8 +154,8 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
  */
 function follow(raft: RaftState, message: ProtocolMessage): boolean {
   if (raft.role === 'leader') {
-    // The sender claims to be leader in this node's term. A term has at most one leader (Election
-    // Safety), so the message is invalid.
+    // Both the sender and this node claim to be the leader of this term. That is impossible
+    // (Election Safety), so ignore the message.
     ignore(raft, message, 'this node leads the term')
     return false
   }

@@ -1,5 +1,6 @@
 /**
- * Shared parts of network transports: options, addresses, reconnecting and the connection limit.
+ * Building blocks shared by the network transports: options, address parsing, reconnection and
+ * connection limits.
  */
 export { type Address, formatAddress, formatPlace, parseAddress, type Place } from './address.ts'
 export { isBulkMessage } from './bulk.ts'
