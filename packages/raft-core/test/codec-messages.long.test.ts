@@ -363,7 +363,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('decodes version 1 messages whose layout has not changed since', () => {
+  test('decodes a version 1 message if its type has gained no fields', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(

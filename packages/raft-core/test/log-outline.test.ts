@@ -70,7 +70,7 @@ describe('LogOutline', () => {
     expect(outline.stored()).toMatchObject({ lastIndex: 4, termRuns: [], memberships: [] })
   })
 
-  test('a reset restarts the log after the given position', () => {
+  test('resetting the log discards all metadata and sets a new start position', () => {
     const outline = outlineOf(LOG, batch([entry(10, 6)], { index: 9, term: 5 }))
     expect(outline.stored()).toEqual({
       compacted: { index: 9, term: 5 },

@@ -316,7 +316,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('a state restored from a received snapshot can be persisted and sent to another node', async () => {
+  test('a node can take and send snapshots after installing a received snapshot', async () => {
     const node = await behind()
     await receive(node.machine, half, await snapshotOf(half))
     await applyEach(node.machine, commands.slice(half))

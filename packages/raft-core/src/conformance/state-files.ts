@@ -149,7 +149,7 @@ function readTests(test: Test): void {
     })
   })
 
-  test('can read hundreds of files repeatedly', async (bench) => {
+  test('reading hundreds of files does not exhaust file descriptors', async (bench) => {
     await bench.session(async (files) => {
       const names = Array.from({ length: 300 }, (_, i) => `file-${i}`)
       for (const name of names) await files.write(name, chunksOf(new TextEncoder().encode(name), 9))

@@ -73,7 +73,7 @@ function appendTests(test: BenchTest): void {
     }
   })
 
-  test('an append survives a crash even if it sets only a single field of the batch', async (bench) => {
+  test('a write of a single field, such as the hard state, survives a crash', async (bench) => {
     const model = new StorageModel()
     for (const fields of [
       { hardState: { term: 1, votedFor: null, commitIndex: 0 } },

@@ -291,7 +291,7 @@ function rangeTests(test: BenchTest): void {
 }
 
 function sizeTests(test: BenchTest): void {
-  test('stores large, empty and subarray payloads unchanged', async (bench) => {
+  test('round-trips entry data that is large, empty or a subarray', async (bench) => {
     const part = seededBytes(300, 9).subarray(100, 200)
     const entries = [seededBytes(8 << 20, 1), new Uint8Array(), part].map((data, i): Entry => ({
       index: i + 1,

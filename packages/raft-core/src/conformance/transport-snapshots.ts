@@ -63,7 +63,7 @@ function contentTests(test: ClusterTest): void {
     pausing: { everyBytes: 2 * MIB, pauseMs: 40 },
   }
   for (const [kind, { everyBytes, pauseMs }] of Object.entries(readers))
-    test(`a transfer to a ${kind} reader completes for any chunk size`, async ({ a, b }) => {
+    test(`a snapshot transfer completes if the receiver is ${kind}`, async ({ a, b }) => {
       const sent = [...edges, ...edges.toReversed()].map((size, at) => seededBytes(size, at))
       const received: Uint8Array[] = []
       b.onSnapshot = async (_message, open) => {
@@ -340,7 +340,7 @@ function failureTests(test: ClusterTest): void {
     await eventually('the source was released', () => source.released)
   })
 
-  test("aborting rejects with the abort reason and fails the receiver's stream", async (cluster) => {
+  test('aborting a snapshot transfer fails it on both nodes', async (cluster) => {
     const { a, b } = cluster
     const received = collect(b)
     const abort = new AbortController()

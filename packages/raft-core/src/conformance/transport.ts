@@ -118,7 +118,7 @@ function deliveryTests(test: ClusterTest): void {
       if (message.type !== 'install-snapshot') await checkDelivery(cluster, message)
   })
 
-  test('large batches arrive unchanged and before later messages', async (cluster) => {
+  test('large batches arrive intact and in order', async (cluster) => {
     for (const sizes of [[2 << 20], Array.from({ length: 10_000 }, () => 3)]) {
       const message = appendEntries(sizes, 1)
       const commands = message.entries.map(({ data }) => data)

@@ -151,7 +151,7 @@ test.each<[bug: string, title: string, error: RegExp, Machine: typeof Table]>([
   await expect(bodies[0]!()).rejects.toThrow(error)
 })
 
-describe('the suite accepts a state machine whose snapshots omit the last applied index', () => {
+describe('the suite accepts a state machine that resets durableIndex when it restores a snapshot', () => {
   register(
     test,
     class extends Table {

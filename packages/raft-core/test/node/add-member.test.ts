@@ -76,7 +76,10 @@ test.each([
   ['b', d, { code: 'NOT_LEADER', leader: 'a' }],
   ['a', { id: 'b', address: 'elsewhere' }, { code: 'MEMBERSHIP_CHANGE_REFUSED' }],
   ['a', 'd' as never, { name: 'TypeError' }],
-])('on node %s, addMember(%o) fails with error %o', async (id, peer, error) => {
-  await using world = await startWorld()
-  await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
-})
+])(
+  'addMember rejects an invalid request (node: %s, peer: %o, error: %o)',
+  async (id, peer, error) => {
+    await using world = await startWorld()
+    await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
+  },
+)

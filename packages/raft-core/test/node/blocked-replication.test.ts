@@ -29,7 +29,7 @@ test('the leader is replaced if replication to a majority keeps failing', async 
   expect(outcome.state()).toBe('done')
 })
 
-test('the leader does not step down if replication is slow after a single reconnect', async () => {
+test('the leader does not step down after a single connection loss, even if replication is slow', async () => {
   await using world = await withBlocked('b', 'c')
   await reconnect(world)
   await world.tick(100)

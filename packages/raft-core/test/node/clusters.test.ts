@@ -21,7 +21,7 @@ async function separateClusters(): Promise<World> {
 
 describe('cluster id isolation', () => {
   test.each(['add-voter', 'add-learner'] as const)(
-    '%s does not overwrite the data of a node from another cluster',
+    "adding a node from another cluster does not overwrite that node's data (%s)",
     async (type) => {
       await using world = await separateClusters()
       const [a, b] = [world.at('a'), world.at('b')]
