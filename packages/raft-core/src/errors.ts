@@ -15,7 +15,7 @@ import type { NodeId } from './types.ts'
  * | `UNAVAILABLE` | n/a | there is no quorum, or a limit was reached; retry later |
  * | `COMPACTED` | n/a | the log no longer contains the requested entries |
  * | `RECOVERY_REFUSED` | no | the requested recovery is unsafe; see the message |
- * | `WRONG_STORAGE` | n/a | the storage belongs to another node, or copying it failed |
+ * | `WRONG_STORAGE` | n/a | the storage is another node's, is a partial copy, or cannot be copied |
  * | `STATE_MISSING` | n/a | the log is compacted, but the snapshot is missing |
  * | `REMOVED` | unknown | the node was removed from the cluster |
  * | `STOPPED` | unknown | the node was disposed, failed or was removed; see `cause` |

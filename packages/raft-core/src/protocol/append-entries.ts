@@ -97,7 +97,7 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const { log } = raft
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
-    if (prevLog.index > raft.commitIndex) return refuse(raft, message)
+    if (prevLog.index > raft.commitIndex) return rejectAppend(raft, message)
     // The preceding entry is committed, so it must be identical in both logs. The only valid reason
     // for not finding it is that this node has compacted it.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
@@ -111,7 +111,7 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const match = prevLog.index + entries.length
   commitUpTo(raft, Math.min(message.commitIndex, match))
   const index = Math.max(match, raft.commitIndex)
-  answer(raft, message, { accepted: true, index, hint: ORIGIN, round: message.round })
+  sendAppendReply(raft, message, { accepted: true, index, hint: ORIGIN, round: message.round })
 }
 
 /**
@@ -135,21 +135,21 @@ function skipExistingEntries(raft: RaftState, entries: readonly Entry[]): readon
  * Rejects an AppendEntries request. The reply includes the last index at which the logs may match
  * (end of §5.3).
  */
-function refuse(raft: RaftState, message: AppendEntries): void {
+function rejectAppend(raft: RaftState, message: AppendEntries): void {
   const { index, term } = message.prevLog
   const hint = raft.log.agreementBefore(index, term)
-  answer(raft, message, { accepted: false, index, hint, round: message.round })
+  sendAppendReply(raft, message, { accepted: false, index, hint, round: message.round })
 }
 
 /** Rejects a message from a stale leader, and replies with the current term (Fig. 2, step 1). */
 export function rejectStaleLeader(raft: RaftState, message: { readonly from: NodeId }): void {
-  answer(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
+  sendAppendReply(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
 }
 
 /**
  * Sends an AppendEntries reply. The reply is delayed until this node's log and term are on disk.
  */
-export function answer(
+export function sendAppendReply(
   raft: RaftState,
   { from: to }: { readonly from: NodeId },
   outcome: Pick<AppendEntriesReply, 'accepted' | 'index' | 'hint' | 'round'>,

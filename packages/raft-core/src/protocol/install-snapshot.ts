@@ -1,6 +1,6 @@
 import type { InstallSnapshot } from '../messages.ts'
 import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../types.ts'
-import { answer } from './append-entries.ts'
+import { sendAppendReply } from './append-entries.ts'
 import { isActive } from './check-quorum.ts'
 import { ownCluster, isForeign } from './cluster-id.ts'
 import { commitUpTo } from './commit.ts'
@@ -94,5 +94,10 @@ export function installSnapshot(raft: RaftState, message: InstallSnapshot): bool
 
 /** Acknowledges a snapshot by sending the leader a successful AppendEntries reply. */
 function acknowledgeSnapshot(raft: RaftState, message: InstallSnapshot): void {
-  answer(raft, message, { accepted: true, index: raft.commitIndex, hint: ORIGIN, round: 0 })
+  sendAppendReply(raft, message, {
+    accepted: true,
+    index: raft.commitIndex,
+    hint: ORIGIN,
+    round: 0,
+  })
 }
