@@ -54,10 +54,7 @@ const messages: Record<Type, (term: Term) => Message> = {
   moved: (term) => moved({ from: 'b', term, address: 'at-b' }),
 }
 
-/**
- * Creates a node in the given role, in term 5 of a three-node cluster. The node has received no
- * messages for an election timeout.
- */
+/** Creates a node with the given role, in term 5 of a three-node cluster. */
 function inRole(role: Role): Server {
   const a = server({ term: role === 'follower' || role === 'pre-candidate' ? 5 : 4 })
   if (role === 'leader') a.lead()
@@ -68,7 +65,10 @@ function inRole(role: Role): Server {
   return a
 }
 
-/** Summarizes the node's resulting role, leader, replies and ignored messages. */
+/**
+ * Sends a message to a node with the given role, and returns a short description of how the node
+ * reacted.
+ */
 function outcome(role: Role, type: Type, term: Term): string {
   const a = inRole(role)
   const ignored = a.ignored.length
@@ -97,8 +97,8 @@ const OVER = 'ignored: its term is over'
 const noElection: Expected = { same: ELECTION, stale: OVER, newer: `follower of 6, ${ELECTION}` }
 const noAnswers: Expected = { same: ANSWERS, stale: OVER, newer: `follower of 6, ${ANSWERS}` }
 /**
- * Non-leaders accept messages from a current leader. They reject messages from a stale leader,
- * replying with the current term.
+ * The expected outcome for a message from a stale leader: the node drops the message and replies
+ * with a rejection.
  */
 const REFUSES = `refuses, ${OVER}`
 const appends: Expected = {
@@ -111,8 +111,8 @@ const beats: Expected = {
   stale: REFUSES,
   newer: 'follower of 6, follows b, heartbeat-reply',
 }
-/** Leader messages that need no acknowledgement. */
-const tells: Expected = {
+/** Expected outcomes for leader messages that get no reply. */
+const noReply: Expected = {
   same: 'follower of 5, follows b',
   stale: REFUSES,
   newer: 'follower of 6, follows b',
@@ -123,13 +123,13 @@ const announces: Expected = {
   newer: 'follower of 6, follows b',
 }
 const LEADS = 'ignored: this node leads the term'
-/** Without a leader the read fails, and may be retried. */
-const cannotTell: Expected = {
+/** A node that is not the leader replies immediately that the read index request failed. */
+const readFails: Expected = {
   same: 'read-index-reply',
   stale: 'read-index-reply',
   newer: 'follower of 6, read-index-reply',
 }
-const told: Expected = {
+const readCompletes: Expected = {
   same: 'settles the read',
   stale: OVER,
   newer: 'follower of 6, settles the read',
@@ -140,14 +140,14 @@ const onlyFollowers: Expected = {
   stale: OVER,
   newer: TAKES_OVER,
 }
-/** A removal is permanent, so it applies in any term. */
+/** A node accepts a removal notice with any term, because removal is permanent. */
 const leaves: Expected = {
   same: 'follower of 5, is removed',
   stale: 'follower of 5, is removed',
   newer: 'follower of 6, is removed',
 }
 const UNNAMED = 'ignored: this node does not know its own cluster id'
-const stranger: Expected = { same: UNNAMED, stale: OVER, newer: `follower of 6, ${UNNAMED}` }
+const foreignCluster: Expected = { same: UNNAMED, stale: OVER, newer: `follower of 6, ${UNNAMED}` }
 const MOVES = 'ignored: only a leader changes the membership'
 const noMove: Expected = { same: MOVES, stale: OVER, newer: `follower of 6, ${MOVES}` }
 const ALIVE = 'ignored: the leader is alive'
@@ -161,15 +161,15 @@ const table: Record<Role, Record<Type, Expected>> = {
     'request-vote-reply': noElection,
     'append-entries': { ...appends, same: 'follows b, appends, accepts' },
     'append-entries-reply': noAnswers,
-    commit: { ...tells, same: 'follows b' },
+    commit: { ...noReply, same: 'follows b' },
     heartbeat: { ...beats, same: 'follows b, heartbeat-reply' },
     'heartbeat-reply': noAnswers,
     'install-snapshot': { ...announces, same: 'follows b' },
     'timeout-now': { same: 'candidate of 6, request-vote', stale: OVER, newer: TAKES_OVER },
-    'read-index': cannotTell,
-    'read-index-reply': told,
+    'read-index': readFails,
+    'read-index-reply': readCompletes,
     removed: { ...leaves, same: 'is removed', stale: 'is removed' },
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: noMove,
   },
   'pre-candidate': {
@@ -179,15 +179,15 @@ const table: Record<Role, Record<Type, Expected>> = {
     'request-vote-reply': noElection,
     'append-entries': appends,
     'append-entries-reply': noAnswers,
-    commit: tells,
+    commit: noReply,
     heartbeat: beats,
     'heartbeat-reply': noAnswers,
     'install-snapshot': announces,
     'timeout-now': onlyFollowers,
-    'read-index': cannotTell,
-    'read-index-reply': told,
+    'read-index': readFails,
+    'read-index-reply': readCompletes,
     removed: leaves,
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: noMove,
   },
   candidate: {
@@ -198,15 +198,15 @@ const table: Record<Role, Record<Type, Expected>> = {
     'request-vote-reply': { ...noElection, same: 'leader of 5, append-entries' },
     'append-entries': appends,
     'append-entries-reply': noAnswers,
-    commit: tells,
+    commit: noReply,
     heartbeat: beats,
     'heartbeat-reply': noAnswers,
     'install-snapshot': announces,
     'timeout-now': onlyFollowers,
-    'read-index': cannotTell,
-    'read-index-reply': told,
+    'read-index': readFails,
+    'read-index-reply': readCompletes,
     removed: leaves,
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: noMove,
   },
   leader: {
@@ -217,16 +217,16 @@ const table: Record<Role, Record<Type, Expected>> = {
     // The new entry overwrites the old leader's no-op, so the log does not grow.
     'append-entries': { same: LEADS, stale: REFUSES, newer: 'follower of 6, follows b, accepts' },
     'append-entries-reply': { ...noAnswers, same: 'commits, commit' },
-    commit: { ...tells, same: LEADS },
+    commit: { ...noReply, same: LEADS },
     heartbeat: { ...beats, same: LEADS },
     'heartbeat-reply': { ...noAnswers, same: 'nothing' },
     'install-snapshot': { ...announces, same: LEADS },
     'timeout-now': onlyFollowers,
-    // The reply waits for quorum confirmation, even if the requester's term is stale.
+    // The leader sends no reply yet, because it must first confirm its leadership with a quorum.
     'read-index': { same: 'nothing', stale: 'nothing', newer: 'follower of 6, read-index-reply' },
-    'read-index-reply': told,
+    'read-index-reply': readCompletes,
     removed: leaves,
-    'other-cluster': stranger,
+    'other-cluster': foreignCluster,
     moved: { ...noMove, same: 'ignored: the membership already has this address' },
   },
 }

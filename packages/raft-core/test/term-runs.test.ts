@@ -26,31 +26,31 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('reset' as const), at: fc.nat(40) }) },
 )
 
-function run(runs: TermRuns, slow: ReferenceModel, op: Operation): void {
-  const last = slow.first + slow.terms.length - 1
-  const lastTerm = slow.terms.at(-1) as Term
+function run(runs: TermRuns, model: ReferenceModel, op: Operation): void {
+  const last = model.first + model.terms.length - 1
+  const lastTerm = model.terms.at(-1) as Term
   switch (op.type) {
     case 'append':
       runs.append(last + 1, lastTerm + op.rise)
-      slow.terms.push(lastTerm + op.rise)
+      model.terms.push(lastTerm + op.rise)
       break
     case 'truncate': {
-      const index = slow.first + 1 + Math.floor(op.at * (last - slow.first))
+      const index = model.first + 1 + Math.floor(op.at * (last - model.first))
       runs.truncate(index)
-      slow.terms.length = index - slow.first
+      model.terms.length = index - model.first
       break
     }
     case 'compact': {
-      const index = slow.first + Math.floor(op.at * (last - slow.first))
+      const index = model.first + Math.floor(op.at * (last - model.first))
       runs.compact(index)
-      slow.terms.splice(0, index - slow.first)
-      slow.first = index
+      model.terms.splice(0, index - model.first)
+      model.first = index
       break
     }
     case 'reset':
       runs.reset({ index: op.at, term: op.at })
-      slow.first = op.at
-      slow.terms = [op.at]
+      model.first = op.at
+      model.terms = [op.at]
       break
   }
 }
@@ -67,19 +67,19 @@ function expectSame(runs: TermRuns, { first, terms }: ReferenceModel): void {
 }
 
 describe('TermRuns', () => {
-  test('matches the reference model under appends, truncation, compaction and resets', () => {
+  test('matches the reference model for random operation sequences', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
         const runs = new TermRuns({ index: 0, term: 0 }, [])
-        const slow: ReferenceModel = { first: 0, terms: [0] }
-        for (const op of operations) run(runs, slow, op)
-        expectSame(runs, slow)
+        const model: ReferenceModel = { first: 0, terms: [0] }
+        for (const op of operations) run(runs, model, op)
+        expectSame(runs, model)
       }),
       { numRuns: 300 },
     )
   })
 
-  test('initializes from stored term runs', () => {
+  test('loads run-length encoded terms from storage', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [
       { from: 6, term: 2 },
       { from: 8, term: 4 },
@@ -87,12 +87,12 @@ describe('TermRuns', () => {
     expect([5, 6, 7, 8, 99].map((index) => runs.termAt(index))).toEqual([2, 2, 2, 4, 4])
   })
 
-  test('terms in a log never decrease', () => {
+  test('rejects an entry with a lower term than the previous entry', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [])
     expect(() => runs.append(6, 1)).toThrow('terms in a log never decrease')
   })
 
-  test('terms before the compacted position are unknown', () => {
+  test('termAt throws for an index before the last compacted entry', () => {
     const runs = new TermRuns({ index: 5, term: 2 }, [])
     expect(() => runs.termAt(4)).toThrow('before the compacted position')
   })
@@ -102,7 +102,7 @@ test('lookups stay fast with many terms', () => {
   const count = 200_000
   const runs = Array.from({ length: count }, (_, at) => ({ from: at + 1, term: 2 * at + 1 }))
   const terms = new TermRuns({ index: 0, term: 0 }, runs)
-  // A linear scan would take ten billion steps.
+  // This loop would time out if lookups used a linear scan instead of binary search.
   for (let index = 1; index <= count; index++) {
     if (terms.termAt(index) !== 2 * index - 1) throw new Error(`the term of ${index}`)
     if (terms.lastAtMost(count, 2 * index) !== index) throw new Error(`the last up to ${index}`)

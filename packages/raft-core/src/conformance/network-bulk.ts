@@ -13,12 +13,19 @@ import type {
 } from './network-nodes.ts'
 import { SAMPLE_TERM, sampleMessages } from './samples.ts'
 import { eventually, rejection, settled } from './transport-cluster.ts'
-import { collect, each, forever, NOTHING, opening, whole } from './transport-streams.ts'
+import {
+  collect,
+  each,
+  neverAborted,
+  NOTHING,
+  snapshotMessage,
+  fromStart,
+} from './transport-streams.ts'
 
 interface Pair {
   readonly a: NetworkNode
   readonly b: NetworkNode
-  /** The latest connection from a to b. */
+  /** Returns the most recently opened connection from node a to node b. */
   readonly newest: () => ProxiedConnection
   readonly connections: readonly ProxiedConnection[]
 }
@@ -41,8 +48,8 @@ export function bulkTests(
       const b = await nodes.start('b', options, { acceptsReordering: true })
       using proxy = await startProxy(b.address)
       const { address, connections } = proxy
-      b.meet(a)
-      a.meet({ id: 'b', address })
+      b.setPeers(a)
+      a.setPeers({ id: 'b', address })
       await a.reaches(b)
       await body({ a, b, connections, newest: () => connections.at(-1) as ProxiedConnection })
     })
@@ -52,7 +59,7 @@ export function bulkTests(
 
 function deliveryTests(test: PairTest): void {
   test(
-    'blocked bulk messages do not delay control messages',
+    'control messages are delivered while the log replication connection is blocked',
     NO_KEEPALIVE,
     async ({ a, b, newest }) => {
       const messages = sampleMessages().filter(({ type }) => type !== 'install-snapshot')
@@ -69,11 +76,12 @@ function deliveryTests(test: PairTest): void {
   )
 
   test(
-    'heartbeats are not dropped when the bulk queue is full',
+    'heartbeats are not dropped when proposals fill the send queue',
     { maxQueuedBytes: 65_536 },
     async (pair) => {
       const { a, b } = pair
-      // Empties the queues, so that the large message is accepted.
+      // Wait for the send queue to drain. Only an empty queue accepts a message larger than its
+      // limit.
       await deliver(pair, 1)
       a.transport.send(proposal(1 << 20))
       a.count('b', 1, 1)
@@ -92,23 +100,27 @@ function deliveryTests(test: PairTest): void {
     },
   )
 
-  test('a slow message or snapshot does not trigger the keepalive timeout', {}, async (pair) => {
-    const { a, b, newest, connections } = pair
-    const [bytes, bytesPerMs] = [550_000, 100]
-    newest().toServer.bytesPerMs = bytesPerMs
-    collect(b)
-    const open = whole(each([new Uint8Array(bytes)]))
-    const openSlowly: typeof open = (held) => {
+  test(
+    'the keepalive timeout does not close a connection that is transferring data slowly',
+    {},
+    async (pair) => {
+      const { a, b, newest, connections } = pair
+      const [bytes, bytesPerMs] = [550_000, 100]
       newest().toServer.bytesPerMs = bytesPerMs
-      return open(held)
-    }
-    const sending = a.transport.sendSnapshot(opening(), openSlowly, forever())
-    await Promise.all([deliver(pair, bytes), settled('the snapshot', sending)])
-    checkEqual(connections.length, 3, 'the number of connections')
-  })
+      collect(b)
+      const open = fromStart(each([new Uint8Array(bytes)]))
+      const openSlowly: typeof open = (held) => {
+        newest().toServer.bytesPerMs = bytesPerMs
+        return open(held)
+      }
+      const sending = a.transport.sendSnapshot(snapshotMessage(), openSlowly, neverAborted())
+      await Promise.all([deliver(pair, bytes), settled('the snapshot', sending)])
+      checkEqual(connections.length, 3, 'the number of connections')
+    },
+  )
 
   test(
-    'a snapshot can still be sent when the connection limit is low',
+    'uses a single connection for all messages when maxConnections is low',
     { maxConnections: 2 },
     async (pair) => {
       await deliver(pair, 1)
@@ -120,7 +132,7 @@ function deliveryTests(test: PairTest): void {
 function failureTests(test: PairTest): void {
   for (const direction of ['toServer', 'toClient'] as const)
     test(
-      `both connections are reopened if the bulk connection is blocked: ${direction}`,
+      `reconnects if the log replication connection stalls (direction: ${direction})`,
       { keepaliveMs: 200 },
       async ({ a, b, newest, connections }) => {
         newest()[direction].bytesPerMs = 0
@@ -130,16 +142,23 @@ function failureTests(test: PairTest): void {
       },
     )
 
-  test('a snapshot fails on a dead connection', { keepaliveMs: 200 }, async ({ a, b, newest }) => {
-    b.onSnapshot = async (_message, open) => {
-      newest().toServer.bytesPerMs = 0
-      newest().toClient.bytesPerMs = 0
-      await open(NOTHING)
-    }
-    await rejection('sending', a.transport.sendSnapshot(opening(), whole(each([])), forever()))
-  })
+  test(
+    'a snapshot transfer fails if its connection stops delivering data',
+    { keepaliveMs: 200 },
+    async ({ a, b, newest }) => {
+      b.onSnapshot = async (_message, open) => {
+        newest().toServer.bytesPerMs = 0
+        newest().toClient.bytesPerMs = 0
+        await open(NOTHING)
+      }
+      await rejection(
+        'sending',
+        a.transport.sendSnapshot(snapshotMessage(), fromStart(each([])), neverAborted()),
+      )
+    },
+  )
 
-  test('onDown reports a peer after both its connections have closed', {}, async ({ a, b }) => {
+  test("calls onDown after all of a peer's connections have closed", {}, async ({ a, b }) => {
     await a.transport[Symbol.asyncDispose]()
     await eventually('b reports a as down', () => b.down.includes('a'))
   })

@@ -1,13 +1,13 @@
 import type { StateFiles } from '../contracts/state-files.ts'
 import { check, checkEqual, checkRejects, collect, rejection, seededBytes } from './check.ts'
-import { abandon, type DiskSuite, diskTest, type DiskTest, rounds } from './disk-bench.ts'
+import { abandon, type DiskSuite, diskTest, type DiskTest, waitMicrotasks } from './disk-bench.ts'
 import { chunksOf } from './storage-model.ts'
 
 /** Options for {@link stateFilesConformance}. */
 export interface StateFilesConformance<Disk> extends DiskSuite<Disk, StateFiles> {
   /**
-   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
-   * disposes the open {@link StateFiles} again. Pending calls need not settle.
+   * Simulates a power loss by discarding all unsynced data. The suite then abandons the open
+   * {@link StateFiles} instance without disposing it, so its pending calls may stay pending.
    */
   readonly crash: (disk: Disk) => void | Promise<void>
 }
@@ -117,7 +117,7 @@ function writeTests(test: Test): void {
 }
 
 function readTests(test: Test): void {
-  test('reads a byte range, truncated at the end of the file', async (bench) => {
+  test('reads a byte range and stops at the end of the file', async (bench) => {
     await bench.session(async (files) => {
       await files.write('a', chunksOf(BYTES, 50_000))
       const end = BYTES.byteLength
@@ -149,7 +149,7 @@ function readTests(test: Test): void {
     })
   })
 
-  test('can read more files than the file descriptor limit', async (bench) => {
+  test('reading hundreds of files does not exhaust file descriptors', async (bench) => {
     await bench.session(async (files) => {
       const names = Array.from({ length: 300 }, (_, i) => `file-${i}`)
       for (const name of names) await files.write(name, chunksOf(new TextEncoder().encode(name), 9))
@@ -161,7 +161,7 @@ function readTests(test: Test): void {
 }
 
 function removeTests(test: Test): void {
-  test('remove deletes a file and frees its name', async (bench) => {
+  test('remove() deletes a file and allows its name to be reused', async (bench) => {
     await bench.session(async (files) => {
       await files.write('a', chunksOf(BYTES, 50_000))
       await files.write('b', chunksOf(BYTES, 50_000))
@@ -181,7 +181,7 @@ function removeTests(test: Test): void {
 }
 
 function crashTests(test: Test): void {
-  test('a file survives a crash once write resolves', async (bench) => {
+  test('a file survives a crash once write() has resolved', async (bench) => {
     for (let crashes = 0; crashes < 5; crashes++) {
       const files = await bench.open()
       await files.write(`file-${crashes}`, chunksOf(seededBytes(50_000, crashes), 9_999))
@@ -193,11 +193,11 @@ function crashTests(test: Test): void {
     })
   })
 
-  test('a write is atomic across a crash, regardless of later writes', async (bench) => {
-    for (let moment = 0; moment < 24; moment++) {
+  test('a crash during a write leaves the file either complete or absent', async (bench) => {
+    for (let crashPoint = 0; crashPoint < 24; crashPoint++) {
       const files = await bench.open()
       for (const name of ['early', 'late']) abandon(files.write(name, chunksOf(BYTES, 99_999)))
-      await rounds(moment * 2)
+      await waitMicrotasks(crashPoint * 2)
       await bench.crash()
       await bench.session(async (reopened) => {
         for (const name of await reopened.names()) {

@@ -34,8 +34,9 @@ export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
 }
 
 /**
- * Truncates the log, and ensures that a pending disk write does not mark the truncated indexes as
- * durable.
+ * Removes the entry at `index` and all later entries. A disk write in progress may include the
+ * removed entries. Its `lastIndex` is lowered, so that replacement entries are not mistaken for
+ * durable when that write completes.
  */
 export function truncateLog(raft: RaftState, index: LogIndex): void {
   assert(index > raft.commitIndex, 'a committed entry is never truncated')
@@ -48,8 +49,9 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Discards the log and restarts it after the snapshot's position. Any write in progress belongs to
- * the old log, so its completion must not advance the durable index.
+ * Discards the entire log when a snapshot is installed. The next entry will follow `position`. A
+ * disk write that is still in progress contains discarded entries, so it is prevented from
+ * advancing the durable index.
  */
 export function resetLog(raft: RaftState, position: Position): void {
   raft.log.reset(position)

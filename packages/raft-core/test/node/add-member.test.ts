@@ -6,7 +6,10 @@ import { watchOutcome, World } from '../support/world.ts'
 const ids = ['a', 'b', 'c']
 const d = { id: 'd', address: 'at-d' }
 
-/** Starts a cluster of a (the leader), b and c, plus an empty, partitioned node d. */
+/**
+ * Starts a three-node cluster with node a as leader. Also starts node d, which is not yet a member
+ * and is unreachable.
+ */
 async function startWorld(): Promise<World> {
   const world = await World.of(ids)
   watchOutcome(world.at('a').node.propose(text('x')))
@@ -15,7 +18,7 @@ async function startWorld(): Promise<World> {
   return world
 }
 
-test('an unresponsive node remains a learner until addMember is retried', async () => {
+test('addMember can be retried after it times out on an unreachable node', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   const first = watchOutcome(node.addMember(d))
@@ -31,7 +34,7 @@ test('an unresponsive node remains a learner until addMember is retried', async 
   expect(await node.addMember(d)).toEqual(second.value())
 })
 
-test('the promotion is retried if the learner falls behind again', async () => {
+test('addMember retries promoting a learner that has fallen behind', async () => {
   await using world = await startWorld()
   const outcome = watchOutcome(world.at('a').node.addMember(d))
   await world.tick(2)
@@ -60,7 +63,7 @@ test('a learner with a stalled disk is not promoted, even if it is only slightly
   expect([voters, outcome.value()?.voters]).toEqual([ids, [...ids, 'd']])
 })
 
-test('addMember does not succeed while the promotion is uncommitted', async () => {
+test('addMember fails while an earlier change that adds the same voter is uncommitted', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   world.isolate('a')
@@ -73,7 +76,10 @@ test.each([
   ['b', d, { code: 'NOT_LEADER', leader: 'a' }],
   ['a', { id: 'b', address: 'elsewhere' }, { code: 'MEMBERSHIP_CHANGE_REFUSED' }],
   ['a', 'd' as never, { name: 'TypeError' }],
-])('on node %s, addMember(%o) fails with error %o', async (id, peer, error) => {
-  await using world = await startWorld()
-  await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
-})
+])(
+  'addMember rejects an invalid request (node: %s, peer: %o, error: %o)',
+  async (id, peer, error) => {
+    await using world = await startWorld()
+    await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
+  },
+)
