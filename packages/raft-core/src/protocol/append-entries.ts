@@ -7,16 +7,17 @@ import { ignore, send, sendWhenDurable } from './effects.ts'
 import { appendToLog, truncateLog } from './log-changes.ts'
 import { recordReply } from './peers.ts'
 import { becomeProbe, becomeReplicate, type Progress } from './progress.ts'
-import { type RaftState, statedPriority } from './state.ts'
+import { type RaftState, reportedPriority } from './state.ts'
 import { continueTransfer, extendTransfer } from './transfer.ts'
 
-/** AppendEntries RPC (Fig. 2, §5.3): the request, the reply, and how the leader processes it. */
+/** Implements the AppendEntries RPC for both leaders and followers (Fig. 2, §5.3). */
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 
 /**
- * A leader has every committed entry (§5.4.3). A conflict at a committed index therefore means that
- * data was lost or that the nodes belong to different clusters.
+ * The error message for a leader that tries to overwrite committed entries. Raft guarantees that a
+ * leader has every committed entry (§5.4.3), so this can happen only after data loss or
+ * misconfiguration.
  */
 const LOG_CONFLICT =
   'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data'
@@ -59,7 +60,7 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
   peer.matchIndex = index
   peer.nextIndex = Math.max(peer.nextIndex, index + 1)
   if (peer.state === 'probe') becomeReplicate(peer)
-  // The leader's log still contains the next entry, so no snapshot is needed any more.
+  // Resume normal replication if the follower no longer needs any compacted entries.
   else if (peer.state === 'snapshot' && index >= raft.log.compacted.index) becomeReplicate(peer)
   if (!grown) return
   peer.losses = null
@@ -69,15 +70,20 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
   continueTransfer(raft)
 }
 
-/** Handles a log mismatch at `message.index` by probing the last index that may match (§5.3). */
+/**
+ * Handles a rejected AppendEntries request. Moves `nextIndex` back to where the two logs may match,
+ * so that the leader retries from there (§5.3).
+ */
 function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index, hint } = message
-  // Ignore stale rejections. While probing, only the reply to the latest probe counts. Otherwise, a
-  // rejection is stale if the follower has since accepted that index.
+  // Ignore rejections of outdated requests. In the `probe` state, every request except the latest
+  // is outdated. In other states, a request is outdated if the follower has already acknowledged
+  // its index.
   const late = peer.state === 'probe' ? index !== peer.nextIndex - 1 : index <= peer.matchIndex
   if (late || peer.state === 'snapshot') return ignore(raft, message, 'the rejection is outdated')
   const start = Math.min(hint.index, index - 1)
-  // The leader cannot compare terms in the compacted range, so the follower needs a snapshot.
+  // If the leader has compacted the entry at `start`, it cannot search further back for a match.
+  // The follower will be sent a snapshot instead.
   const isCompacted = start < raft.log.compacted.index
   const agreed = isCompacted ? start : raft.log.agreementBefore(start, hint.term).index
   becomeProbe(peer, agreed + 1)
@@ -91,12 +97,12 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const { log } = raft
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
-    if (prevLog.index > raft.commitIndex) return refuse(raft, message)
-    // Committed entries are identical in all logs, so the consistency check can fail at a committed
-    // index only if this node has compacted that entry.
+    if (prevLog.index > raft.commitIndex) return rejectAppend(raft, message)
+    // The preceding entry is committed, so it must be identical in both logs. The only valid reason
+    // for not finding it is that this node has compacted it.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
-  const fresh = dropKnown(raft, entries)
+  const fresh = skipExistingEntries(raft, entries)
   if (fresh.length > 0) {
     const from = (fresh[0] as Entry).index
     if (from <= log.lastIndex) truncateLog(raft, from)
@@ -105,15 +111,14 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const match = prevLog.index + entries.length
   commitUpTo(raft, Math.min(message.commitIndex, match))
   const index = Math.max(match, raft.commitIndex)
-  answer(raft, message, { accepted: true, index, hint: ORIGIN, round: message.round })
+  sendAppendReply(raft, message, { accepted: true, index, hint: ORIGIN, round: message.round })
 }
 
 /**
- * Skips entries that are already in the log, and returns the rest from the first missing or
- * conflicting entry (steps 3 and 4). A delayed or duplicate message therefore never truncates the
- * log.
+ * Removes the leading entries that this node already has, and returns the rest (Fig. 2, steps 3 and
+ * 4). Without this step, a delayed or duplicate message could truncate newer entries from the log.
  */
-function dropKnown(raft: RaftState, entries: readonly Entry[]): readonly Entry[] {
+function skipExistingEntries(raft: RaftState, entries: readonly Entry[]): readonly Entry[] {
   const { log } = raft
   const first = entries[0]
   if (first === undefined || first.index === log.lastIndex + 1) return entries
@@ -130,19 +135,21 @@ function dropKnown(raft: RaftState, entries: readonly Entry[]): readonly Entry[]
  * Rejects an AppendEntries request. The reply includes the last index at which the logs may match
  * (end of §5.3).
  */
-function refuse(raft: RaftState, message: AppendEntries): void {
+function rejectAppend(raft: RaftState, message: AppendEntries): void {
   const { index, term } = message.prevLog
   const hint = raft.log.agreementBefore(index, term)
-  answer(raft, message, { accepted: false, index, hint, round: message.round })
+  sendAppendReply(raft, message, { accepted: false, index, hint, round: message.round })
 }
 
 /** Rejects a message from a stale leader, and replies with the current term (Fig. 2, step 1). */
 export function rejectStaleLeader(raft: RaftState, message: { readonly from: NodeId }): void {
-  answer(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
+  sendAppendReply(raft, message, { accepted: false, index: 0, hint: ORIGIN, round: 0 })
 }
 
-/** Replies to the leader once the acknowledged entries and the current term are durable. */
-export function answer(
+/**
+ * Sends an AppendEntries reply. The reply is delayed until this node's log and term are on disk.
+ */
+export function sendAppendReply(
   raft: RaftState,
   { from: to }: { readonly from: NodeId },
   outcome: Pick<AppendEntriesReply, 'accepted' | 'index' | 'hint' | 'round'>,
@@ -156,6 +163,6 @@ export function answer(
     index: outcome.index,
     hint: outcome.hint,
     round: outcome.round,
-    ...statedPriority(raft),
+    ...reportedPriority(raft),
   })
 }

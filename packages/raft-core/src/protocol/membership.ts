@@ -10,7 +10,6 @@ export const NO_MEMBERSHIP: Membership = Object.freeze({
   removed: [],
 })
 
-/** A membership with its log index. */
 interface IndexedMembership {
   readonly index: LogIndex
   readonly membership: Membership
@@ -28,12 +27,14 @@ export class MembershipHistory {
     this.#memberships = [{ index, membership }]
   }
 
-  /** The current membership. */
   get current(): Membership {
     return this.#newest.membership
   }
 
-  /** The log index of the current membership; 0 if it is not from the log. */
+  /**
+   * The index of the log entry that contains the current membership, or 0 if there is no such
+   * entry.
+   */
   get currentIndex(): LogIndex {
     return this.#newest.index
   }
@@ -73,7 +74,7 @@ export class MembershipHistory {
     this.#memberships.push({ index, membership })
   }
 
-  /** Discards the memberships of all truncated entries. */
+  /** Discards the memberships at or after log index `index`. */
   truncate(index: LogIndex): void {
     while (this.currentIndex >= index) {
       assert(this.#memberships.length > 1, 'a committed membership is never truncated')
@@ -81,7 +82,7 @@ export class MembershipHistory {
     }
   }
 
-  /** Discards memberships that were superseded at or before the applied `index`. */
+  /** Discards all memberships older than the one in effect at log index `index`. */
   forgetBefore(index: LogIndex): void {
     while (
       this.#memberships.length > 1 &&

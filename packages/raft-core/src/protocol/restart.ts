@@ -26,16 +26,16 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
   detectRemoval(raft)
   adoptTermOfLog(raft)
   const neverRan = stored.lastIndex === 0 && snapshot === null && stored.hardState.term === 0
-  // The node may have granted a leader lease just before it stopped, so assume that the lease is
-  // still valid.
+  // Just before it stopped, this node may have promised a leader not to vote (a lease). Such
+  // promises are not persisted, so assume that one was made just now.
   if (!neverRan) grantLease(raft)
   if (neverRan && bootstrap !== null) bootstrapCluster(raft, bootstrap)
 }
 
 /**
- * Raises the current term to the term of the last log position. The snapshot and hard state are
- * written separately, so a crash can leave the snapshot with a higher term. The vote is cleared,
- * because this node never voted in the higher term.
+ * Ensures that the current term is not lower than the last term in the log or snapshot. It can be
+ * lower if the node crashed after storing a snapshot but before storing the new term. The vote is
+ * cleared, because it belongs to the old term.
  */
 function adoptTermOfLog(raft: RaftState): void {
   const { term } = raft.log.last

@@ -9,7 +9,7 @@ interface Database {
   rows: string[]
 }
 
-/** Inserts one row per command into a database that survives a restart. */
+/** A test state machine that inserts one row per command. Its database survives restarts. */
 class Table implements StateMachine {
   readonly database: Database
 
@@ -151,7 +151,7 @@ test.each<[bug: string, title: string, error: RegExp, Machine: typeof Table]>([
   await expect(bodies[0]!()).rejects.toThrow(error)
 })
 
-describe('the suite accepts a state machine whose snapshots omit the last applied index', () => {
+describe('the suite accepts a state machine that resets durableIndex when it restores a snapshot', () => {
   register(
     test,
     class extends Table {
@@ -168,7 +168,7 @@ describe('the suite accepts a state machine whose snapshots omit the last applie
   )
 })
 
-describe('the suite accepts an idempotent state machine with durableIndex 0 and deferred snapshots', () => {
+describe('the suite accepts an idempotent state machine that always reports durableIndex 0', () => {
   register(
     test,
     class extends reporting(() => 0) {
