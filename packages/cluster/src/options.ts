@@ -57,21 +57,22 @@ export interface ClusterOptions
    */
   readonly name?: string
   /**
-   * Desired number of voters. If running members set different values, any count between the lowest
-   * and the highest is left unchanged. This option never reduces the count below 3. With
-   * `founders`, the default is 3 or the number of initial members, whichever is greater. Otherwise
-   * there is no default. If no member sets a value, the cluster grows to 3 voters.
+   * Desired number of voters. If members specify different values, such as 3 and 5, the cluster
+   * accepts any count in that range. This option never reduces the count below 3.
+   *
+   * If `founders` is set, the default is the number of initial members, but at least 3. Otherwise
+   * the member has no preference. If no member has a preference, the cluster grows to 3 voters.
    */
   readonly voters?: number
   /**
-   * Whether this member has priority as a voter. A preferred learner is promoted in place of a
-   * voter that is not preferred. Defaults to true for members listed in `founders`.
+   * Whether the cluster should favour this member when it chooses voters. A learner with this
+   * option replaces a voter without it. Defaults to true for members listed in `founders`.
    */
   readonly preferred?: boolean
   /**
-   * The member's failure domain, such as an availability zone or rack (1 to 255 bytes). Voters are
-   * spread across zones, which takes precedence over `preferred`. By default each member is its own
-   * zone.
+   * The member's failure domain, such as an availability zone or rack (1 to 255 bytes). The cluster
+   * spreads its voters across zones, even if that means demoting a `preferred` member. By default,
+   * each member counts as a separate zone.
    */
   readonly zone?: string | undefined
   /**
@@ -135,7 +136,10 @@ export interface MemberOptions<Result>
 export interface Settings {
   readonly name: string
   readonly address: string
-  /** Sorted so that all initial members agree on which of them bootstraps. */
+  /**
+   * The addresses of the initial members. They are sorted, because the member with the first
+   * address bootstraps the cluster.
+   */
   readonly founders: readonly string[]
   readonly join: readonly string[]
   /** Desired voter count, or undefined for no preference. */
@@ -148,10 +152,7 @@ export interface Settings {
   readonly replaceAfterMs: number
   readonly removeAfterMs: number
   readonly electionMs: number
-  /**
-   * Time without progress after which an operation is considered stalled and requests are close to
-   * timing out.
-   */
+  /** Disk writes, commits and reads are considered stalled after this long without progress. */
   readonly stallMs: number
   readonly node: NodeOptions
   readonly environment: Environment
@@ -222,13 +223,14 @@ export function resolveSettings(options: ClusterOptions): Settings {
   const isAlone = address === NO_ADDRESS
   if (isAlone && founders.length + join.length > 0)
     throw new TypeError('founders and join require the address of this member')
-  // Without this check, omitting `address` would silently start independent standalone members.
+  // Options such as `secret` show that a cluster was intended. Require `address`, or each member
+  // would silently run standalone.
   const forPeers = FOR_PEERS.find((option) => options[option])
   if (isAlone && forPeers !== undefined)
     throw new TypeError(
       `${forPeers} requires the address of this member: without one it runs alone`,
     )
-  // A standalone member can elect itself immediately.
+  // A standalone member has no peers to wait for, so use the shortest valid election timeout.
   const shortest = { electionTicks: (options.heartbeatTicks ?? 1) + 1 }
   const node = resolveOptions(isAlone ? { ...shortest, ...options } : options)
   const { voters, ...timeouts } = resolveNumbers(options, {
@@ -246,8 +248,8 @@ export function resolveSettings(options: ClusterOptions): Settings {
     isPreferred: options.preferred ?? founders.includes(address),
     zone,
     waitForMajority: options.waitForMajority ?? true,
-    // As in `startNode`, leadership transfer is off by default with a custom environment. With a
-    // simulated clock, `close` would hang until time is advanced.
+    // Disable leadership transfer by default if there is a custom environment, as `startNode` does.
+    // The transfer waits on the clock, so `close` could hang under a simulated clock.
     handOver: options.handOver ?? options.environment === undefined,
     lockTimeoutMs,
     ...timeouts,

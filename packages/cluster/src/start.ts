@@ -5,12 +5,15 @@ import { startInWorker } from './thread/main/start-in-worker.ts'
 
 /**
  * Starts a member, which bootstraps, joins or rejoins a cluster. Resolves once the member has
- * caught up and, if the cluster needs another voter, been promoted. Waits for peers until `signal`
- * aborts, and logs what it is waiting for.
+ * caught up with the leader. If the cluster needs another voter, also waits until the member is
+ * promoted. Waits for peers indefinitely unless `signal` aborts, and logs the reason for waiting.
  *
- * Rejects with a TypeError or RangeError for an unknown or invalid option, with `REMOVED` if the
- * member was removed, or with `WRONG_STORAGE` if the storage is a copy of a running member's or
- * belongs to a different cluster from its contacts. Errors from `startNode` are propagated.
+ * Rejects with:
+ *
+ * - A TypeError or RangeError if an option is unknown or invalid.
+ * - `REMOVED` if the member was removed from the cluster.
+ * - `WRONG_STORAGE` if the storage was copied from a running member, or belongs to another cluster.
+ * - Any error from `startNode`.
  *
  * @example
  * await using member = await startMember({ stateMachine, address, founders, secret, location })

@@ -194,7 +194,8 @@ test('a leader whose main thread hangs is not ready and gives up leadership unti
   const [one, two] = await plan(2)
   const types: string[] = []
   const log = ({ type }: LogEvent) => types.push(type)
-  // Both members share this thread, but only the first has a timeout short enough to notice.
+  // Blocking the test's thread blocks both members. Give only the first member a short timeout, so
+  // that only its watchdog reacts.
   const [preferred, other] = await Promise.all([
     start({ ...one, log, leaderPriority: 5, requestTimeoutTicks: 80 }),
     start(two),

@@ -29,8 +29,8 @@ export function leadOperation(
 }
 
 /**
- * Runs `work` each time this node becomes leader. Returns once `work` completes without a loss of
- * leadership. Calls to `work` never overlap.
+ * Runs `work` each time this node becomes leader. Returns once `work` finishes while the node is
+ * still leader. Calls to `work` never overlap.
  */
 async function lead(
   node: RaftNode,
@@ -48,7 +48,8 @@ async function lead(
     try {
       // Read barrier: the callback must see all entries committed by earlier leaders (§8).
       if (!(await succeeds(node.read({ signal: ended.signal })))) {
-        // A full read queue rejects immediately, so yield to let it drain.
+        // Wait before retrying. A read fails immediately if too many reads are pending, so the loop
+        // would otherwise spin.
         await lifetime.sleep(settings.node.tickMs)
         continue
       }
@@ -85,8 +86,8 @@ async function endWithTerm(node: RaftNode, term: Term, ended: AbortController): 
 }
 
 /**
- * Checks the status directly, because the callback may fail on leadership loss before the signal
- * aborts.
+ * Whether this node is no longer the leader of `term`. Checking the signal is not enough, because
+ * it aborts slightly after leadership is lost.
  */
 function hasEnded(node: RaftNode, term: Term, signal: AbortSignal): boolean {
   const status = node.status()

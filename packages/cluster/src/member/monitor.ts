@@ -26,7 +26,7 @@ export class Monitor {
   readonly #supervisor: Supervisor
   readonly #readiness: ReadinessProbe
   #leaderChanges = 0
-  /** The in-flight leader request, shared by concurrent callers. */
+  /** The in-flight health request to the leader. Concurrent `fetchHealth` calls share it. */
   #asking: Promise<Report | undefined> | null = null
   readonly #askLeader = bindContext(() => this.#supervisor.askLeader())
 

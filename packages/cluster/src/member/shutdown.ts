@@ -13,7 +13,8 @@ export function shutdownOperations(
 ): Omit<RunningMember, 'node' | keyof Operations> {
   const leave = async (waiting: Waiting = {}): Promise<void> => {
     await supervisor.remove(self, waiting).catch((error: unknown) => {
-      // The node may apply its own removal before the reply arrives.
+      // A `REMOVED` error means success: the node applied its own removal and stopped before the
+      // leader replied.
       if (!isRemoval(error)) throw error
     })
     lifetime.end(new RaftError('REMOVED', `${self.id} has left the cluster`))
@@ -41,7 +42,8 @@ export function closeOperations(
   let isReported = false
   const retire = (): Promise<void> => {
     if (retired === undefined) {
-      // If the member already stopped, `stopped` has reported the failure.
+      // If the member failed before `close` was called, do not throw that error from `close`. The
+      // `stopped` promise already reports it.
       isReported = lifetime.signal.aborted
       retired = steps.resign().catch((error: Error) => lifetime.end(error))
       closing.abort(new RaftError('STOPPED', 'the member is closing'))

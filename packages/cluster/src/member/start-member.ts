@@ -120,7 +120,8 @@ async function start<Result>(
   const supervisor = new Supervisor(node, context, checked)
   const monitor = new Monitor(node, context, supervisor)
   stage = supervisor
-  // A new member always waits, because it has no local state to serve.
+  // A new member waits for the cluster even if `waitForMajority` is false, because it has no local
+  // data to serve.
   if (settings.waitForMajority || data.isEmpty) await supervisor.settle()
   else {
     lifetime.spawn(supervisor.settle())

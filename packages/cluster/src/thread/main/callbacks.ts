@@ -1,4 +1,6 @@
-/** Runs the callbacks among the options on behalf of the worker thread. */
+/**
+ * Lets the worker thread invoke callback options, such as `log` and `trace`, on the main thread.
+ */
 import type { Log } from '@coracle/raft-core/log'
 import type { DiskSpace } from '@coracle/storage-file'
 import { noNetwork } from '../../network/in-process.ts'
@@ -36,7 +38,10 @@ export function serveSpace(worker: ToWorker, space: DiskSpace): void {
   })
 }
 
-/** Gives `wrapNetwork` the requests of the worker's port, but not its Raft transport. */
+/**
+ * Supports the `wrapNetwork` option on the main thread. The wrapper can send and receive peer
+ * requests through the worker thread, but has no access to Raft messages.
+ */
 export function serveNetwork(
   worker: ToWorker,
   requests: Requests,

@@ -23,7 +23,7 @@ const ON_MAIN_THREAD = new Set<Name>([
   'workerThread',
 ])
 
-/** Throws a TypeError that names the first option that cannot cross threads. */
+/** Copies the options for the worker thread. Throws a TypeError if an option cannot be cloned. */
 export function cloneOptions(options: MemberOptions<unknown>): ClusterOptions {
   const cloned: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(options) as [Name, unknown][]) {
@@ -34,13 +34,16 @@ export function cloneOptions(options: MemberOptions<unknown>): ClusterOptions {
       )
     cloned[name] = clone(name, value)
   }
-  // The working directory may change while the thread starts.
+  // Make the path absolute, because the working directory may change before the worker starts.
   const { location } = options
   if (typeof location === 'string' && location !== '') cloned['location'] = resolve(location)
   return cloned
 }
 
-/** Copies a value before it is queued, so that an invalid value fails only its own call. */
+/**
+ * Clones an argument before it is queued for the worker thread. Calls are sent in batches, so a
+ * value that cannot be cloned would otherwise fail the entire batch.
+ */
 export function clone<Value>(name: string, value: Value): Value {
   if (typeof value === 'string') return value
   try {

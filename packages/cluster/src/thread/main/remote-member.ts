@@ -19,7 +19,7 @@ interface Parts extends Pick<MemberContext, 'settings' | 'lifetime' | 'space'> {
   readonly health: SharedValue<TimedHealth>
 }
 
-/** The main thread's handle for the member in the worker thread. */
+/** Creates a main-thread proxy for the member that runs in the worker thread. */
 export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): RunningMember<Result> {
   const { worker, requests, settings, lifetime, space } = parts
   const closing = new AbortController()

@@ -25,7 +25,7 @@ interface Parts<Result> {
   readonly stopped: Promise<Error | null>
 }
 
-/** The main thread's handle for the node in the worker thread. */
+/** Creates a main-thread proxy for the Raft node that runs in the worker thread. */
 export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   const { worker, requests, machine } = parts
   const status = (): NodeStatus => parts.status.read()
@@ -87,7 +87,10 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   }
 }
 
-/** The main thread's half of `isWanted`. See `ProposalGate` for the other half. */
+/**
+ * Creates the `propose` function for the main thread. It keeps each proposal's `isWanted` callback,
+ * so that the worker's `ProposalGate` can check for cancellation later.
+ */
 function proposer<Result>({
   worker,
   requests,
@@ -105,8 +108,8 @@ function proposer<Result>({
       if (isWanted !== undefined) {
         checkFunction('isWanted', isWanted)
         checks.set(id, bindContext(isWanted))
-        // Callers conclude that a command had no effect if `isWanted` was never called, so defer
-        // the call while the command cannot be sent.
+        // Call `isWanted` now only if the command can be sent. If a proposal fails before its
+        // callback is called, the caller can conclude that the command had no effect.
         const { leader, term } = status.read()
         wantedIn = leader !== null && command.length <= requests.options.maxCommandBytes ? term : 0
         if (wantedIn > 0 && isCancelled(id))

@@ -20,7 +20,10 @@ export class Requests {
     this.options = options
   }
 
-  /** An aborted request rejects immediately, but counts as pending until the worker responds. */
+  /**
+   * Sends a request unless too many are pending. An aborted request rejects immediately, but counts
+   * towards the limit until the worker responds.
+   */
   async run<Value>(
     kind: keyof typeof LIMITS,
     waiting: Waiting,

@@ -5,12 +5,17 @@ import { Worker } from 'node:worker_threads'
 
 const ENTRY = 'raft-worker.js'
 
-/** Starts the worker thread. Throws if a bundler has separated this module from its entry point. */
+/**
+ * Starts the worker thread. Throws if the worker script is missing, which usually means that the
+ * application was bundled.
+ */
 export function spawnWorker(): Worker {
-  // This is a path in the CommonJS build, and undefined in some bundles.
+  // `import.meta.url` is replaced with a file path in the CommonJS build, and is undefined in some
+  // bundles.
   const self = (import.meta.url as string | undefined) ?? ''
   const directory = dirname(self.startsWith('file:') ? fileURLToPath(self) : self)
-  // Under the `@coracle/source` condition, the worker runs the build, without TypeScript flags.
+  // When this module runs from TypeScript source, the worker still runs the compiled script in
+  // `dist`, and does not inherit the TypeScript loader flags.
   const isSource = self.endsWith('.ts')
   const entry = join(directory, isSource ? '../../../dist' : '', ENTRY)
   if (self === '' || !existsSync(entry))
@@ -20,8 +25,9 @@ export function spawnWorker(): Worker {
         "node_modules (esbuild: '--external:@coracle/*', webpack: externals, Next.js: " +
         'serverExternalPackages), or remove the workerThread option',
     )
-  // A worker inherits the flags of the process, and cannot start from a file under `--input-type`.
-  // This script is valid as both CommonJS and an ES module.
+  // Load the file from an inline script. A worker inherits the process's flags, and Node.js rejects
+  // a file entry point if `--input-type` is set. The inline script is valid as both CommonJS and an
+  // ES module.
   const script = `import(${JSON.stringify(pathToFileURL(entry).href)})`
   return new Worker(script, { eval: true, name: 'coracle-raft', ...(isSource && { execArgv: [] }) })
 }

@@ -54,7 +54,7 @@ export async function startInWorker<Result>(
     settings,
     lifetime,
   })
-  // The abort may have reached the worker too late.
+  // The worker may have finished starting before it received the abort.
   if (signal?.aborted) await member.close()
   signal?.throwIfAborted()
   return member
@@ -78,7 +78,9 @@ function describe(options: MemberOptions<unknown>): Omit<WorkerSetup, 'status' |
 
 interface Connection {
   readonly worker: ToWorker
-  /** Ends the thread, which closes any sockets, files and directory locks that it still has. */
+  /**
+   * Disposing this terminates the thread, which releases its sockets, files and directory locks.
+   */
   readonly thread: AsyncDisposable
   /** Resolves when the node stops or the thread ends. */
   readonly stopped: Promise<Error | null>
@@ -100,7 +102,7 @@ function connect(lifetime: Lifetime): Connection {
   thread.on('exit', (code) => crash(`exit code ${code}`))
   const worker: ToWorker = new Channel(thread, stop)
   worker.serve({
-    // The node has no watchers until startup completes.
+    // Ignore status changes during startup. `remoteNode` installs the real handler.
     statusChanged() {},
     nodeStopped: (cause) => stopNode(cause && worker.errors.decode(cause)),
     stopped: (cause) => stop(cause && worker.errors.decode(cause)),

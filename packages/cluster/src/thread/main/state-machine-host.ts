@@ -11,7 +11,10 @@ import {
 import type { MainCalls, ToWorker } from '../shared/calls.ts'
 import type { Streams } from '../shared/streams.ts'
 
-/** Calls the state machine on behalf of the worker thread, and keeps the results for proposals. */
+/**
+ * Runs state machine calls from the worker thread on the main thread. Command results stay here
+ * until their proposals resolve.
+ */
 export class StateMachineHost<Result> implements AsyncDisposable {
   /** The index of the last applied command. */
   appliedIndex: LogIndex = 0
@@ -19,8 +22,8 @@ export class StateMachineHost<Result> implements AsyncDisposable {
   readonly #streams: Streams
   readonly #running = new Set<Promise<unknown>>()
   /**
-   * The results of the last two batches. The node may start a batch before it resolves the
-   * proposals of the previous batch, but cannot finish it.
+   * The command results of the last two batches. Two are enough, because the node resolves a
+   * batch's proposals before it finishes applying the next batch.
    */
   #results: ReadonlyMap<LogIndex, Result>[] = []
 
@@ -46,7 +49,10 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     return results.get(index) as Result
   }
 
-  /** Waits for calls that outlive a crashed worker, so that the state machine can be disposed. */
+  /**
+   * Waits for running state machine calls, so that the state machine can be disposed safely. Calls
+   * can still be running after the worker has crashed.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(this.#running)
   }

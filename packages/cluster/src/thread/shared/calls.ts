@@ -34,14 +34,19 @@ export interface WorkerSetup {
 
 export interface TimedHealth {
   readonly health: Health
-  /** The process uptime in seconds, which is the same in all threads. */
+  /**
+   * When the report was created, as `process.uptime()` in seconds. All threads share this clock.
+   */
   readonly uptime: number
 }
 
 export interface SentProposal {
   readonly id: number
   readonly command: Uint8Array
-  /** The term in which `isWanted` returned true, 0 if it was not called, or null without one. */
+  /**
+   * The term in which the proposal's `isWanted` callback returned true. 0 if the callback has not
+   * been called yet, and null if the proposal has no callback.
+   */
   readonly wantedIn: Term | null
 }
 
@@ -50,7 +55,10 @@ export type Event =
   | readonly ['trace', RaftEvent, cause?: SentError]
   | readonly ['write', StorageWrite]
 
-/** Methods of the node that need no special handling. Their last argument is an options object. */
+/**
+ * Node methods that are forwarded to the worker unchanged. Each takes an options object as its last
+ * argument.
+ */
 export type NodeOperation =
   | 'transferLeadership'
   | 'forgetLeader'
@@ -58,7 +66,10 @@ export type NodeOperation =
   | 'addMember'
   | 'replaceMember'
 
-/** The result of `snapshotBase`, which the node reads synchronously. */
+/**
+ * The latest value of the state machine's `snapshotBase()`. The worker caches it, because the node
+ * needs it synchronously.
+ */
 interface Base {
   readonly base: Uint8Array | undefined
 }
@@ -82,7 +93,10 @@ export interface WorkerCalls extends StreamCalls {
 
 export interface MainCalls extends StreamCalls {
   apply(commands: readonly Command[]): void
-  /** Returns null if the state machine cannot take a snapshot now, or undefined to be called again. */
+  /**
+   * Starts a snapshot. Returns null if the state machine cannot take a snapshot now. Returns
+   * undefined if only `prepareSnapshot` ran, in which case the worker must call again.
+   */
   beginSnapshot(none: null): { stream: StreamId; isLive: boolean } | null | undefined
   restore(stream: StreamId): void
   loadSnapshot(none: null): Base & { value: SnapshotMeta | null }

@@ -30,8 +30,9 @@ interface Caller {
 }
 
 /**
- * Remote procedure calls between two threads. Handlers start in the order of the calls, and calls
- * that are made together share one message. Callers must limit their calls in flight.
+ * Remote procedure calls between two threads. Handlers start in call order, and calls made in the
+ * same tick are batched into one message. The channel has no backpressure, so callers must limit
+ * their in-flight calls.
  */
 export class Channel<Local extends Calls<Local>, Remote extends Calls<Remote>> {
   readonly errors: ErrorCodec = new ErrorCodec()
@@ -64,7 +65,10 @@ export class Channel<Local extends Calls<Local>, Remote extends Calls<Remote>> {
     Object.assign(this.#handlers, handlers)
   }
 
-  /** `signal` aborts the handler's signal. The call still settles only when the handler does. */
+  /**
+   * Calls a handler in the other thread. An abort of `signal` is forwarded to the handler, but the
+   * returned promise does not settle until the handler finishes.
+   */
   call<Name extends keyof Remote & string>(
     name: Name,
     input: Parameters<Remote[Name]>[0],

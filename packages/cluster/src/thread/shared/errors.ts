@@ -3,7 +3,10 @@ import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
 /** A thrown value in a form that can be sent to another thread. */
 export interface SentError {
   readonly id: number
-  /** Set if the receiver created this error: the `id` under which the receiver sent it. */
+  /**
+   * If this error is being sent back to the thread that created it, the `id` that it had when it
+   * was first sent.
+   */
   readonly originalId: number | undefined
   readonly name: string
   readonly message: string
@@ -24,13 +27,15 @@ const CLASSES = new Map<string, { readonly prototype: Error }>(
   }),
 )
 const MAX_ORIGINALS = 64
-/** Ends cyclic chains of causes. */
+/** Maximum nesting depth of `cause`, which guards against cycles. */
 const MAX_DEPTH = 8
 
 /**
- * Copies errors between threads. Structured cloning would lose the class and `code`, which tell the
- * caller whether a request took effect. A recent error that returns to its own thread is replaced
- * with the original, so `stopped` reports the very error that a state machine threw.
+ * Copies errors between threads, preserving their class and `code`, which structured cloning would
+ * lose. Callers need both to determine whether a request took effect.
+ *
+ * If a recent error is sent back to the thread that created it, the original object is used. For
+ * example, `stopped` resolves with the same error object that the state machine threw.
  */
 export class ErrorCodec {
   readonly #originals = new Map<number, unknown>()

@@ -4,8 +4,8 @@ import { SharedValue } from './shared-value.ts'
 export type StatusMemory = readonly [complete: SharedArrayBuffer, latest: SharedArrayBuffer]
 
 /**
- * A node's status in shared memory. The membership can list a thousand removed members, so it is
- * written only when it changes. Readers get the same membership object until then.
+ * A node's status in shared memory. The membership can be large, so it is stored separately and
+ * written only when it changes. Between changes, `read` returns the same membership object.
  */
 export class SharedStatus {
   readonly memory: StatusMemory
@@ -31,7 +31,8 @@ export class SharedStatus {
   read(): NodeStatus {
     const [seen, latest] = this.#latest.read()
     const [changes, complete] = this.#complete.read()
-    // The counts differ if the membership changed between the two reads.
+    // If the membership changed between the two reads above, `latest` is outdated, so use
+    // `complete`.
     return seen === changes ? { ...latest, membership: complete.membership } : { ...complete }
   }
 }

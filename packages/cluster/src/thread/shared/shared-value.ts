@@ -1,12 +1,15 @@
-/** Pages that are never written use no physical memory. */
+/**
+ * Maximum size of the JSON value. A large limit is cheap, because unused pages take no physical
+ * memory.
+ */
 const SLOT_BYTES = 1 << 20
 /** The version, followed by the length of each slot. */
 const HEADER_WORDS = 3
 const HEADER_BYTES = HEADER_WORDS * Int32Array.BYTES_PER_ELEMENT
 
 /**
- * A JSON value in shared memory, with one writer. Unlike a value sent in messages, it is current
- * immediately after the reader's event loop was blocked. Writes alternate between two slots, so the
+ * A JSON value in shared memory, with a single writer. Unlike with messages, the reader sees the
+ * latest value even if its event loop has just been blocked. The value is double-buffered, so the
  * reader never waits for the writer, even if the writer crashes.
  */
 export class SharedValue<Value> {
@@ -40,7 +43,8 @@ export class SharedValue<Value> {
       const slot = version & 1
       const start = slot * SLOT_BYTES
       const text = this.#slots.toString('utf8', start, start + Atomics.load(this.#header, 1 + slot))
-      // A read-modify-write, because the CPU may reorder a plain load with the copy above.
+      // Retry if the value changed while it was being copied. Adding 0 acts as a memory barrier:
+      // the CPU could reorder a plain load with the copy above.
       if (Atomics.add(this.#header, 0, 0) !== version) continue
       this.#version = version
       return (this.#value = JSON.parse(text) as Value)

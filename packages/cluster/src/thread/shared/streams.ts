@@ -26,7 +26,9 @@ interface Source {
   iterator?: AsyncIterator<Uint8Array>
 }
 
-/** Small chunks are batched, because each request may wait for a busy event loop. */
+/**
+ * Chunks are sent in batches of about this size, because each round trip to a busy thread is slow.
+ */
 const BATCH_BYTES = 256 << 10
 const BATCH_CHUNKS = 1_024
 
@@ -34,9 +36,12 @@ const BATCH_CHUNKS = 1_024
 export class Streams {
   readonly #channel: StreamChannel
   readonly #sources = new Map<StreamId, Source>()
-  /** The caller of `readSnapshot` is not required to read or close the chunks. */
+  /**
+   * Closes a stream when its reader is garbage-collected. Callers of `readSnapshot` are allowed to
+   * drop the stream without closing it.
+   */
   readonly #abandoned = new FinalizationRegistry<StreamId>((id) => {
-    // No reader is left to receive an error.
+    // Ignore errors, because the reader no longer exists.
     this.#channel.call('closeStream', id).catch(() => {})
   })
   #lastId = 0
@@ -46,16 +51,17 @@ export class Streams {
     channel.serve({ readStream: (id) => this.#read(id), closeStream: (id) => this.close(id) })
   }
 
-  /** Lets the other thread read `chunks` once. */
+  /** Registers a stream and returns an ID with which the other thread can read it once. */
   offer(chunks: AsyncIterable<Uint8Array>): StreamId {
     this.#sources.set(++this.#lastId, { chunks })
     return this.#lastId
   }
 
-  /** Reads a stream that the other thread offered. */
+  /** Reads a stream that the other thread registered with `offer`. */
   open(id: StreamId): AsyncIterableIterator<Uint8Array> {
     let batch: Chunks = { chunks: [], isLast: false }
-    // A generator would ignore `return` before the first read, and delay it during a read.
+    // Implement the iterator by hand, so that `return` always closes the stream immediately. A
+    // generator skips its cleanup if it has not started, and delays it during a read.
     const reader: AsyncIterableIterator<Uint8Array> = {
       [Symbol.asyncIterator]: () => reader,
       next: async () => {
@@ -75,7 +81,7 @@ export class Streams {
     return reader
   }
 
-  /** Withdraws a stream that this thread offered. */
+  /** Closes a stream that this thread registered with `offer`. */
   async close(id: StreamId): Promise<void> {
     const source = this.#sources.get(id)
     this.#sources.delete(id)
@@ -99,7 +105,7 @@ export class Streams {
           return { chunks, isLast: true }
         }
         checkBytes('a chunk of a snapshot', next.value)
-        // Cloning a view would copy its entire underlying buffer.
+        // Copy the chunk, because `postMessage` would otherwise clone its entire underlying buffer.
         chunks.push(new Uint8Array(next.value))
         bytes += next.value.length
       }

@@ -1,12 +1,21 @@
 import type { RaftEvent } from '@coracle/raft-core'
 import type { Event, ToMain } from '../shared/calls.ts'
 
-/** Each kind has its own limit, so that trace events cannot displace log events. */
+/**
+ * Maximum number of undelivered events of each kind. The limits are separate, so that a flood of
+ * trace events does not cause log events to be dropped.
+ */
 const LIMITS = { log: 1_000, trace: 50_000, write: 10_000 }
-/** Events that are too frequent to wake the main thread. They are delayed by up to one tick. */
+/**
+ * Frequent trace events. They are buffered for up to one tick, to avoid waking the main thread for
+ * each event.
+ */
 const FREQUENT = new Set(['message-sent', 'message-received', 'entries-appended'])
 
-/** Sends log, trace and metric events to the main thread, and drops them if it falls behind. */
+/**
+ * Sends log, trace and metric events to the main thread. Events are dropped if the main thread
+ * falls behind.
+ */
 export class EventQueue {
   readonly #main: ToMain
   readonly #events: Event[] = []
@@ -33,7 +42,7 @@ export class EventQueue {
     if (this.#events.length > 0) this.#main.notify('events', this.#events.splice(0))
   }
 
-  /** Resolves once the main thread has received all earlier events, which frees their capacity. */
+  /** Waits until the main thread has received all queued events, then resets the limits. */
   async drain(): Promise<void> {
     this.flush()
     await this.#main.call('ping', null)

@@ -54,7 +54,8 @@ export class MemberHost {
       this.#events.flush()
       this.#main.notify('stopped', cause && this.#main.errors.encode(cause))
     }
-    // Respond to `close` and `leave` first, because the report ends this thread.
+    // The main thread terminates this worker when it receives `stopped`. Delay that message, so
+    // that the responses to `close` and `leave` are sent first.
     member.stopped.then((cause) => setImmediate(reportStop, cause), reportStop)
   }
 
@@ -70,8 +71,9 @@ export class MemberHost {
       space: remoteSpace(main),
       log: (event) => events.add(['log', event]),
       trace(event) {
-        // Publishes the status before the transport sends this iteration's messages. A sole voter
-        // serves reads based on its status, so no peer may learn of an entry earlier.
+        // Update the shared status before the transport sends any messages. If this node is the
+        // only voter, the main thread serves reads based on that status. A read could be stale if a
+        // peer saw a new entry first.
         main.requestFlush()
         if (has.trace) events.trace(event)
       },
@@ -98,7 +100,8 @@ export class MemberHost {
       propose: (proposal, waiting) => gate.propose(proposal, waiting),
       read: (consistency, waiting) => node.read({ consistency, ...waiting }),
       async snapshot(atLeast, waiting) {
-        // The node may not know yet that the main thread has applied the latest batch.
+        // The main thread may have applied a batch whose completion has not reached the node yet.
+        // Wait for it, so that the snapshot includes the batch.
         await node.read({ consistency: { atLeast }, ...waiting })
         return await node.snapshot(waiting)
       },
@@ -130,7 +133,10 @@ export class MemberHost {
     })
   }
 
-  /** Waits for each response, so that changes do not accumulate while the main thread is blocked. */
+  /**
+   * Notifies the main thread of status changes. Only one notification is in flight, so that none
+   * pile up while the main thread is blocked.
+   */
   async #reportChanges(node: RaftNode): Promise<void> {
     for await (const _ of node.watch()) {
       this.#publishHealth()

@@ -4,17 +4,23 @@ import type { Lifetime } from '../../member/lifetime.ts'
 import type { SentProposal, ToMain } from '../shared/calls.ts'
 
 /**
- * Implements `isWanted`, which only the main thread can call. Its result is valid for one term. In
- * a new term, the node's queue waits until the main thread has checked the proposals again. This
- * preserves their order, and keeps a former leader's lease revocations from reaching its successor.
+ * Supports the `isWanted` cancellation callback of proposals, which can run only on the main
+ * thread. The worker caches each callback's result for the current term.
+ *
+ * After a term change, all queued proposals wait until the main thread has run the callbacks again.
+ * This preserves proposal order, and lets a former leader cancel commands such as lease revocations
+ * before they are forwarded to the new leader.
  */
 export class ProposalGate {
   readonly #node: RaftNode
   readonly #main: ToMain
   readonly #lifetime: Lifetime
-  /** The term in which each pending proposal was last checked. Unwanted proposals are removed. */
+  /**
+   * Maps each pending proposal to the term in which its `isWanted` callback last returned true.
+   * Cancelled proposals are removed.
+   */
   readonly #wanted = new Map<number, Term>()
-  /** The term in which all pending proposals are known to have been checked. */
+  /** The term in which proposals may be sent without further cancellation checks, or null. */
   #openIn: Term | null = null
   #isChecking = false
 
@@ -49,7 +55,7 @@ export class ProposalGate {
     for (const id of await this.#main.call('findUnwanted', ids)) this.#wanted.delete(id)
     for (const id of ids) if (this.#wanted.has(id)) this.#wanted.set(id, term)
     this.#isChecking = false
-    // Any request wakes the node, which would otherwise wait for its next tick.
+    // Wake the node with a no-op request, so that it sends the proposals before its next tick.
     await succeeds(this.#node.reconfigure({}))
   }
 }

@@ -7,7 +7,10 @@ import type { ToMain } from '../shared/calls.ts'
 
 const MAX_PEER_REQUESTS = 256
 
-/** Reports shortages to the main thread, which combines them with those of the state machine. */
+/**
+ * Notifies the main thread when the log runs out of disk space or file descriptors. The main thread
+ * tracks these conditions for both the log and the state machine.
+ */
 export function remoteSpace(main: ToMain): DiskSpace {
   const disposed = new AbortController()
   let lastId = 0
@@ -27,7 +30,10 @@ export function remoteSpace(main: ToMain): DiskSpace {
   }
 }
 
-/** Handles cluster requests, which are JSON, in this thread and passes on all other requests. */
+/**
+ * Routes incoming peer requests. Cluster management requests (JSON) are handled in the worker. All
+ * other requests are forwarded to the main thread.
+ */
 export function shareNetwork(network: Network, main: ToMain): Network {
   let pending = 0
   const passOn = async (text: string): Promise<string> => {
@@ -65,7 +71,10 @@ export function timeWrites(
   }
 }
 
-/** Structured cloning turns a Buffer into a Uint8Array, whose `toString` does not return PEM. */
+/**
+ * Converts Uint8Arrays in the options back to Buffers after structured cloning. Certificates must
+ * be Buffers, so that `toString` returns their PEM text.
+ */
 export function restoreBuffers<Value>(value: Value): Value {
   if (value instanceof Uint8Array) return Buffer.from(value) as Value
   if (typeof value === 'object' && value !== null)

@@ -9,8 +9,8 @@ import type { MainCalls, ToMain, WorkerSetup } from '../shared/calls.ts'
 import type { StreamId, Streams } from '../shared/streams.ts'
 
 /**
- * Represents the main thread's state machine. To the node, it is an ordinary asynchronous state
- * machine: one batch is in flight, and later entries wait in the log.
+ * Creates a worker-side proxy for the main thread's state machine. The node treats it as an
+ * ordinary asynchronous state machine, and applies one batch of entries at a time.
  */
 export function remoteStateMachine(
   main: ToMain,
@@ -23,7 +23,10 @@ export function remoteStateMachine(
 }
 
 function inMemory(main: ToMain, streams: Streams, durableIndex: LogIndex): StateMachine<null> {
-  /** `canSnapshot` and `snapshot` are synchronous, so `prepareSnapshot` fetches their results. */
+  /**
+   * `canSnapshot` and `snapshot` must return synchronously, so they cannot call the main thread.
+   * `prepareSnapshot` fetches their results in advance and stores them here.
+   */
   let prepared: ReturnType<MainCalls['beginSnapshot']>
   const discard = async (): Promise<void> => {
     const stream = prepared?.stream
@@ -41,7 +44,7 @@ function inMemory(main: ToMain, streams: Streams, durableIndex: LogIndex): State
     },
     prepareSnapshot: () => (prepared === undefined ? prepare() : undefined),
     canSnapshot() {
-      // A negative result is used only once, so that the next attempt checks again.
+      // Do not cache a "cannot snapshot" result. The next attempt must query the main thread again.
       if (prepared === null) prepared = undefined
       return prepared !== undefined
     },
@@ -50,7 +53,8 @@ function inMemory(main: ToMain, streams: Streams, durableIndex: LogIndex): State
       const { stream, isLive } = prepared
       prepared = undefined
       const chunks = streams.open(stream)
-      // Given a promise, the node applies no commands until it has read the last chunk.
+      // If the snapshot reads live state, return a promise. That makes the node stop applying
+      // commands until it has read the last chunk.
       return isLive ? (Promise.resolve(chunks) as unknown as typeof chunks) : chunks
     },
     async restore(chunks) {
@@ -83,9 +87,12 @@ function durable(main: ToMain, streams: Streams, hasBase: boolean): DurableState
   }
 }
 
-/** The results stay on the main thread, so they need not be cloneable. */
+/**
+ * Applies commands on the main thread and returns placeholder results. The real results stay on the
+ * main thread, so they need not be cloneable.
+ */
 async function apply(main: ToMain, commands: readonly Command[]): Promise<readonly null[]> {
-  // Cloning a view would copy its entire underlying buffer.
+  // Copy each command, because `postMessage` would otherwise clone its entire underlying buffer.
   const copies = commands.map(({ index, term, data }) => ({
     index,
     term,
@@ -96,8 +103,9 @@ async function apply(main: ToMain, commands: readonly Command[]): Promise<readon
 }
 
 /**
- * Offers `chunks` for the duration of `use`. If the stream fails, rejects with the stream's own
- * error, by which the node distinguishes an interrupted transfer from a state machine failure.
+ * Lets the main thread read `chunks` while `use` runs. If the stream fails, rejects with the
+ * original error object rather than a copy. The node compares errors by identity to distinguish an
+ * interrupted transfer from a state machine failure.
  */
 async function lend(
   streams: Streams,

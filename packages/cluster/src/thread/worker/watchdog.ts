@@ -4,13 +4,17 @@ import { type MemberContext, succeeds } from '../../member/context.ts'
 const BLOCKED = 'the main thread of this member is blocked'
 
 /**
- * Keeps leadership away from a member whose main thread hangs. The worker thread would otherwise
- * send heartbeats indefinitely, while leader-only work such as lease expiry is not running.
+ * Transfers leadership to another member if the main thread hangs. Otherwise the worker's
+ * heartbeats would keep this member leader, although leader tasks such as lease expiry have
+ * stopped.
  */
 export class Watchdog {
-  /** Describes the hang while there is one. */
+  /** A health warning while the main thread is blocked, otherwise null. */
   warning: string | null = null
-  /** Resolves once the node has its configured `leaderPriority`. */
+  /**
+   * Resolves once the watchdog has restored `leaderPriority`, which it sets to 0 while the main
+   * thread is blocked.
+   */
   recovered: Promise<void> = Promise.resolve()
   readonly #node: RaftNode
   readonly #context: MemberContext
@@ -22,7 +26,10 @@ export class Watchdog {
     context.lifetime.spawn(this.#run(ping))
   }
 
-  /** Counts ticks, not elapsed time, so that a pause of the whole process is not a hang. */
+  /**
+   * Pings the main thread continuously. The timeout is measured in worker ticks, so that a pause of
+   * the entire process is not mistaken for a blocked main thread.
+   */
   async #run(ping: () => Promise<void>): Promise<never> {
     const { lifetime, settings } = this.#context
     for (let ticks = 0; ; ticks += 1) {
@@ -57,7 +64,10 @@ export class Watchdog {
     log({ level: 'info', type: 'main-thread-resumed', message: 'the main thread responds again' })
   }
 
-  /** Retries while the node has too many pending operations. Returns the resulting priority. */
+  /**
+   * Reconfigures the node and returns its `leaderPriority`. Retries if the node has too many
+   * pending operations.
+   */
   async #reconfigure(changes: { readonly leaderPriority?: number }): Promise<number> {
     for (;;) {
       try {
@@ -69,7 +79,10 @@ export class Watchdog {
     }
   }
 
-  /** Later attempts try each responsive voter, because the default successor may hang too. */
+  /**
+   * Transfers leadership. Repeated attempts rotate through the responsive voters, because the first
+   * target's main thread may also be blocked.
+   */
   async #transfer(attempt: number): Promise<void> {
     const { peers, membership } = this.#node.status()
     const { electionTicks } = this.#context.settings.node
