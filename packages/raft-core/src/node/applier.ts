@@ -67,8 +67,9 @@ export class Applier<Result> {
   }
 
   /**
-   * Applies one batch of committed entries. If the work is asynchronous, resolves with a callback
-   * for the run loop to execute. No further entries are applied until that callback runs.
+   * Applies one batch of committed entries. Returns null if the batch was applied synchronously.
+   * Otherwise returns a promise for a completion callback, which the run loop must call before the
+   * next batch can start.
    */
   applyNext(): Promise<() => void> | null {
     if (this.#restoreUpTo !== null) return this.#whileBusy(this.#restore(this.#restoreUpTo))
@@ -111,7 +112,8 @@ export class Applier<Result> {
     const commands = commandsAmong(entries)
     if (commands.length === 0) return []
     const results = this.#stateMachine.apply(commands)
-    // `instanceof Promise` would miss third-party and cross-realm promises.
+    // Test for an array rather than a promise, because `instanceof Promise` is false for
+    // third-party and cross-realm promises.
     return Array.isArray(results)
       ? checkResults(commands, results)
       : Promise.resolve(results).then((late) => checkResults(commands, late))

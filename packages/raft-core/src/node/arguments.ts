@@ -1,6 +1,7 @@
 /**
- * Validates and copies arguments before they reach the run loop. An exception inside the loop would
- * stop the node, and the caller could mutate an argument while it is queued.
+ * Validates and copies the arguments of node methods. Validation happens before a request is
+ * queued, because an exception in the run loop would stop the node. Copying prevents the caller
+ * from modifying a queued request.
  */
 import {
   checkArray,

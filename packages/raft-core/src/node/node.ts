@@ -306,7 +306,10 @@ function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): Sta
   const handOver = parts.handOver ?? !parts.environment
   const close = (): Promise<void> => loop.close({ handOver })
 
-  /** Avoids `async`, which would allocate an extra promise per proposal. */
+  /**
+   * Checks the options and the node state, then calls `send`. It is not declared `async`, to save
+   * one promise allocation per proposal.
+   */
   function request<Value>(options: Waiting, send: () => Promise<Value>): Promise<Value> {
     try {
       checkWaiting(options)

@@ -46,9 +46,9 @@ export interface RunLoopDependencies<Result> {
 }
 
 /**
- * Drives the protocol. Each iteration processes all queued input, then executes the resulting
- * effects. Many messages can therefore share one write (group commit), and new input never
- * interrupts an iteration.
+ * The node's main loop. Each iteration passes all queued input to the Raft protocol, then sends the
+ * resulting messages and starts the resulting disk write. Many requests can thus share one write
+ * (group commit).
  */
 export class RunLoop<Result> {
   readonly #raft: Raft
@@ -119,7 +119,8 @@ export class RunLoop<Result> {
     await this.#transport.start({
       acceptsReordering: true,
       onMessage: (message) => this.#inbox.receive(message),
-      // Snapshots are stored outside the run loop, so bind the async context here.
+      // This handler runs outside the run loop, so it must be bound to the node's async context
+      // separately.
       onSnapshot: bindContext((message, open) => this.#snapshots.receive(message, open)),
       onUnreachable: (peer) => this.#inbox.noteUnreachable(peer),
       onDown: (peer) => this.#inbox.noteDown(peer),
@@ -272,7 +273,8 @@ export class RunLoop<Result> {
   #requestReadIndex(): void {
     const nowMs = this.#environment.now()
     this.#reads.sendRequest(this.#raft, { tick: this.#ticker.now, nowMs })
-    // Refresh the clock for the lease check, because reads may have arrived during this iteration.
+    // Update the protocol's clock, so that the leader lease is checked against the current time.
+    // The lease may have expired since this iteration began.
     this.#raft.clock(nowMs)
   }
 
@@ -297,12 +299,13 @@ export class RunLoop<Result> {
   }
 
   /**
-   * Resolves once the transport has flushed this iteration's messages. This lets the leader and
-   * followers write to disk in parallel (thesis 10.2.1), even if the leader's write blocks the
-   * event loop.
+   * Resolves once the transport has flushed this iteration's messages. The leader waits for this
+   * before its own disk write, which may block the event loop. The followers can then write in
+   * parallel with the leader (thesis 10.2.1).
    */
   #messagesSent(): Promise<void> {
-    // Sockets are flushed after the current callback, before the next microtask.
+    // In a normal iteration, the transport flushes its sockets before microtasks run, so waiting
+    // for one microtask is enough.
     if (!this.#scheduler.isImmediate) return Promise.resolve()
     // This iteration is running in a microtask. Wait for a macrotask, because sockets are flushed
     // only after all microtasks have run.
@@ -332,9 +335,8 @@ export class RunLoop<Result> {
   /** Applies one batch of committed entries per iteration, so that heartbeats are not starved. */
   #applyCommitted(): void {
     if (this.#applier.isBehind) {
-      // Check whether a snapshot is due before applying, because under load an asynchronous state
-      // machine is idle only between batches. If a snapshot starts, defer the batch to the next
-      // iteration.
+      // Start any due snapshot before applying the next batch. A snapshot needs an idle state
+      // machine, and under load the state machine is idle only at this point.
       if (this.#snapshots.takeIfDue()) return this.#scheduler.request()
       const working = this.#applier.applyNext()
       if (working === null) this.#afterApply()
@@ -360,8 +362,9 @@ export class RunLoop<Result> {
     if (this.#known.term === term && this.#known.leader === leader) return
     this.#known = { term, leader }
     if (leader === null) return
-    // Lost proposal batches are normally detected by a term change. There is no term change if the
-    // same leader reconnects, so shorten the timeout of unacknowledged batches instead.
+    // Messages may have been lost while the leader was unreachable. If the term is unchanged,
+    // nothing else reveals the loss, so give unacknowledged proposals only one more election
+    // timeout.
     this.#proposals.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()
