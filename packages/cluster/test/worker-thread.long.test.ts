@@ -56,7 +56,7 @@ test('each proposal gets its own result, even with one entry per batch', async (
   expect(node.status().appliedIndex).toBe(applied.at(-1)!.index)
 })
 
-test('errors keep their class and code, and do not stop the member', async () => {
+test('errors from the worker thread keep their class and code', async () => {
   const location = await newDirectory()
   const { node } = await start({ location, maxCommandBytes: 10, maxPendingProposals: 1 })
   const isWanted = vi.fn(() => true)
@@ -78,7 +78,7 @@ test('errors keep their class and code, and do not stop the member', async () =>
   ])
 })
 
-test('a signal aborts startup and requests with its own reason', async () => {
+test("aborted startup and aborted requests reject with the signal's reason", async () => {
   const [options] = await plan(2)
   const starting = new AbortController()
   const log = ({ type }: LogEvent) => type === 'waiting' && starting.abort('reason')
@@ -139,7 +139,7 @@ test('no command is applied while a snapshot reads live state', async () => {
   expect(await member.stopped).toBeNull()
 })
 
-test('commands are applied while the state machine rejects snapshots', async () => {
+test('commands are still applied while canSnapshot() returns false', async () => {
   let canSnapshot = false
   const stateMachine = machine({ canSnapshot: () => canSnapshot })
   const { node } = await start({ stateMachine, snapshotEntries: 1 })
@@ -150,7 +150,7 @@ test('commands are applied while the state machine rejects snapshots', async () 
 })
 
 test.each([true, false])(
-  'a member with workerThread: %s joins the other kind from a snapshot, and leaves',
+  'members with and without a worker thread can form a cluster (workerThread on the joining member: %s)',
   async (workerThread) => {
     const [options] = await plan(1, { keepEntries: 0, voters: 1 })
     const { node } = await start({ ...options, workerThread: !workerThread })
@@ -170,7 +170,7 @@ test.each([true, false])(
   },
 )
 
-test('isWanted is not called without a leader, and can cancel a proposal until there is one', async () => {
+test('isWanted can cancel a proposal that was queued while there was no leader', async () => {
   const options = await plan(2, { handOver: false })
   const [first, second] = await Promise.all(options.map(start))
   const { node } = first!
@@ -190,7 +190,7 @@ test('isWanted is not called without a leader, and can cancel a proposal until t
   ])
 })
 
-test('a leader whose main thread hangs is not ready and gives up leadership until it recovers', async () => {
+test('a leader transfers leadership when its main thread hangs', async () => {
   const [one, two] = await plan(2)
   const types: string[] = []
   const log = ({ type }: LogEvent) => types.push(type)

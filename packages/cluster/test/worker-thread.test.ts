@@ -19,7 +19,7 @@ test.each([
   ['transport', () => ({ transport: tcpTransport })],
   ['environment', () => ({ environment: systemEnvironment() })],
   ['tls', () => ({ address: '127.0.0.1:1', tls: { checkServerIdentity() {} } })],
-])('workerThread rejects a %s option that cannot cross threads', async (name, options) => {
+])('rejects the %s option if it cannot be passed to the worker thread', async (name, options) => {
   const starting = startInRealTime({
     workerThread: true,
     location: 'unused',
@@ -28,7 +28,7 @@ test.each([
   await expect(starting).rejects.toThrow(`${name} cannot be passed to a worker thread`)
 })
 
-test('a preferred leader survives a 2 s block, and does not lead while its main thread hangs', async () => {
+test('a leader steps down when its main thread is blocked for 60 s, but not for 2 s', async () => {
   const { machines } = await startFleet()
   const { node } = (await findLeader(machines.slice(0, 3))).member
   await node.reconfigure({ leaderPriority: 9 })
@@ -54,7 +54,7 @@ test('a preferred leader survives a 2 s block, and does not lead while its main 
   expect([node.status().role, watchdog.warning]).toEqual(['leader', null])
 })
 
-test('requests to an unresponsive worker are bounded, even if they are aborted', async () => {
+test('aborted requests count towards the pending limit until the worker responds', async () => {
   const requests = new Requests(resolveOptions({ maxPendingReads: 1, maxPendingProposalBytes: 10 }))
   const send = vi.fn(() => new Promise(() => {}))
   const aborter = new AbortController()
@@ -72,7 +72,7 @@ test('requests to an unresponsive worker are bounded, even if they are aborted',
   expect(send).toHaveBeenCalledTimes(2)
 })
 
-test('events for a blocked main thread are bounded, and the loss is logged', async () => {
+test('excess events are dropped with a warning while the main thread is blocked', async () => {
   const sent: Event[] = []
   const main = { notify: (_: string, events: Event[]) => sent.push(...events), async call() {} }
   const queue = new EventQueue(main as unknown as ToMain)
