@@ -32,7 +32,7 @@ export function shutdownOperations(
   return { remove, leave, ...closeOperations(lifetime, closing, steps) }
 }
 
-/** Creates `close` from its two steps. `stop` must eventually end the lifetime. */
+/** Creates a `close` that calls `resign`, then `stop`. `stop` must lead to `lifetime.end`. */
 export function closeOperations(
   lifetime: Lifetime,
   closing: AbortController,
