@@ -1,10 +1,13 @@
-/** Edge cases of address reuse. The operator simulation covers the common cases. */
+/**
+ * Tests edge cases in which an address is reused by another member or cluster. The simulator covers
+ * the common cases.
+ */
 import { bootstrapMembership } from '@coracle/raft-core'
 import { eventually } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import type { LogEvent } from '../src/index.ts'
 import type { MemberReply, Reply, Sender } from '../src/protocol/messages.ts'
-import { awaitedByReturning } from '../src/protocol/rejoin.ts'
+import { checkRejoin } from '../src/protocol/rejoin.ts'
 import { start, waitsFor, virtualNetwork } from './support.ts'
 
 const founders = ['a', 'b', 'c']
@@ -21,9 +24,12 @@ function replyOf(id: string, clusterId: number): MemberReply {
   }
 }
 
-/** Returns why member `a` of cluster 1 must wait when it starts at `address`. */
+/**
+ * Runs the startup checks for member `a` of cluster 1. Returns the reason to wait, or null if the
+ * member may start.
+ */
 const awaited = (address: string, replies: Record<string, Reply>) =>
-  awaitedByReturning({
+  checkRejoin({
     self: { id: 'a1', address },
     own: replyOf('a', 1),
     recoveredAt: null,
@@ -35,7 +41,7 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
 
 test('a member can rejoin even if one configured peer belongs to another cluster', () => {
   expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
-  expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other contacts')
+  expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other configured peers')
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
 })
 
@@ -45,7 +51,7 @@ test('a member with a new address waits until it can reach a peer', () => {
   expect(awaited('x', { a: DOWN, b: replyOf('b', 1), c: DOWN })).toBeNull()
 })
 
-test('rejects a clone of a member running release 0.2', () => {
+test('detects a copied data directory when the original member runs release 0.2', () => {
   expect(() => awaited('x', { a: { ...replyOf('a', 1), from: undefined } })).toThrow('is a copy')
 })
 
@@ -62,7 +68,7 @@ test('ignores a join request with a different cluster ID', async () => {
   expect(await join(health().clusterId)).toEqual(['b'])
 })
 
-test('does not bootstrap after a discovered cluster member becomes unreachable', async () => {
+test('a member that has discovered a cluster does not bootstrap when that cluster becomes unreachable', async () => {
   const network = virtualNetwork()
   const peer = { id: 'c1', address: 'c' }
   let isSeen = false
@@ -80,7 +86,7 @@ test('does not bootstrap after a discovered cluster member becomes unreachable',
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
 
-test('a member logs the conflict and does not join if its configured peers belong to different clusters', async () => {
+test('a member does not join if its configured peers belong to different clusters', async () => {
   const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)

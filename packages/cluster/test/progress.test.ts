@@ -13,8 +13,10 @@ test('a voter with a hung disk is reported as not ready and replaced by a learne
   try {
     await leader.member.node.propose(COMMAND)
     await until('it is not ready', () => !stuck.member.health().isReady)
-    await until('it has logged that', () => /disk hangs/.test(stuck.warnings))
-    const warnings = [expect.stringMatching(/^the voter .* answers, but stores no entries/)]
+    await until('it has logged that', () => /disk is unresponsive/.test(stuck.warnings))
+    const warnings = [
+      expect.stringMatching(/^the voter .* responds, but is not storing log entries/),
+    ]
     await eventually(() => expect(leader.member.health()).toMatchObject({ tolerance: 0, warnings }))
     await until('it is replaced', () => !votersAt(leader).includes(stuck.address))
   } finally {
@@ -43,13 +45,13 @@ test('a member that gets heartbeats but no entries is not ready', async () => {
     message.to === d.member.node.id && message.type === 'append-entries' ? null : message,
   )
   await a.member.node.propose(COMMAND)
-  const warnings = [expect.stringContaining('answers no reads')]
+  const warnings = [expect.stringContaining('cannot serve reads')]
   await eventually(() => expect(d.member.health()).toMatchObject({ isReady: false, warnings }))
   mend()
   await until('it is ready', () => d.member.health().isReady)
 })
 
-test('learner downtime accumulates across leader changes', async () => {
+test('an unresponsive learner is removed after removeAfterMs even if the leader changes', async () => {
   const [a, b, c, d] = (await startFleet({ removeAfterMs: 45_000 })).machines
   await (await d.start()).close()
   const listed = () => a.member.health().members.length
@@ -62,7 +64,7 @@ test('learner downtime accumulates across leader changes', async () => {
   }
 })
 
-test('voters are spread across zones, and fault tolerance is reported in zones', async () => {
+test('voters are spread across zones so that the cluster tolerates a zone failure', async () => {
   const [a, b, c, d, e] = (await startFleet({ zone: 'north' })).machines
   const healthOf = async ({ member }: Machine) => await member.fetchHealth()
   const warnings = [expect.stringContaining('the loss of the zone north would stop')]

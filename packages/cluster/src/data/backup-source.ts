@@ -8,15 +8,17 @@ import { findPacking, HEAD_BYTES } from './backup-kinds.ts'
 export type BackupSource = Uint8Array | AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
 /**
- * Maximum number of nested gzip layers. Backup jobs may compress a file twice, but a crafted file
- * could decompress to itself forever.
+ * Maximum number of nested gzip layers. More than one is allowed because backup jobs sometimes
+ * compress a file twice. The limit guards against a crafted file that decompresses to itself.
  */
 const MAX_LAYERS = 3
 
 /**
- * Decompresses a backup. The first chunk is long enough for format detection. Reading starts
- * immediately, because an unhandled stream error would crash the process. Disposing the result
- * closes the source.
+ * Returns the decompressed chunks of a backup. The first chunk is long enough to detect the format.
+ * Disposing the result closes the source.
+ *
+ * The source is read immediately, because an error on a stream that has no reader would crash the
+ * process.
  *
  * @internal
  */
@@ -77,6 +79,6 @@ async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (!String(code).startsWith('Z_')) throw cause
-    throw new RangeError(`the backup is damaged: gzip reports ${message}`, { cause })
+    throw new RangeError(`the backup is corrupt: gzip reports ${message}`, { cause })
   }
 }

@@ -1,8 +1,10 @@
 import type { Environment, Membership, NodeId, Peer, Transport } from '@coracle/raft-core'
 
 /**
- * Transport wrapper that records each peer's last contact time, overrides the addresses of moved
- * peers, and avoids unnecessary connections between learners.
+ * Wraps the transport to:
+ * - record when each peer last sent a message;
+ * - reach peers whose address has changed;
+ * - avoid unnecessary connections between learners.
  */
 export class Links {
   /** The wrapped transport to pass to the node. */
@@ -12,7 +14,7 @@ export class Links {
   #peers: readonly Peer[] = []
   /** Last contact time of each current peer. */
   #heardAtMs = new Map<NodeId, number>()
-  readonly #detours = new Map<NodeId, { readonly address: string; readonly untilMs: number }>()
+  readonly #overrides = new Map<NodeId, { readonly address: string; readonly untilMs: number }>()
   #spared = new Set<NodeId>()
 
   constructor(inner: Transport, environment: Environment) {
@@ -34,7 +36,8 @@ export class Links {
         this.#connect()
       },
       send: (message) => {
-        // Connect on demand: the peer may have been promoted while this learner was offline.
+        // Learners do not normally connect to each other. Connect now, because the recipient may
+        // have become a voter while this node was offline.
         if (this.#spared.delete(message.to)) this.#connect()
         inner.send(message)
       },
@@ -57,22 +60,23 @@ export class Links {
   }
 
   /**
-   * Temporarily overrides a peer's address. Only a leader can update the membership, and without
-   * overrides no leader could be elected after all addresses change.
+   * Temporarily uses a different address for a peer than the membership lists. This lets members
+   * elect a leader after all their addresses have changed. The leader then records the new
+   * addresses in the membership.
    */
-  detour({ id, address }: Peer, forMs: number): void {
+  overrideAddress({ id, address }: Peer, forMs: number): void {
     const listed = this.#peers.find((peer) => peer.id === id)?.address
-    const current = this.#detours.get(id)?.address ?? listed
+    const current = this.#overrides.get(id)?.address ?? listed
     if (listed === undefined) return
-    if (listed === address) this.#detours.delete(id)
-    else this.#detours.set(id, { address, untilMs: this.#environment.now() + forMs })
+    if (listed === address) this.#overrides.delete(id)
+    else this.#overrides.set(id, { address, untilMs: this.#environment.now() + forMs })
     if (current !== address) this.#connect()
   }
 
-  endExpiredDetours(): void {
-    for (const [id, { untilMs }] of this.#detours) {
+  expireOverrides(): void {
+    for (const [id, { untilMs }] of this.#overrides) {
       if (untilMs > this.#environment.now()) continue
-      this.#detours.delete(id)
+      this.#overrides.delete(id)
       this.#connect()
     }
   }
@@ -81,7 +85,7 @@ export class Links {
     this.#inner.setPeers(
       this.#peers
         .filter(({ id }) => !this.#spared.has(id))
-        .map(({ id, address }) => ({ id, address: this.#detours.get(id)?.address ?? address })),
+        .map(({ id, address }) => ({ id, address: this.#overrides.get(id)?.address ?? address })),
     )
   }
 }

@@ -1,25 +1,32 @@
 import type { LogIndex, NodeStatus, RaftNode } from '@coracle/raft-core'
 import { type MemberContext, succeeds } from './context.ts'
 
-const DISK_STALLED = 'this member cannot store its log: its disk hangs, or is full'
+const DISK_STALLED = 'this member cannot write its log: its disk is unresponsive or full'
 const COMMITS_STALLED =
   'writes are not being committed: a majority of voters cannot persist entries'
-const READS_STALLED = 'this member answers no reads: it is too far behind, or its leader is cut off'
+const READS_STALLED =
+  'this member cannot serve reads: it is too far behind, or the leader has lost its quorum'
 
-/** An index that lags behind the last log index, and when it last advanced. */
+/**
+ * The durable or commit index while it is behind the end of the log, and the time at which it
+ * reached that value.
+ */
 interface Stall {
   readonly index: LogIndex
   readonly sinceMs: number
 }
 
 /**
- * Checks that reads and writes make progress. Heartbeats are insufficient, because they involve no
- * disk I/O.
+ * Checks that reads and writes make progress. Heartbeats cannot show this, because they continue
+ * even if a disk hangs.
  */
 export class ReadinessProbe {
   readonly #node: RaftNode
   readonly #context: MemberContext
-  /** Start time of the pending or failing probe read. Null after a successful read. */
+  /**
+   * The time since which health-check reads have been pending or failing. Null after a successful
+   * read.
+   */
   #readingSinceMs: number | null = null
   #durable: Stall | null = null
   #committed: Stall | null = null
@@ -31,7 +38,7 @@ export class ReadinessProbe {
     context.lifetime.spawn(this.#watchWrites())
   }
 
-  /** Returns the reason why requests would fail despite a known leader, or null. */
+  /** Returns a warning if disk writes, commits or reads have stalled, otherwise null. */
   findTrouble(status: NodeStatus): string | null {
     if (this.#isStalled(this.#durable, status.durableIndex)) return DISK_STALLED
     if (this.#isStalled(this.#committed, status.commitIndex)) return COMMITS_STALLED
@@ -39,8 +46,8 @@ export class ReadinessProbe {
   }
 
   /**
-   * A linearizable read exercises everything except the disks: the leader, its quorum and the apply
-   * loop.
+   * Performs a linearizable read periodically. Success shows that the leader is reachable and has a
+   * quorum, and that this node is applying entries.
    */
   async #tryReads(): Promise<never> {
     const { settings, lifetime } = this.#context

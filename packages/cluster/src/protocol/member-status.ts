@@ -1,4 +1,4 @@
-/** Roster predicates shared by the repair and rollout rules. */
+/** Helpers for filtering and testing member status, used by `healing.ts` and `rollout.ts`. */
 import type { Settings } from '../options.ts'
 import type { Roster, MemberStatus } from './roster.ts'
 
@@ -9,8 +9,8 @@ export function listVoters(roster: Roster): Roster {
 }
 
 /**
- * Lists learners eligible for promotion. A learner that shares a voter's address is excluded,
- * because it must replace that voter.
+ * Lists learners eligible for promotion. A learner with the same address as a voter is excluded,
+ * because it is reserved as that voter's replacement.
  */
 export function listCandidates(roster: Roster): Roster {
   return roster.filter(
@@ -18,7 +18,7 @@ export function listCandidates(roster: Roster): Roster {
       !member.isVoter &&
       (member.isResponsive || (member.isReceivingSnapshot && member.stalledMs === 0)) &&
       !isClosing(member) &&
-      !isBesideVoter(member, roster),
+      !sharesVoterAddress(member, roster),
   )
 }
 
@@ -42,10 +42,11 @@ export function isGone(member: MemberStatus, ms: number, roster: Roster, timing:
 }
 
 /**
- * Whether the voter has responded since the other member entered its current lifecycle phase.
- * `isResponsive` is not enough, because it stays true briefly after a voter exits.
+ * Whether `voter` has responded to the leader since the second member last changed phase, for
+ * example since it began shutting down. This is stricter than `isResponsive`, which stays true
+ * briefly after a voter exits.
  */
-export function hasOutlasted(
+export function hasRespondedSince(
   voter: MemberStatus,
   { phaseMs }: MemberStatus,
   { node }: Timing,
@@ -57,11 +58,11 @@ export function isSilent({ isReceivingSnapshot, silentMs }: MemberStatus, ms: nu
   return !isReceivingSnapshot && silentMs >= ms
 }
 
-export function isBesideVoter(learner: MemberStatus, roster: Roster): boolean {
+export function sharesVoterAddress(learner: MemberStatus, roster: Roster): boolean {
   return roster.some(({ isVoter, address }) => isVoter && address === learner.address)
 }
 
-export function isUnheard({ isResponsive, sender }: MemberStatus): boolean {
+export function isUnprobed({ isResponsive, sender }: MemberStatus): boolean {
   return isResponsive && sender === undefined
 }
 

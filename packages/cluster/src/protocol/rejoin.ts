@@ -19,60 +19,63 @@ export interface RejoinState {
   readonly self: Peer
   /** The member's locally persisted state. */
   readonly own: MemberReply
-  /** Last log position before recovery, or null if the membership was not written by a recovery. */
+  /**
+   * Position of the last log entry before `recoverMember` ran. Null if `recoverMember` did not
+   * write the current membership.
+   */
   readonly recoveredAt: Position | null
   readonly founders: readonly string[]
   /** The other initial members and the resolved `join` addresses. */
   readonly contacts: readonly string[]
   readonly replies: Replies
-  /** How long the member has been listening, in election timeouts. */
+  /** Time since the member started accepting peer requests, in election timeouts. */
   readonly listenedTimeouts: number
 }
 
 /**
- * Maximum number of removed members to probe after a recovery. Any others are discovered when they
- * contact this member.
+ * Maximum number of removed members to probe after a forced recovery. Removed members beyond this
+ * limit are detected only if they contact this member.
  */
-const MAX_OUSTED = 32
+const MAX_REMOVED_PROBES = 32
 
 /**
  * Returns the reason to wait, or null if the node may start. Throws if the data must never be used.
  */
-export function awaitedByReturning(situation: RejoinState): string | null {
+export function checkRejoin(situation: RejoinState): string | null {
   const { self, own, replies } = situation
   throwIfRemoved(self, replies)
   const newest = newestReply([own, ...repliesOfCluster(own, replies)])
   throwIfCopy(self, findAddress(self.id, newest), replies)
   return (
-    awaitedAmongStrangers(situation) ??
-    awaitedBesideRivals(situation) ??
+    checkPeerClusters(situation) ??
+    checkSplitBrain(situation) ??
     awaitedAfterRunningAlone(situation) ??
     awaitedAfterMove(situation) ??
     awaitedAfterRecovery(situation) ??
-    awaitedByListener(situation)
+    checkStartupDelay(situation)
   )
 }
 
 /** Whether the startup check can finish without waiting for the remaining replies. */
 export function isConfirmed(situation: RejoinState): boolean {
   const { self, own, founders, contacts, replies } = situation
-  if (isBeginning(situation) || !isRunning(own, replies)) return false
+  if (isFormingCluster(situation) || !isRunning(own, replies)) return false
   if (
     findAddress(self.id, own) !== self.address ||
     listFormerAddresses(self, own, replies).length > 0
   )
     return false
-  if (listOusted(own, replies).length > 0) return false
+  if (listRemovedPeers(own, replies).length > 0) return false
   const { friends } = sortContacts(own, contacts, replies)
   const selves = Number(founders.includes(self.address))
   return friends.length > 0 && 2 * (friends.length + selves) > contacts.length + selves
 }
 
 /**
- * Lists the addresses to probe: configured peers, current members, members removed by a recovery,
- * and addresses reported by peers that have no data yet.
+ * Lists the addresses to check at startup. They include the configured peers, the current members,
+ * members removed by a recovery, and members that other peers have discovered.
  */
-export function listAsked({
+export function listProbeTargets({
   self,
   own,
   recoveredAt,
@@ -80,18 +83,18 @@ export function listAsked({
   replies,
 }: RejoinState): readonly string[] {
   const members = [own, ...repliesOfCluster(own, replies)].flatMap((each) => each.membership.peers)
-  const ousted = recoveredAt === null ? [] : own.membership.removed.slice(-MAX_OUSTED)
+  const removedPeers = recoveredAt === null ? [] : own.membership.removed.slice(-MAX_REMOVED_PROBES)
   return [
     ...contacts,
-    ...[...members, ...ousted].map(({ address }) => address),
+    ...[...members, ...removedPeers].map(({ address }) => address),
     ...listFormerAddresses(self, own, replies),
     ...listReportedPeers(pick(contacts, replies)),
   ]
 }
 
 export function toClaim({ self, own, recoveredAt }: RejoinState): Claim {
-  // Neither a restored nor a standalone member has a recorded address. Only the standalone member
-  // has its membership entry at index 1.
+  // A member without a recorded address was either restored or ran standalone. The membership index
+  // distinguishes the two: it is always 1 for a standalone member.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
   const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
   return { lastIndex: own.last?.index ?? 0, origin }
@@ -105,51 +108,46 @@ function listFormerAddresses(self: Peer, own: MemberReply, replies: Replies): re
 }
 
 /**
- * Checks that this member belongs to the same cluster as its configured peers. A majority of them
- * is enough, so one stale address is tolerated.
+ * Checks that this member belongs to the same cluster as the peers in `founders` and `join`. Only a
+ * majority has to match, so that one outdated address does not block startup.
  */
-function awaitedAmongStrangers({
-  self,
-  own,
-  founders,
-  contacts,
-  replies,
-}: RejoinState): string | null {
+function checkPeerClusters({ self, own, founders, contacts, replies }: RejoinState): string | null {
   const { friends, strangers } = sortContacts(own, contacts, replies)
   if (strangers.length === 0) return null
   const selves = Number(founders.includes(self.address))
   if (friends.length > 0 && friends.length + selves > strangers.length) return null
-  const conflict = `the data of ${strangers.join(' and ')} belongs to another cluster than its own`
-  const wayOut = describeChoice(self, pick(strangers, replies))
+  const conflict = `the data on ${strangers.join(' and ')} belongs to another cluster`
+  const instructions = describeChoice(self, pick(strangers, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (unreachable.length > 0)
-    return `its other contacts, since ${conflict}${listReasons(unreachable)}. ${wayOut}`
-  throw new RaftError('WRONG_STORAGE', `${self.address} does not start: ${conflict}. ${wayOut}`)
+    return `its other configured peers, because ${conflict}${listReasons(unreachable)}. ${instructions}`
+  throw new RaftError('WRONG_STORAGE', `${self.address} cannot start: ${conflict}. ${instructions}`)
 }
 
 /**
- * Prevents split brain within a deployment, for example after a partial restore. A running cluster
- * continues, but a stopped cluster cannot start while a member of another cluster is running.
+ * Blocks startup while another cluster is running in the same deployment, to prevent split brain.
+ * This can happen if a backup is restored while some old members are still running. The check is
+ * skipped if this member's own cluster is already running.
  */
-function awaitedBesideRivals(situation: RejoinState): string | null {
+function checkSplitBrain(situation: RejoinState): string | null {
   const { self, own, replies } = situation
   const { contacts: options = [] } = own
   if (options.length === 0 || isRunning(own, replies)) return null
   const isRival = (reply: MemberReply): boolean =>
     !isSameCluster(own, reply) &&
     isDeployedWith(options, reply) &&
-    (reply.state === 'member' || isBeginning(situation))
+    (reply.state === 'member' || isFormingCluster(situation))
   const rivals = new Map([...replies].filter(([, reply]) => hasData(reply) && isRival(reply)))
   if (rivals.size === 0) return null
   return (
-    `the end of ${[...rivals.keys()].join(' and ')}, where this deployment runs ` +
-    `with the data of another cluster. ${describeChoice(self, rivals)}`
+    `${[...rivals.keys()].join(' and ')} to stop, because another cluster is running there ` +
+    `in the same deployment. ${describeChoice(self, rivals)}`
   )
 }
 
 /**
- * A member that was restored or ran standalone is about to form a new cluster, so it waits for its
- * peers as it would during bootstrap.
+ * Blocks startup of a restored or previously standalone member until its configured peers are
+ * reachable. The member is about to form a new cluster, so it needs the same check as a bootstrap.
  */
 function awaitedAfterRunningAlone(situation: RejoinState): string | null {
   const { self, own, founders, contacts, replies } = situation
@@ -157,103 +155,109 @@ function awaitedAfterRunningAlone(situation: RejoinState): string | null {
   const absent = describeUnreachable(pick(founders, replies))
   const unreachable = describeUnreachable(pick(contacts, replies))
   if (absent.length > 0)
-    return `all founders, since its data is that of a member that was restored or ran alone${listReasons(absent)}`
+    return `all founders, because this member was restored or previously ran standalone${listReasons(absent)}`
   return unreachable.length > 0 && unreachable.length === contacts.length
-    ? `a contact, since its data is that of a member that was restored or ran alone${listReasons(unreachable)}`
+    ? `a configured peer, because this member was restored or previously ran standalone${listReasons(unreachable)}`
     : null
 }
 
 /**
- * A member may change its address only if no process with the same ID is reachable at the old
- * address, either from this member or from its peers.
+ * If the member's address has changed, checks that the old process has stopped. Startup is blocked
+ * until the old address has been probed and no peer is receiving messages with this member's ID.
  */
 function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
   const former = listFormerAddresses(self, own, replies)
   if (former.length === 0) return null
-  const unasked = former.find((address) => !replies.has(address))
-  if (unasked !== undefined) return `a reply from its former address ${unasked}`
+  const unprobed = former.find((address) => !replies.has(address))
+  if (unprobed !== undefined) return `a reply from its former address ${unprobed}`
   const others = repliesOfCluster(own, replies)
   if (others.some(({ heard }) => heard?.includes(self.id)))
-    return `the end of the process at ${former[0]}, which has its id and is heard by other members`
+    return `the process at ${former[0]} to stop: it has the same member ID and is still in contact with other members`
   const { voters, outgoing } = own.membership
   if (others.length > 0 || [...voters, ...outgoing].every((id) => id === self.id)) return null
   return (
-    `another member, since it has moved from ${former[0]}${listReasons(describeUnreachable(replies))}. ` +
-    'If they have moved too, founders or join must name their new addresses'
+    `another member to respond, because this member has moved from ${former[0]}${listReasons(describeUnreachable(replies))}. ` +
+    'If the other members have also moved, list their new addresses in founders or join'
   )
 }
 
 /**
- * A forced recovery removes all other members. If those members still have a quorum or a newer log,
- * this check blocks startup so that their writes are not lost.
+ * Guards against a mistaken call to `recoverMember`, which removes all other members. Startup is
+ * blocked if the removed members still have a quorum or a newer log, because their writes would be
+ * lost.
  */
 function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState): string | null {
-  const ousted = listOusted(own, replies)
-  const { voters = [], peers = [] } = newestReply(ousted)?.membership ?? {}
-  const unasked = peers.find(({ address }) => address !== self.address && !replies.has(address))
-  if (unasked !== undefined) return `a reply from ${unasked.address}`
-  const running = ousted.flatMap(({ from }) =>
+  const removedPeers = listRemovedPeers(own, replies)
+  const { voters = [], peers = [] } = newestReply(removedPeers)?.membership ?? {}
+  const unprobed = peers.find(({ address }) => address !== self.address && !replies.has(address))
+  if (unprobed !== undefined) return `a reply from ${unprobed.address}`
+  const running = removedPeers.flatMap(({ from }) =>
     from && voters.includes(from.id) ? from.address : [],
   )
-  const wayOut =
-    'To go on with the data of this member, stop them and move their directories aside. ' +
-    'If it was recovered by mistake, move its own aside'
+  const instructions =
+    'To keep the local data, stop those members and move their directories aside. ' +
+    'If this member was recovered by mistake, move the local directory aside instead'
   if (2 * new Set(running).size > voters.length)
-    return `the end of ${running.join(' and ')}, which it has removed, but which still are a majority. ${wayOut}`
+    return `${running.join(' and ')} to stop: it has removed these members, but they still form a majority. ${instructions}`
   if (recoveredAt === null) return null
-  const ahead = ousted.flatMap(({ from, last }) =>
+  const ahead = removedPeers.flatMap(({ from, last }) =>
     from && last && isAhead(last, recoveredAt)
       ? `the log of ${from.address} ${describeEnd(last)}`
       : [],
   )
   if (ahead.length === 0) return null
   return (
-    `the end of members that it has removed, but that have more than it${listReasons(ahead)}. ` +
-    `Its own ${describeEnd(recoveredAt)}. ${wayOut}`
+    `the members that it has removed to stop, because they have newer logs${listReasons(ahead)}. ` +
+    `The local log ${describeEnd(recoveredAt)}. ${instructions}`
   )
 }
 
 /**
- * Gives the previous cluster time to contact this member, because it may still be running at
- * unknown addresses.
+ * Delays startup of a member that is about to form a new cluster. The old cluster may still be
+ * running at addresses unknown to this member, and the delay gives it time to make contact.
  */
-function awaitedByListener(situation: RejoinState): string | null {
+function checkStartupDelay(situation: RejoinState): string | null {
   const { self, recoveredAt, contacts, replies, listenedTimeouts } = situation
-  if (!isBeginning(situation) || (recoveredAt === null && contacts.length === 0)) return null
-  const unasked = listReportedPeers(pick(contacts, replies)).find(
+  if (!isFormingCluster(situation) || (recoveredAt === null && contacts.length === 0)) return null
+  const unprobed = listReportedPeers(pick(contacts, replies)).find(
     (address) => address !== self.address && !replies.has(address),
   )
-  if (unasked !== undefined) return `a reply from ${unasked}`
-  return listenedTimeouts < ANNOUNCED_TIMEOUTS ? 'any member of an earlier cluster' : null
+  if (unprobed !== undefined) return `a reply from ${unprobed}`
+  return listenedTimeouts < ANNOUNCED_TIMEOUTS
+    ? 'any member of the previous cluster to make contact'
+    : null
 }
 
-/** True for a recovered, restored or standalone member, which forms a quorum by itself. */
-function isBeginning({ self, own, recoveredAt }: RejoinState): boolean {
+/**
+ * Whether the member is about to form a new cluster as its only voter. This applies after a
+ * recovery, a restore or standalone operation.
+ */
+function isFormingCluster({ self, own, recoveredAt }: RejoinState): boolean {
   return recoveredAt !== null || findAddress(self.id, own) === NO_ADDRESS
 }
 
 /** Whether another member of this cluster is running, excluding removed members. */
 function isRunning(own: MemberReply, replies: Replies): boolean {
-  const ousted = listOusted(own, replies)
+  const removedPeers = listRemovedPeers(own, replies)
   return repliesOfCluster(own, replies).some(
-    (reply) => reply.state === 'member' && !ousted.includes(reply),
+    (reply) => reply.state === 'member' && !removedPeers.includes(reply),
   )
 }
 
-/** Raft's up-to-date log comparison (§5.4.1). */
+/** Whether a log ending at `a` is more up to date than a log ending at `b` (§5.4.1). */
 function isAhead(a: Position, b: Position): boolean {
   return a.term === b.term ? a.index > b.index : a.term > b.term
 }
 
-/** Lists the member addresses reported by peers that have no data yet. */
+/** Lists the addresses of cluster members that joining peers have discovered. */
 function listReportedPeers(replies: Replies): readonly string[] {
   return [...replies.values()].flatMap((reply) =>
     reply.state === 'empty' ? (reply.callers ?? []) : [],
   )
 }
 
-/** Lists responding members that the local membership marks as removed. */
-function listOusted(own: MemberReply, replies: Replies): readonly MemberReply[] {
+/** Returns the replies from peers that were removed according to the local membership. */
+function listRemovedPeers(own: MemberReply, replies: Replies): readonly MemberReply[] {
   return repliesOfCluster(own, replies).filter(({ from }) =>
     own.membership.removed.some(({ id }) => id === from?.id),
   )
