@@ -98,13 +98,13 @@ describe('replaceMember', () => {
   })
 
   test.each([
-    ['x', d, 'x is no member'],
-    ['c', { id: 'b', address: '' }, 'promoted'],
-  ])('fails on a follower (old member: %s, replacement: %o)', async (old, replacement) => {
+    ['if the old member is unknown', 'a', 'x', 'MEMBERSHIP_CHANGE_REFUSED'],
+    ['on a follower', 'b', 'c', 'NOT_LEADER'],
+  ])('is rejected %s', async (_, at, old, code) => {
     await using world = await missingC()
-    const outcome = watchOutcome(world.at('b').node.replaceMember({ old, replacement }))
+    const outcome = watchOutcome(world.at(at).node.replaceMember({ old, replacement: d }))
     await world.tick(3)
-    expect(outcome.state()).toBe('failed')
+    expect(outcome.error()).toMatchObject({ code })
   })
 })
 
