@@ -28,8 +28,8 @@ const SMALL = {
 /** Compaction interval, in log entries. */
 const COMPACT_EVERY = 16
 /**
- * The workload makes the store's revision number jump ahead once every this many log entries, as a
- * restore with `--bump-revision` does.
+ * Interval between revision bumps, in log entries. Each bump simulates a restore with
+ * `--bump-revision`.
  */
 const JUMP_EVERY = 37
 
@@ -129,7 +129,7 @@ function toTarget(value: string | null): CompareTarget {
     : { type: 'value', value: encoder.encode(value) }
 }
 
-/** Extracts the previous value from a result. */
+/** Extracts the key's previous value from a key-value store response. */
 function outputOf(result: KvResult | RangeResult | KvFailure): KeyValueOutput {
   if (result.type === 'put') return textOf(result.prevKv?.value)
   if (result.type === 'delete-range') return textOf(result.prevKvs[0]?.value)

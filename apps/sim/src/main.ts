@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Runs consecutive seeds until an invariant is violated. */
+/** Simulator CLI. Runs one simulation per seed until an invariant is violated. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { availableParallelism } from 'node:os'
@@ -14,10 +14,7 @@ const OK = 0
 const FAILED = 1
 const USAGE_ERROR = 2
 
-/**
- * Minimum number of seeds for the fault coverage check, which fails the run if some fault type was
- * never injected.
- */
+/** A run with at least this many seeds must inject every fault type. */
 const MIN_COVERAGE_SEEDS = 200
 
 process.exitCode = await main()
@@ -57,8 +54,8 @@ interface Outcome {
 }
 
 /**
- * Runs the seeds in parallel. Seeds start in ascending order, so the lowest failing seed is found
- * with any number of threads.
+ * Runs simulations in parallel. Seeds are dispatched in ascending order, so the lowest failing seed
+ * does not depend on the thread count.
  */
 async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome> {
   const progress = new Progress(count)

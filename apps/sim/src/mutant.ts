@@ -33,8 +33,8 @@ export interface Mutation {
   /** The project in which this bug originally occurred. */
   readonly origin: string
   /**
-   * The simulation that should detect the bug. The first letter of `name` determines it: for
-   * example, `L` means `liveness`.
+   * The simulation that should detect the bug. Derived from the prefix of `name`, such as `L` for
+   * `liveness`.
    */
   readonly machine: Machine
 }
@@ -84,8 +84,8 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       platform: 'node',
       target: 'node20.19',
       conditions: ['@coracle/source'],
-      // Resolve third-party dependencies from the original tree, because only workspace packages
-      // are copied.
+      // Resolve third-party dependencies from the original checkout, because the temporary copy
+      // contains only workspace packages.
       nodePaths: ['cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map((name) =>
         join(root, 'packages', name, 'node_modules'),
       ),

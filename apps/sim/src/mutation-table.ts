@@ -5,8 +5,8 @@ export const TABLE_HEAD = '| id | mutation | bug | as in | violation |'
 const HEAD = `${TABLE_HEAD}\n| --- | --- | --- | --- | --- |\n`
 
 /**
- * Merges results into the Markdown table at the end of `page`. Sorts the rows in the order of
- * `names`, and removes rows that are not in `names`.
+ * Merges mutation test results into the Markdown table at the end of `page`. The `names` list
+ * determines which mutations appear, and in what order.
  */
 export function withRows(
   page: string,

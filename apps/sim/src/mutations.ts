@@ -63,7 +63,7 @@ async function main(): Promise<number> {
 }
 
 /**
- * Do not inline this function into the loop. When esbuild transpiles `using` in a loop, an error
+ * Kept as a separate function to work around an esbuild bug: with `using` inside a loop, an error
  * from one iteration is rethrown in all later iterations.
  */
 async function tryMutation(

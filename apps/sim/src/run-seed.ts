@@ -5,7 +5,7 @@ import type { Report } from './report.ts'
 /** Thrown when a worker thread crashes or times out before producing a report. */
 export class SeedFailure extends Error {
   override readonly name = 'SeedFailure'
-  /** The name of the invariant that is reported as violated. */
+  /** The invariant name to show in the failure report. */
   readonly rule: 'no crash' | 'termination'
 
   constructor(seed: number, rule: SeedFailure['rule'], cause: unknown) {
@@ -28,7 +28,8 @@ export interface Limits {
 const CHECK_MS = 1_000
 
 /**
- * Runs one seed. If this rejects with a {@link SeedFailure}, the caller must terminate the worker.
+ * Runs the simulation for one seed. After a {@link SeedFailure}, the caller must terminate the
+ * worker.
  */
 export function runSeed(
   worker: Worker,

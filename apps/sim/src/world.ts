@@ -52,7 +52,7 @@ export class RecordedWorld {
     }
   }
 
-  /** Runs the clock until `work` completes or an invariant is violated. */
+  /** Advances virtual time until `work` completes or an invariant is violated. */
   async run(work: Promise<unknown>, of: Pick<Report, 'seed' | 'plan'>): Promise<Report> {
     let isOver = false
     this.spawn(work.then(() => (isOver = true)))

@@ -17,8 +17,7 @@ test('the key-value store stays consistent when its revision jumps by more than 
   const machine = workload.open()
   const expected = new Map<string, string>()
   for (let index = 1; index <= 400; index++) {
-    // Update some keys only rarely, so that consecutive versions of a key have very distant
-    // revisions.
+    // Update some keys rarely, to create large revision gaps between their versions.
     const key = index % 2 === 0 ? 'frequent' : `rare ${index % 120}`
     const data = workload.encode({ type: 'put', key, value: `${index}` })
     expect(await machine.apply([{ index, term: 1, data }])).toEqual([expected.get(key) ?? null])

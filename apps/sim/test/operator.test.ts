@@ -10,7 +10,7 @@ import { World } from '../src/operator/world.ts'
 
 type Script = (deployment: Deployment, leader: Host, followers: readonly Host[]) => Promise<void>
 
-/** Runs the script on a new cluster with a reliable network. */
+/** Runs a test scenario on a new cluster with a reliable network. */
 async function runScript(voters: number, script: Script): Promise<void> {
   const world = new World(1, 0)
   Object.assign(world.plan, { meanDelayMs: 1, loss: 0, hasBlackHoles: false })
@@ -45,12 +45,12 @@ test('the cluster keeps its quorum when a newly elected leader shuts down', () =
 
 test('a restarted voter is not demoted when another voter is replaced', () =>
   runScript(3, async (deployment, leader, [restarted, replaced]) => {
-    // Clear the `founders` option. A voter that is not listed there is demoted as soon as it shuts
+    // Clear the initial member list (`founders`), so that voters are demoted as soon as they shut
     // down.
     deployment.founders = []
     await restartEach(deployment, [restarted!])
-    // Add a learner. A voter announces its shutdown to the leader only if the cluster has a
-    // learner.
+    // Add a learner, because voters send shutdown notifications only in clusters that have
+    // learners.
     const learners = deployment.addHosts(1)
     await deployment.startAll(learners)
     await deployment.retire(learners)

@@ -1,21 +1,17 @@
 import { type Deployment, failureOf } from './deployment.ts'
 
 /**
- * Number of concurrent writers. It is high enough to fill the leader's window of in-flight
- * AppendEntries messages and to propose several commands per tick.
+ * Number of concurrent writers. Chosen to fill the leader's replication window and to propose
+ * several commands per Raft tick.
  */
 const WRITERS = 56
 const COMMAND = new Uint8Array(1_000)
 /**
- * Maximum time for a new commit index to reach the followers, in election timeouts. This equals two
- * heartbeat intervals.
+ * Followers must receive a new commit index within 0.4 election timeouts (two heartbeat intervals).
  */
 const MAX_COMMIT_DELAY = 0.4
 
-/**
- * Saturates the leader's network links. The writers start at different times so that their commands
- * are not batched into large messages.
- */
+/** Saturates the leader's network links. Writer start times are staggered to prevent batching. */
 export async function createBacklog({ world, victim }: Deployment): Promise<void> {
   const write = async (): Promise<void> => {
     while (victim.node !== null) await failureOf(victim.node.propose(COMMAND))

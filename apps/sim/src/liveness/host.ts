@@ -18,8 +18,8 @@ import type { World } from './world.ts'
 
 const CHUNK = new Uint8Array(2_000)
 /**
- * Maximum number of snapshot transfers that may be pending at a receiver. Exceeding it fails the
- * simulation. A transfer counts even if the receiver is about to reject it.
+ * The simulation fails if a host has more pending incoming snapshot transfers than this limit. The
+ * count includes transfers that the host will reject.
  */
 const MAX_PENDING_OFFERS = 5
 

@@ -3,14 +3,14 @@ import { type Deployment, failureOf } from './deployment.ts'
 import type { Host } from './host.ts'
 import { ELECTION_MS, KEEP_ENTRIES, LOADS, SNAPSHOT_BYTES } from './plan.ts'
 
-/** A request that takes longer than this is considered hung. Must exceed the request timeout. */
+/** Threshold for reporting a request as hung. Must exceed the request timeout. */
 const MAX_REQUEST_MS = 8 * ELECTION_MS
 
 /** Clients that continuously send reads and writes to the healthy members. */
 export class SustainedLoad {
   readonly #deployment: Deployment
   readonly #pending = new Set<{ readonly atMs: number }>()
-  /** Requests that begin after this time must succeed. */
+  /** End of the grace period. Requests that start after this time must succeed. */
   #strictFromMs = Infinity
 
   constructor(deployment: Deployment) {
@@ -24,10 +24,7 @@ export class SustainedLoad {
     world.spawn(this.#run('reads', healthy, ELECTION_MS, (node) => node.read()))
   }
 
-  /**
-   * Checks the liveness invariants periodically. `timeouts` is the duration of the check, in
-   * election timeouts.
-   */
+  /** Repeatedly checks the liveness invariants for the given number of election timeouts. */
   async check(timeouts: number, maxElections: number): Promise<void> {
     const { world, healthy, term } = this.#deployment
     this.#strictFromMs = world.clock.now

@@ -12,7 +12,7 @@ export const KEEP_ENTRIES = 16
 export interface Load {
   readonly writers: number
   readonly commandBytes: number
-  /** Each writer starts at most one request per interval. */
+  /** Minimum interval between requests from the same writer. */
   readonly intervalMs: number
 }
 
@@ -21,8 +21,8 @@ export const LOADS: Readonly<
 > = {
   light: { writers: 2, commandBytes: 2_000, intervalMs: 1_000 },
   'small commands': { writers: 6, commandBytes: 20, intervalMs: 0 },
-  // The `saturating` and `large commands` workloads overload the network. Their queued data takes
-  // two election timeouts to transmit.
+  // The next two workloads overload the network, creating a send backlog that takes two election
+  // timeouts to drain.
   saturating: { writers: 5, commandBytes: 8_000, intervalMs: 0 },
   'large commands': { writers: 1, commandBytes: 40_000, intervalMs: 0 },
 }
@@ -62,8 +62,8 @@ export function drawPlan(random: Random, fixed: Partial<Plan> & Pick<Plan, 'scen
     ] as const),
     tickMs: random.pick([100, 200, 200]),
     roundTripMs: random.pick([2, 20, 80, 280, 500]),
-    // Heavy load requires a separate connection for log entries. On a shared connection, the
-    // entries would block heartbeats.
+    // Under heavy load, replicate log entries over a separate connection so that they do not delay
+    // heartbeats.
     hasBulkLane: load !== 'light' || random.chance(0.5),
     load,
     stateBytes: 8_000,

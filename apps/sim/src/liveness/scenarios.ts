@@ -8,12 +8,9 @@ import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
  * Durations are measured in election timeouts.
  */
 export interface Scenario {
-  /** Simulation parameters that must have fixed values in this scenario. */
+  /** Overrides for the randomly generated simulation parameters. */
   readonly plan?: Partial<Plan>
-  /**
-   * Time that the cluster gets to stabilise before the liveness checks start. Default: 15 election
-   * timeouts.
-   */
+  /** Warm-up period before the liveness checks start. Default: 15 election timeouts. */
   readonly gracePeriod?: number
   /** How long the liveness checks run. Default: 20 election timeouts. */
   readonly duration?: number
@@ -157,8 +154,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
    */
   'leader delivers heartbeats but no entries': {
     plan: { ...LIGHT_LOAD, victim: 'leader' },
-    // Allow extra time. If the healthy members split the vote, the faulty leader can be re-elected
-    // because its log is longer.
+    // Use a longer grace period. After a split vote, the faulty member can be re-elected because it
+    // has the longest Raft log.
     gracePeriod: 35,
     inject({ world, victim, healthy }) {
       victim.shouldDrop = ({ type }) => type === 'append-entries'

@@ -19,8 +19,8 @@ export class AddressNetwork {
   /** Stale DNS records. Each record maps a host name to an outdated address. */
   readonly staleNames: Map<string, string> = new Map()
   /**
-   * Number of requests delivered. Scenarios check this count because each request costs a TLS
-   * handshake in production.
+   * Number of member-to-member requests delivered. Used to detect excessive polling, because each
+   * request costs a TLS handshake in production.
    */
   requests = 0
   readonly #world: World

@@ -6,8 +6,8 @@ import { encodeCall } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 /**
- * Request deadline during a rollout, in election timeouts. If a request takes longer, the cluster
- * is assumed to have lost quorum.
+ * During a rollout, requests must complete within 4 election timeouts. A slower request is treated
+ * as a loss of quorum.
  */
 const CALL_TIMEOUTS = 4
 
@@ -20,13 +20,13 @@ export class Deployment {
   readonly world: World
   readonly addresses: AddressNetwork
   hosts: Host[] = []
-  /** The initial members. If empty, members join through a DNS name that resolves to all hosts. */
+  /** Addresses of the initial members. If the list is empty, members use DNS discovery. */
   founders: readonly string[] = []
   /** The expected steady-state number of voters. */
   voters = 3
   /**
-   * Timeouts for replacing and removing unresponsive members. A change takes effect when a member
-   * next starts.
+   * Timeouts for replacing and removing unresponsive members. Members read these options only at
+   * startup.
    */
   policy: Pick<ClusterOptions, 'replaceAfterMs' | 'removeAfterMs'> = {}
   clusterId: number | null = null

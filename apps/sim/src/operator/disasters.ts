@@ -52,8 +52,7 @@ async function recoverFromDisaster(
   for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
   const order = await startInAnyOrder(deployment, chosen)
 
-  // If the wiped hosts start before the recovered host, they may find no existing cluster and
-  // bootstrap a new one.
+  // Wiped hosts may bootstrap a new cluster if they start before the recovered host.
   const mayBootstrap =
     founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
   if (forgotten.length + alsoChosen.length > 0 || mayBootstrap)
@@ -67,8 +66,8 @@ async function recoverFromDisaster(
 }
 
 /**
- * Stops the hosts one at a time. If they shut down gracefully, learners that are still running may
- * be promoted to replace them.
+ * Stops the hosts one at a time. During a graceful shutdown, the cluster may promote a learner to
+ * replace the stopped voter.
  */
 async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void> {
   // Wait until every host has all committed entries, because any host may later be chosen as the
@@ -117,8 +116,8 @@ function checkOneCluster({ world, hosts }: Deployment): void {
 }
 
 /**
- * Wipes and restarts every host that is not in the same cluster as `chosen`. This is the fix that
- * the startup error message recommends.
+ * Wipes and restarts every host that is in a different cluster from the recovered host, as the
+ * startup error message recommends.
  */
 async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promise<void> {
   const { world, hosts } = deployment
@@ -137,9 +136,8 @@ async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promi
 }
 
 /**
- * Returns whether two hosts are in the same cluster. Matching cluster IDs are not sufficient,
- * because disaster recovery creates a separate cluster with the same ID. The function therefore
- * also checks that neither host lists the other as removed.
+ * Returns true if the hosts have the same cluster ID and neither lists the other as removed. The ID
+ * alone is not sufficient, because disaster recovery forks the cluster without changing its ID.
  */
 function isSameCluster({ member: a }: Host, { member: b }: Host): boolean {
   if (a === null || b === null || a.health().clusterId !== b.health().clusterId) return false

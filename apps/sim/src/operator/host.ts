@@ -62,8 +62,7 @@ export class Host {
         requestTimeoutTicks: 12,
         snapshotEntries: world.plan.snapshotEntries,
         keepEntries: 2,
-        // Use a very long timeout, so that unresponsive voters are never replaced automatically.
-        // Rollouts must work without that feature.
+        // Effectively disable automatic voter replacement, because rollouts must work without it.
         replaceAfterMs: 1_000 * ELECTION_MS,
         handOver: true,
         log: ({ level, type, message }) => {
@@ -161,8 +160,8 @@ export class Host {
 }
 
 /**
- * Creates a simulated environment for a member. As with `setInterval`, a periodic timer waits one
- * full interval before it first fires. The cluster code relies on that delay.
+ * Creates a simulated environment for a member. Periodic timers first fire after one full interval,
+ * because `@coracle/cluster` relies on `setInterval` semantics.
  */
 export function createEnvironment(
   { clock, random }: Pick<World, 'clock' | 'random'>,

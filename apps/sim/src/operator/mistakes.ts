@@ -88,8 +88,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Two of the three members lose their data. Because of a stale DNS record, they reach an empty
-   * host when they try to contact the third member. They must not bootstrap a new cluster.
+   * Two of the three members lose their data, and a stale DNS record for the third member points to
+   * a host with no data. The two wiped members must not bootstrap a new cluster.
    */
   async 'lose a majority with a stale DNS record'(deployment) {
     const { world, addresses, hosts } = deployment
@@ -131,8 +131,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Two clusters share a secret, and one host from each swaps its address with the other. Each host
-   * then receives traffic meant for the other cluster, but must still join its own.
+   * Swaps the addresses of two hosts in different clusters that share a secret. Each host must join
+   * the correct cluster despite receiving traffic for the other cluster.
    */
   async 'swap addresses with another cluster'(deployment) {
     const { world, addresses } = deployment

@@ -17,8 +17,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     await deployment.startAll(deployment.addHosts(deployment.voters))
     const isConcurrent = world.random.chance(0.5)
     const end = async (host: Host): Promise<void> => {
-      // Keep the pauses short when all hosts stop together. A long pause would leave the cluster
-      // without a quorum, and graceful shutdown would time out.
+      // Use only short stalls during a concurrent shutdown. A long stall would cause a loss of
+      // quorum, and graceful shutdown would time out.
       await host.stall(world.random.pick([0, 1.2, isConcurrent ? 1.2 : 4]))
       await deployment.retire([host])
     }
@@ -128,8 +128,8 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
 }
 
 /**
- * Runs `work` with automatic replacement or removal of unresponsive members enabled. The policy is
- * reset afterwards, because the other scenarios must pass without it.
+ * Temporarily enables automatic replacement or removal of unresponsive members while `work` runs.
+ * All other scenarios must pass with these features disabled.
  */
 async function withPolicy(
   deployment: Deployment,

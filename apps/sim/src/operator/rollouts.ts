@@ -1,6 +1,6 @@
 /**
- * Scenarios for the documented rollout procedures, such as rolling restarts. All requests must
- * succeed, and the cluster must accept every member.
+ * Scenarios for the documented rollout procedures, such as rolling restarts. No request may fail,
+ * and no member may be rejected at startup.
  */
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
@@ -57,9 +57,9 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Scales from three members to five and back, as a Helm chart would. The chart generates the
-   * `founders` option from the replica count, so old and new pods temporarily have different
-   * values.
+   * Scales the cluster from three members to five and back, as a Helm chart would. The chart
+   * derives the initial member list (`founders`) from the replica count, so old and new pods
+   * temporarily have different lists.
    */
   async 'scale with founders'(deployment) {
     const { founders, hosts, world } = deployment

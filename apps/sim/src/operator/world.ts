@@ -7,8 +7,8 @@ export const ELECTION_MS = 80
 export interface Plan {
   readonly meanDelayMs: number
   /**
-   * Probability that a Raft message is lost. If it is above 0, availability is not checked during
-   * rollouts, because lost messages can trigger elections.
+   * Raft message loss rate. A non-zero rate disables availability checks during rollouts, because
+   * lost messages can trigger elections.
    */
   readonly loss: number
   /**

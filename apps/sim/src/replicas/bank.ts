@@ -9,8 +9,8 @@ interface State {
   readonly balances: number[]
   readonly ids: Set<number>
   /**
-   * Internal data that is never returned to clients. If replicas disagree on it, only comparing
-   * their state hashes reveals the difference.
+   * Data that is never returned to clients, so divergence in this field is detectable only by
+   * comparing state hashes.
    */
   notes: unknown
 }

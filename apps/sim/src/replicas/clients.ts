@@ -47,8 +47,8 @@ export class Clients {
   }
 
   /**
-   * Waits until the host's replica has caught up. If the replica is removed from the cluster in the
-   * meantime, waits for its replacement instead.
+   * Waits until the host's replica has caught up. If the replica is replaced in the meantime, waits
+   * for the new replica.
    */
   async #follow(host: Host<LedgerReplica>): Promise<void> {
     const { replica } = host

@@ -4,7 +4,10 @@ import type { AnyReplica, Host } from './host.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
-/** Injects recoverable faults until `untilMs`, then clears them. */
+/**
+ * Injects random recoverable faults until `untilMs`, then heals the network and starts any stopped
+ * hosts.
+ */
 export async function injectFaults<Running extends AnyReplica>(
   world: World,
   fleet: Fleet<Running>,
@@ -16,8 +19,8 @@ export async function injectFaults<Running extends AnyReplica>(
   const { clock, random, plan, network } = world
   const duration = (): number => random.next() * random.pick([0.1, 2, 6]) * ELECTION_MS
   /**
-   * The member that most recently lost its disk or left the cluster. Neither fault is injected
-   * again until that member has been replaced.
+   * The last member affected by a `disk lost` or `leave` fault. These two faults are suspended
+   * until the member has been replaced.
    */
   let lost: { readonly host: Host<Running>; readonly id: string } | null = null
   const mayLose = (host: Host<Running>): boolean => {
@@ -27,8 +30,8 @@ export async function injectFaults<Running extends AnyReplica>(
   }
   const faults: Readonly<Record<string, (host: Host<Running>) => void>> = {
     restart(host) {
-      // Lower the expected minimum number of voters. A member that shuts down gracefully may demote
-      // unreachable voters so that the cluster keeps its quorum.
+      // Allow the voter count to drop. During a graceful shutdown, unreachable voters may be
+      // demoted to preserve quorum.
       fleet.minVoters = Math.min(fleet.minVoters, 3)
       host.restart()
     },
@@ -54,8 +57,8 @@ export async function injectFaults<Running extends AnyReplica>(
       host.start()
     },
     leave(host) {
-      // The cluster may shrink to a single voter: if two voters remain after this member leaves,
-      // one of them is demoted.
+      // Allow the voter count to drop to one, because a cluster that is left with two voters
+      // demotes one of them.
       fleet.minVoters = 1
       if (host.replica !== null) world.spawn(host.replica.leave().catch(ignoreExpectedError))
     },

@@ -10,8 +10,8 @@ export class Fleet<Running extends AnyReplica> {
   readonly requests: RequestRouter
   hosts: readonly Host<Running>[]
   /**
-   * The simulation fails if the number of voters drops below this value. It is lowered when a
-   * member leaves or shuts down gracefully.
+   * The minimum allowed voter count. The fault injector lowers this limit before a member leaves or
+   * shuts down gracefully.
    */
   minVoters: number
   readonly #world: World
@@ -36,8 +36,8 @@ export class Fleet<Running extends AnyReplica> {
   }
 
   /**
-   * Resolves once the cluster has fully recovered: every host is a serving member, there are no
-   * other members, and the number of voters is back to normal.
+   * Resolves once all hosts are serving, stale members have been removed, and the original voter
+   * count is restored.
    */
   waitUntilHealthy(): Promise<void> {
     return this.#world.eventually('the cluster is healthy', () =>

@@ -12,8 +12,8 @@ interface State {
   readonly timers: Map<string, Operation>
   version: number
   /**
-   * A checksum of the timestamps, random numbers and version that the commands saw. If replicas see
-   * different values, their checksums diverge.
+   * A checksum of the timestamps, random numbers and state machine versions used by commands.
+   * Detects replicas that receive different inputs.
    */
   checksum: number
 }
@@ -64,8 +64,8 @@ export class Ledger implements Program<LedgerReplica> {
   stopped(host: Host<LedgerReplica>, code: string, wasReady: boolean): boolean {
     const { address } = host
     if (code === 'DIVERGED' && this.faulty.delete(address)) host.loseDisk()
-    // Once the cluster has upgraded to v2, a v1 replica is expected to fail at startup. The same
-    // error from a running replica would be a bug.
+    // A v1 replica is expected to fail at startup once the cluster has upgraded to v2.
+    // `VERSION_MISSING` after startup would be a bug.
     else if (code === 'VERSION_MISSING' && this.#running.get(address) === 'v1' && !wasReady)
       this.releases.set(address, 'v2')
     else return false

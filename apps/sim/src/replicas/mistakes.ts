@@ -32,7 +32,7 @@ class BuggyRollout implements Program<BankReplica> {
   readonly #payers: PaymentClients
   /** Addresses of the hosts that have the buggy release installed. */
   readonly #deployed = new Set<string>()
-  /** Addresses of the hosts that failed to start after the fix was deployed to all hosts. */
+  /** Addresses of the hosts that still failed to start after the bug fix was fully rolled out. */
   readonly #rejectingFix = new Set<string>()
   #hasFailedStart = false
 
@@ -80,16 +80,15 @@ class BuggyRollout implements Program<BankReplica> {
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
     await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
-    // A replica fails to start if the fixed code cannot reproduce its state. If all members ran the
-    // buggy release, they may all fail this way.
+    // If every member ran the buggy release, all replicas may fail to start, because replaying the
+    // Raft log with the corrected code produces a different state.
     const wasEverywhere = this.#deployed.size === hosts.length
     const allFailedToStart = (): boolean => wasEverywhere && this.#allFailedToStart
     for (const host of hosts) {
       if (!this.#deployed.delete(host.address)) continue
       this.#restart(host)
-      // Wait for this replica to become ready before restarting the next one. Do not wait if some
-      // replica failed to start, because the cluster may then lack a quorum until all hosts have
-      // the fix.
+      // Wait for this replica to become ready before continuing the rollout. Skip the wait after
+      // any startup failure, because quorum may be lost until the rollout completes.
       await world.eventually(
         `${host.address} is running the fixed code`,
         () =>
@@ -102,9 +101,8 @@ class BuggyRollout implements Program<BankReplica> {
   }
 
   /**
-   * Recovers a cluster whose replicas fail to start because the fixed code replays the log with
-   * different results. As the error message advises, this starts the buggy release again, shuts it
-   * down cleanly, and then deploys the fix.
+   * Follows the recovery procedure for a log replay mismatch at startup: roll back to the buggy
+   * release, shut down cleanly, and redeploy the fix.
    */
   async #followRecoverySteps(): Promise<void> {
     this.#world.record('scenario: recovery from a startup failure', 'begins')
@@ -114,7 +112,7 @@ class BuggyRollout implements Program<BankReplica> {
     await this.#deployFixEverywhere()
   }
 
-  /** Stops the entire cluster to deploy the buggy release, and stops it again to deploy the fix. */
+  /** Deploys the buggy release and then the fix, with a full cluster restart each time. */
   async #replaceAll(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
@@ -126,9 +124,8 @@ class BuggyRollout implements Program<BankReplica> {
       () => this.#hasFailedStart || serves(),
     )
     await world.clock.sleep(2 * ELECTION_MS)
-    // After a crash, starting with changed code should fail with an error. Test this only in a
-    // single-member cluster. In a larger cluster, both versions briefly run side by side, and the
-    // replicas only log a warning.
+    // Restarting with changed code after a crash should fail. This holds only for a single-member
+    // cluster: larger clusters briefly run mixed versions, which reduces the error to a warning.
     const mayCrash =
       hosts.length === 1 && this.#mistake === 'edited everywhere' && !this.#hasFailedStart
     await (mayCrash ? this.#crashAndDeployFix() : this.#deployFixEverywhere())

@@ -17,8 +17,8 @@ export class PaymentClients {
   readonly #fleet: Fleet<BankReplica>
   readonly #mistake: Mistake
   /**
-   * Maps a payment's position in the history to the balance after that payment. The first response
-   * sets the value, and later responses are compared with it.
+   * Expected account balances, keyed by payment position. The first response for a position sets
+   * the expected value.
    */
   readonly #balances = new Map<number, number>()
   readonly #acknowledged: number[] = []
@@ -56,8 +56,8 @@ export class PaymentClients {
       for (const host of this.#fleet.hosts)
         while (host.replica === null || !(await this.#pay(host.replica)))
           await world.clock.sleep(ELECTION_MS)
-      // Copy the acknowledged payments before reading the state. A payment that is acknowledged
-      // later may be missing from the reads.
+      // Capture the list of acknowledged payments first, because the state read below may not
+      // include later payments.
       acknowledged = [...this.#acknowledged]
       while ((agreed = await this.#fetchAgreedIds()) === null) await world.clock.sleep(ELECTION_MS)
     }

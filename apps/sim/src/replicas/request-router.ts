@@ -52,8 +52,8 @@ export class RequestRouter {
   #transmit(extraMs: number, arrive: () => void): void {
     const { clock, network, random } = this.#world
     const { loss, hold, holdMs } = network.conditions
-    // Drop and delay these requests less often than Raft messages. Otherwise bootstrap would rarely
-    // complete, because it needs two successful rounds of requests.
+    // Use lower loss and delay rates than for Raft messages. Otherwise cluster bootstrap, which
+    // needs two successful request rounds, would rarely complete.
     if (random.chance(loss / 4)) return
     const heldMs = random.chance(hold / 4) ? random.next() * holdMs : 0
     clock.after(network.delay() + heldMs + extraMs, arrive)

@@ -12,7 +12,7 @@ import { SerializabilityChecker, PREFIX } from './serializability-checker.ts'
 import { type Dependencies, Service } from './service.ts'
 import type { World } from './world.ts'
 
-/** A backup, together with the value of `Deployment.#clearedAt` when the backup was taken. */
+/** A backup, and the revision at which the database was last cleared before the backup. */
 interface SavedBackup {
   readonly backup: Backup
   readonly clearedAt: number
@@ -34,8 +34,8 @@ export class Deployment implements Dependencies {
   }
 
   /**
-   * Starts the cluster and the application processes. It also takes an initial backup that has rows
-   * but no indexes.
+   * Starts the cluster and the application processes. Also takes a backup before the secondary
+   * indexes are built.
    */
   static async start(world: World): Promise<Deployment> {
     const deployment = new Deployment(world, await VirtualCluster.start(world, world.plan.members))

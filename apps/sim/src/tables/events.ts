@@ -1,6 +1,6 @@
 /**
- * Faults and administrative operations that run while clients are sending transactions. The
- * deployment is healthy again when each function resolves.
+ * Faults and administrative operations to run under transaction load. Each function resolves once
+ * the deployment has recovered.
  */
 import { newRow, pretendFull, type Step } from '@coracle/test-fixtures/tables'
 import type { Deployment } from './deployment.ts'

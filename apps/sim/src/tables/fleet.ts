@@ -1,7 +1,6 @@
 /**
- * Helpers that start and stop application processes for the row expiry and migration scenarios.
- * These scenarios use a separate database, because the serializability checker does not support
- * them.
+ * Starts and stops application processes for the row expiry and migration scenarios. These
+ * scenarios run in a separate database that is not checked for serializability.
  */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
 import { VirtualLink } from '@coracle/test-fixtures/tables'
@@ -33,7 +32,9 @@ export async function startFleet<Tables extends Definitions>(
   return fleet
 }
 
-/** Checks that the indexes match the rows, then shuts down the processes that are still running. */
+/**
+ * Verifies the secondary indexes against the table rows, then shuts down the remaining processes.
+ */
 export async function stopFleet<Tables extends Definitions>(
   { world }: Dependencies,
   fleet: readonly Process<Tables>[],

@@ -12,8 +12,8 @@ const PREFIX = 'hooks/'
 const TABLES = { jobs: queue<null>(), ended: table<string>() }
 const CALLS = 16
 /**
- * Time limit for the workers to empty the queue. Workers periodically rescan the entire queue,
- * which would hide a bug that skips jobs, so this limit must be shorter than the rescan interval.
+ * Timeout for draining the queue. Must be shorter than the interval between full queue rescans,
+ * because a rescan would mask bugs that skip jobs.
  */
 const DRAIN_MS = 20_000
 
@@ -75,8 +75,8 @@ function work({ clock, random }: World, { db }: Process, limit: number): Promise
 }
 
 function add({ clock, random }: World, { db }: Process): Promise<unknown> {
-  // A negative delay simulates a producer whose clock is behind. The job then lands in a part of
-  // the queue that the worker has already scanned.
+  // A negative delay simulates a producer with a lagging clock, which inserts jobs behind the
+  // worker's scan cursor.
   const delayMs = random.pick([0, 100, -200, -2 * clock.now])
   const options = { delayMs, group: random.pick([undefined, 'a', 'a', 'b']) }
   const key = random.pick([undefined, undefined, 'x', 'y'])

@@ -1,9 +1,9 @@
 /**
- * Scenarios that test conflict detection. Each makes a single change after a transaction has read
- * its data but before it commits.
+ * Conflict detection scenarios. Each scenario injects one concurrent write between a transaction's
+ * reads and its commit.
  *
- * There is no background load. Other writes would make the transaction retry anyway, which would
- * hide an undetected conflict.
+ * The scenarios run without background load, because unrelated retries would mask a missed
+ * conflict.
  */
 import { newRow, pretendFull, randomSteps, type Step } from '@coracle/test-fixtures/tables'
 import type { Event } from './events.ts'
@@ -70,9 +70,9 @@ export const RACES: Readonly<Record<string, Event>> = {
   },
 
   /**
-   * Checks that a live query notices a restore that happened while it was disconnected. The
-   * scenario writes unrelated keys after the restore, so the query cannot rely on seeing a lower
-   * revision.
+   * Checks that a live query detects a backup restore after reconnecting. Unrelated writes advance
+   * the revision past its pre-restore value, so comparing revisions is not enough to detect the
+   * restore.
    */
   async 'a restore rolls back a write'(deployment) {
     const { services, world, cluster } = deployment

@@ -62,10 +62,7 @@ export class SerializabilityChecker {
   readonly #world: World
   readonly #operations: Operation[] = []
   #logicalTime = 0
-  /**
-   * The logical time at which the database was last restored or cleared, and the number of `log`
-   * rows at that time.
-   */
+  /** The logical time and `log` table row count as of the last database restore or reset. */
   #since = { time: 0, logged: 0 }
 
   constructor(world: World) {
@@ -130,8 +127,8 @@ export class SerializabilityChecker {
           other.returnedAt < calledAt &&
           (!operation.isLocal || (other.caller === operation.caller && positions.has(other.id))),
       )
-      // Skip a local read if its process has not written anything since the database was restored
-      // or cleared. Such a read is allowed to return the old data.
+      // Skip this local read, because it may validly return data from before the last restore or
+      // reset. That is allowed until the process commits a write.
       if (operation.isLocal && before.length === 0) continue
       const floor = Math.max(this.#since.logged, ...before.map(({ position }) => position))
       const position = positions.get(operation.id)
@@ -231,8 +228,8 @@ export class SerializabilityChecker {
 }
 
 /**
- * Returns the committed transactions in commit order. Most are found by the row that they insert
- * into the `log` table. Delete-only transactions are found by the row that they delete from the
+ * Extracts the committed transactions from the revision history, in commit order. A commit appears
+ * as an insert into the `log` table or, for a delete-only transaction, as a deletion from the
  * `tokens` table.
  */
 export function readLog(history: readonly Revision[]): LogRow[] {

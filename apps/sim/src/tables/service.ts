@@ -48,11 +48,11 @@ const TABLES: {
   jobs: queue<number>(),
 }
 
-/** The previous schema, which has no indexes. */
+/** The previous database schema, which has no secondary indexes. */
 const EARLIER_TABLES = { ...TABLES, rows: table() } as unknown as typeof TABLES
 
 const MAX_REQUEST_BYTES = 16_384
-/** Maximum time by which a request may overrun its timeout. */
+/** Grace period after a request's timeout before the request is reported as hung. */
 const GRACE_MS = 1_002
 
 export interface Dependencies {
@@ -66,8 +66,7 @@ export interface CallOptions {
   /** Aborts the request after this delay. */
   readonly abortMs?: number
   /**
-   * Whether to pad the transaction to more than half of the maximum request size. Two such
-   * transactions cannot be batched together.
+   * Whether to prevent batching by padding the transaction to over half the maximum request size.
    */
   readonly isLarge?: boolean
 }
@@ -109,8 +108,8 @@ export class Service {
   }
 
   /**
-   * Waits for the indexes to be ready, then starts the queue worker and live query if this run uses
-   * them.
+   * Waits for the secondary indexes to be built. Then starts the queue worker and live query, if
+   * enabled.
    */
   async start(): Promise<void> {
     await this.db.ready()

@@ -19,8 +19,8 @@ const TABLES = {
   }),
 }
 /**
- * How long a slow transaction callback sleeps. This is longer than a commit batch waits for a
- * callback, so the slow transaction commits separately.
+ * Sleep duration for slow transaction callbacks. Exceeds the batching window, so slow transactions
+ * commit separately.
  */
 const SLOW_MS = 300
 
@@ -35,8 +35,8 @@ export async function expireSessions(deps: Dependencies): Promise<void> {
   for (const { link } of others) link.skewMs = world.random.pick([0, 100, 2_000])
   await Promise.all(fleet.map((member) => sessions.use(member)))
 
-  // Set up a race: just before one process deletes an expired session, another process renews it.
-  // The second process still considers the session valid because its clock is behind.
+  // Race expiry against renewal: a process with a lagging clock renews a session just before
+  // another process deletes the session as expired.
   await Promise.all([sessions.open(slowest, 1_500), sessions.open(slowest, 1_500)])
   for (const { link } of others) link.beforeCommit = () => sessions.keep(slowest, sessions.latest)
   const countRows = async (): Promise<number> =>

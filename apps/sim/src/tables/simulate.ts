@@ -38,7 +38,8 @@ async function serve(world: World): Promise<void> {
 }
 
 /**
- * Stops the faults, then checks that all requests complete and that the history is serializable.
+ * Stops fault injection, then checks that all requests complete and that the transaction history is
+ * serializable.
  */
 async function settle(deployment: Deployment): Promise<void> {
   const { world, checker, services } = deployment

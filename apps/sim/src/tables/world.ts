@@ -6,13 +6,13 @@ export interface Plan {
   /** One-way latency from each process to the cluster. */
   readonly delaysMs: readonly number[]
   /**
-   * Number of concurrent clients per process. If it is 0, there is no background load, and the
-   * simulation runs the scenarios in races.ts.
+   * Number of concurrent clients per process. 0 disables background load and selects the scenarios
+   * in races.ts.
    */
   readonly callers: number
   /** Fraction of requests that are lost, delayed or duplicated. */
   readonly faults: number
-  /** Mean time that a slow transaction callback sleeps. */
+  /** Mean sleep duration for slow transaction callbacks. */
   readonly pauseMs: number
   readonly maxTxnOps: number
   /** Whether each process also runs a queue worker and a live query. */
