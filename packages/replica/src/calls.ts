@@ -19,8 +19,8 @@ export interface CallOptions {
    */
   readonly shrinks?: boolean | undefined
   /**
-   * Aborting this signal rejects the call with the abort reason. The command is not cancelled, and
-   * may still be applied once.
+   * Aborting this signal rejects the call with the abort reason. The command is not cancelled and
+   * may still be applied (at most once).
    */
   readonly signal?: AbortSignal | undefined
 }

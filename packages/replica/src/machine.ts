@@ -3,8 +3,8 @@ import { ReplicaError } from './errors.ts'
 import { isSchema, type Schema } from './schema.ts'
 
 /**
- * The deterministic context passed to a command. A command must depend only on this context and its
- * argument.
+ * The deterministic context passed to a command. The context and the command's argument must be the
+ * command's only inputs.
  */
 export interface Context<State> {
   /** The replicated state. Commands mutate it in place. */
@@ -76,8 +76,8 @@ export interface Upgrade<Previous extends object, State> {
   /**
    * Converts the previous version's state to this version's format. Must be deterministic.
    *
-   * Omit this function if the format is unchanged. During a rolling upgrade, reads have to run it
-   * on a copy of the state, which makes them slower.
+   * Omit this function if the format is unchanged. A migration slows down reads during a rolling
+   * upgrade, because reads must migrate a copy of the state.
    */
   readonly migrate?: ((state: Previous) => State) | undefined
 }
@@ -85,8 +85,8 @@ export interface Upgrade<Previous extends object, State> {
 /**
  * Checks at compile time that commands are synchronous and match their input schemas.
  *
- * The check is skipped when `Own` is an unresolved type parameter. In that case TypeScript
- * evaluates the constraint `Commands`, which is recognised by its string index signature.
+ * The check is skipped in generic code. There, TypeScript resolves `Own` to its constraint,
+ * `Commands`, which this type detects by testing for a string index signature.
  */
 export type Checked<Own> = {
   readonly generic: unknown
@@ -106,8 +106,8 @@ type Demands<Own> = {
 }
 
 /**
- * A lookup table that is used in place of a conditional type. TypeScript cannot resolve a
- * conditional type for a command with a generic return type, and would reject the command.
+ * Allows an indexed access type to replace a conditional type. TypeScript defers conditional types
+ * on generics, and would reject commands with a generic return type.
  */
 type Passes = { readonly yes: unknown }
 

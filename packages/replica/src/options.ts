@@ -15,8 +15,8 @@ export interface ReplicaLimits {
   /** Timeout for a call or read, including retries. Default 30 s. */
   readonly timeoutMs: number
   /**
-   * Maximum number of pending calls. Further calls are rejected. The count includes every call
-   * since the oldest unfinished call, even if the later calls have completed. Default 100000.
+   * Maximum number of pending calls. Further calls are rejected. A call counts as pending until it
+   * and all earlier calls have completed. Default 100000.
    */
   readonly maxPendingCalls: number
   /** Minimum retention time for idempotency keys. Default 5 min. */
@@ -44,7 +44,7 @@ export interface ReplicaLimits {
   /**
    * Maximum encoded size of a command result. If the result is larger, the command is still
    * applied, but the call rejects with a TypeError whose `code` is `INVALID_RESULT`. If several
-   * calls in a batch return the same large object, the limit applies to their combined size.
+   * calls in a batch return the same large object, all copies count towards one shared limit.
    * Default 2 MiB.
    */
   readonly maxResultBytes?: number
@@ -52,12 +52,12 @@ export interface ReplicaLimits {
 
 export interface ReplicaOptions extends ClusterOptions, Partial<ReplicaLimits> {
   /**
-   * What a replica does when its state diverges. By default, the replica adopts the cluster's
-   * state.
+   * How to handle state divergence. By default, a diverged replica repairs itself by fetching the
+   * state from another member.
    *
-   * - `stop`: the replica stops if a majority has a different state.
-   * - `alarm`: the replica raises an alarm and keeps its state. The replica also starts even if log
-   *   replay does not reproduce the original command results.
+   * - `stop`: stop the replica if its state differs from the majority's.
+   * - `alarm`: raise an alarm and keep the diverged state. Also allows startup when log replay does
+   *   not reproduce the original command results.
    */
   readonly onDivergence?: 'stop' | 'alarm'
   /**
@@ -72,10 +72,7 @@ export interface Settings extends Required<ReplicaLimits> {
   readonly location: string | undefined
   readonly node: NodeOptions
   readonly electionMs: number
-  /**
-   * How long an upgrade waits for a learner that was shut down cleanly. After this time, the
-   * cluster upgrades without the learner.
-   */
+  /** How long a cleanly stopped learner can block an upgrade. */
   readonly absenceMs: number
   readonly environment: Environment
   readonly log: Log
@@ -96,8 +93,8 @@ export const DEFAULT_LIMITS: Required<ReplicaLimits> = {
 const DEFAULT_ABSENCE_MS = 30_000
 
 /**
- * The default `snapshotAgeMs` is this multiple of `checkIntervalMs`. Regular snapshots limit how
- * much of the log must be replayed after a crash.
+ * Multiplier applied to `checkIntervalMs` to get the default `snapshotAgeMs`. Regular snapshots
+ * limit log replay after a crash.
  */
 const CHECKS_PER_SNAPSHOT = 10
 

@@ -16,8 +16,8 @@ const DISKS: Record<string, (location: string) => { open(): Storage }> = {
   level: (location) => ({ open: () => levelStorage({ location, fsync: false }) }),
 }
 
-// The transports run without TLS, which the @coracle/cluster tests cover. All members share one
-// event loop here, so on a slow machine TLS handshakes would cause election timeouts.
+// Disable TLS. All members share one event loop, so slow handshakes could cause election timeouts.
+// The @coracle/cluster tests cover TLS.
 const NETWORKS = {
   memory: () => ({ network: inProcessNetwork(memoryNetwork()) }),
   TCP: () => ({ insecure: true, transport: tcpTransport }),

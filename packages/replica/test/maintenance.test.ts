@@ -1,4 +1,7 @@
-/** Tests the leader's background tasks with a manual clock and a log that commits immediately. */
+/**
+ * Tests the leader's background tasks, using a fake clock and a stub Raft node that commits
+ * immediately.
+ */
 import { setImmediate as settled } from 'node:timers/promises'
 import { type NodeStatus, type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { describe, expect, test } from 'vitest'

@@ -222,8 +222,8 @@ describe('adding new fields from initial() to the state', () => {
   const next = { version: 2, previous: plain }
 
   /**
-   * Deploys each state machine in turn to one member of a two-member cluster, and returns the final
-   * state. The step `'drop'` deletes the `beta` field instead.
+   * Runs the steps on one member of a two-member cluster and returns the final state. Each step is
+   * either a state machine to deploy or `'drop'`, which deletes the `beta` field.
    */
   async function deploy(...steps: (Machine<Flags, typeof commands> | 'drop')[]) {
     const run = clusterOf(['a', 'b'])

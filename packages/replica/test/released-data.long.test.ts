@@ -1,6 +1,6 @@
 /**
- * Checks that data directories from every release can still be opened. The stored logs are replayed
- * with the state machines in this file, so do not change existing commands.
+ * Checks that data directories from every release can still be opened. Do not change the existing
+ * commands in this file, because the fixtures' Raft logs are replayed against them.
  */
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -75,8 +75,8 @@ async function closeAll(replicas: readonly { close(): Promise<void> }[]): Promis
 }
 
 /**
- * Creates the data directories for a fixture. In the fixture from release 0.2.0, the second `note`
- * command exists only in the log. Later releases take a snapshot at shutdown, which includes it.
+ * Creates a fixture's data directories. Release 0.2.0 took no shutdown snapshot, so its fixture has
+ * the second `note` command only in the Raft log.
  */
 async function write(parent: string): Promise<void> {
   const first = await startAll(counter, parent)
@@ -97,8 +97,8 @@ async function write(parent: string): Promise<void> {
 }
 
 /**
- * Starts replicas on a fixture and checks their state. Returns the values that differ between
- * fixtures: member ids, timestamps and random numbers.
+ * Starts replicas from a fixture and verifies their state. Returns the fixture-specific values:
+ * member IDs, timestamps and random numbers.
  */
 async function open(parent: string): Promise<object> {
   const replicas = await startAll(notebook, parent)
@@ -137,8 +137,8 @@ test.each(released.releases())(
 )
 
 /**
- * Waits until every replica's log files contain the given strings in order. Entry types such as
- * `check` are stored as plain text, so they can be searched for.
+ * Waits until every replica's Raft log files contain the given strings in order. This works because
+ * entry types are stored as plain text.
  */
 async function untilLogged(parent: string, ...words: string[]): Promise<void> {
   const pattern = new RegExp(words.join('.*'), 's')
@@ -176,8 +176,8 @@ async function writeAndCrash(): Promise<{ parent: string; stamps: number[] }> {
   await commands.addBare()
   await commands.note(everyKindOfValue(), { idempotencyKey: 'last call' })
   await untilLogged(running, 'last call', 'check', 'report')
-  // Wait until the state checksum is in the log. A future compiler may emit different source text
-  // for the commands, and the replica then needs this checksum to accept the replayed state.
+  // Wait for the state checksum to reach the Raft log. The checksum keeps the fixture loadable if a
+  // future compiler changes the commands' source text.
   await untilLogged(running, 'last call', 'receipt', 'seal')
   await writeFile(join(running, 'backup'), backup())
   const stamps = await read((state) => state.stamps)

@@ -58,8 +58,7 @@ async function apply(local: LocalState, first: number, entries: readonly Entry[]
 
 /**
  * Restarts member `a` with changed code and replays the entries on top of a snapshot. Returns the
- * reason to distrust the resulting state, if any. Pass `'final'` to use a snapshot taken at
- * shutdown.
+ * resulting `DistrustReason`, if any. Pass `'final'` to use a shutdown snapshot.
  */
 async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   const [before, after] = [create(previous), create(edited)]

@@ -36,7 +36,7 @@ export function virtualNetwork(): Network {
   return inProcessNetwork(memoryNetwork({ environment: virtualTime() }))
 }
 
-/** Starts a replica on virtual time and closes it after the test. */
+/** Starts a replica with a virtual clock and closes the replica after the test. */
 export const start: Start = (machine, options) =>
   startOwned(machine, { environment: virtualTime(), handOver: true, ...options })
 

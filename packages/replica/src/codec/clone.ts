@@ -7,16 +7,16 @@ import { finish, type Work } from './work.ts'
 type Entries = Iterator<readonly [unknown, unknown], undefined>
 
 /**
- * Maps each original object to its copy. The entries are split across several Maps, because
- * resizing one huge Map would block the event loop.
+ * Maps original objects to their copies. Sharded, because resizing one huge Map would block the
+ * event loop.
  */
 type Copies = Map<object, object>[]
 
 const SLICE_VALUES = 8_192
 
 /**
- * Deep-copies a value. Functions and class instances are kept by reference. They are not valid in a
- * state, but a migration must be able to copy such a state in order to repair it.
+ * Deep-copies a value. Functions and class instances cannot be replicated, but are copied by
+ * reference instead of rejected so that a migration can remove them from the state.
  */
 export function* clone<Value>(value: Value, shards: Copies = []): Work<Value> {
   const open: { readonly made: object; readonly entries: Entries }[] = []
@@ -53,8 +53,8 @@ export function cloneLazily(state: object): object {
   const made = {}
   for (const [key, value] of Object.entries(state)) {
     const settle = (own: unknown): unknown => {
-      // Replace the getter with a plain property. This has no effect if the caller froze the
-      // object, but the getter still returns the same copy each time.
+      // Replace the getter with a data property. If the object is frozen, the getter stays in place
+      // and keeps returning the cached copy.
       Reflect.defineProperty(made, key, { value: own, writable: true })
       return own
     }

@@ -14,7 +14,7 @@ interface Frame {
 const SLICE_VALUES = 8_192
 const SLICE_BYTES = 1 << 20
 
-/** The inverse of `encode`. The value shares no memory with `bytes`. */
+/** Decodes a CBOR value produced by `encode`. The result shares no memory with `bytes`. */
 export function decode(bytes: Uint8Array): unknown {
   const decoder = new Decoder(bytes)
   while (decoder.continue());
@@ -36,7 +36,7 @@ export function* decodeInSlices(chunks: readonly Uint8Array[]): Work<unknown> {
 }
 
 class Decoder {
-  /** The decoded value. It is incomplete until the `continue` method returns false. */
+  /** The decoded value. Incomplete until `continue()` returns false. */
   readonly root: unknown
   readonly #tokens: Tokenizer
   readonly #frames: Frame[] = []
@@ -62,8 +62,8 @@ class Decoder {
   }
 
   /**
-   * Decodes the next value. An array, object, Map or Set is returned empty and filled in later, so
-   * that its elements can refer back to it.
+   * Decodes the next value. Containers are returned empty and populated later, to support circular
+   * references.
    */
   #value(): unknown {
     const { type, value } = this.#tokens.next()

@@ -13,8 +13,10 @@ export interface EncodeOptions {
   /** Output size limit. Encoding throws {@link TooLarge} as soon as the limit is exceeded. */
   readonly maxBytes?: number
   /**
-   * How to encode objects with a null prototype: as ordinary objects (`plain`, the default), with
-   * the null prototype preserved (`kept`), or by throwing a TypeError (`refused`).
+   * How to encode null-prototype objects:
+   * - `plain` (default): encode as ordinary objects.
+   * - `kept`: preserve the null prototype.
+   * - `refused`: throw a TypeError.
    */
   readonly bare?: 'plain' | 'kept' | 'refused'
   /** Replacer function, applied to each object before encoding. */
@@ -25,8 +27,7 @@ export interface Encoded {
   readonly chunks: readonly Uint8Array[]
   readonly bytes: number
   /**
-   * Whether the input contained a frozen or sealed object. The encoding does not preserve that
-   * property.
+   * Whether the input contained a frozen or sealed object. Such objects are mutable after decoding.
    */
   readonly hasFrozen: boolean
 }
@@ -71,9 +72,8 @@ export function* encodeInSlices(
     const encoder = new Encoder(root, shared, options)
     encoder.value(value)
     while (encoder.continue()) yield
-    // Encode the value a second time if it contains shared references. CBOR requires a tag on the
-    // first occurrence of a shared object, but the first pass only notices the sharing at the
-    // second occurrence.
+    // Shared references require a second pass. CBOR tags the first occurrence of a shared object,
+    // which has already been written by the time the duplicate is found.
     if (isLast || shared.size === 0) return encoder.encoded
   }
 }
@@ -84,7 +84,7 @@ export function* encodeInSlices(
  */
 class Encoder {
   readonly #root: string
-  /** Objects found so far that are referenced more than once. */
+  /** Objects with multiple references, collected during encoding. */
   readonly #shared: Set<object>
   readonly #options: EncodeOptions
   readonly #seen = new Seen()
@@ -118,8 +118,8 @@ class Encoder {
   }
 
   /**
-   * Encodes a value. For a container, this method writes only the header, and the `continue` method
-   * writes the children later.
+   * Encodes a value. For a container, writes only the header and leaves the elements to
+   * `continue()`.
    */
   value(value: unknown): void {
     const writer = this.#writer

@@ -3,8 +3,8 @@ import { encode, type EncodeOptions } from './encode.ts'
 import { HEAD_BYTES } from './writer.ts'
 
 /**
- * An immutable copy of a value. Simple primitives are stored directly, and other values are
- * encoded.
+ * An immutable copy of a value. Primitives other than bigints are stored as is, and all other
+ * values are CBOR-encoded.
  */
 export type Packed = undefined | null | boolean | number | string | Uint8Array
 
@@ -12,13 +12,13 @@ export type Packed = undefined | null | boolean | number | string | Uint8Array
 export function pack(value: unknown, root: string, options?: EncodeOptions): Packed {
   if (value === undefined || value === null) return value
   if (typeof value === 'number' || typeof value === 'boolean') return value
-  // If the string might exceed the limit, encode it to check the exact size.
+  // If the string might exceed `maxBytes`, encode it to check the exact size.
   if (typeof value === 'string') {
     if (bytesAtMost(value) > (options?.maxBytes ?? Infinity)) encode(value, root, options)
     return value
   }
-  // Copy the bytes into their own array. A small Buffer is a slice of Node's shared pool, and would
-  // prevent the pool from being garbage-collected.
+  // Copy the bytes, because retaining a small Buffer would keep Node's entire Buffer pool slab in
+  // memory.
   return new Uint8Array(encode(value, root, options))
 }
 

@@ -7,8 +7,8 @@ import { types } from 'node:util'
 const SET_SIZE = 1 << 16
 const SHARDS = 251
 /**
- * Limits the cost of `chooseShard`, which hashes only the first 4 properties of an object and the
- * last 4 characters of a string.
+ * To keep `chooseShard` fast, hash only the first 4 properties of an object and the last 4
+ * characters of a string.
  */
 const SAMPLES = 4
 

@@ -1,4 +1,6 @@
-/** CBOR tags (RFC 8949, section 3.4). These values are persisted in logs and snapshots. */
+/**
+ * CBOR tags (RFC 8949, section 3.4). These values are persisted in the Raft log and in snapshots.
+ */
 export const TAGS = {
   /** Seconds since the Unix epoch. */
   date: 1,

@@ -67,8 +67,8 @@ export class Writer {
   }
 
   /**
-   * Writes a short ASCII string without the overhead of a native call. For any other string, writes
-   * nothing and returns false.
+   * Fast path for short ASCII strings that avoids a native call. Returns false without writing if
+   * the string is too long or not ASCII.
    */
   trySimpleText(value: string): boolean {
     const { length } = value

@@ -9,22 +9,22 @@ export interface Alarm extends LogEvent {
     | 'migration-failed'
     | 'upgrade-waiting'
   /**
-   * Returns a copy of the state that this replica had before it was repaired. Only a `diverged`
-   * alarm has this function, and only after the repair.
+   * Returns a copy of the diverged state that was discarded during automatic repair. Present only
+   * on a `diverged` alarm, once the repair is complete.
    */
   readonly readState?: () => unknown
 }
 
 const WARNINGS: readonly Alarm['type'][] = ['state-large', 'upgrade-waiting']
 
-/** Tracks alarms, and logs when they are raised, updated or cleared. */
+/** Tracks active alarms and logs every alarm change. */
 export class Alarms {
   #log: Log = () => {}
   readonly #raised = new Map<Alarm['type'], Alarm>()
 
   /**
-   * Enables logging. Called after startup, so that old alarms raised during log replay are not
-   * logged.
+   * Enables alarm logging. Called after startup, to suppress transient alarms raised during Raft
+   * log replay.
    */
   logTo(log: Log): void {
     this.#log = log

@@ -21,10 +21,7 @@ const CAUSES =
 export class DivergenceState {
   /** Why the state may have diverged, or null if no divergence is suspected. */
   finding: Finding | null = null
-  /**
-   * The hash of this replica's state in the latest consistency check, and the log index of that
-   * check.
-   */
+  /** The log index of the latest consistency check, and this replica's state hash at that index. */
   own: { readonly check: LogIndex; readonly digest: string } | null = null
   /** Whether any consistency check has completed since startup. */
   wasCompared = false
@@ -34,13 +31,13 @@ export class DivergenceState {
    */
   sources: readonly NodeId[] = []
   /**
-   * Time of the last progress in verifying the state. It is updated when log replay ends and
-   * whenever the state is hashed, and is used to detect a stalled consistency check.
+   * Timestamp used to detect a stalled consistency check. Reset after log replay and whenever the
+   * state is hashed.
    */
   progressAtMs: number
   /**
-   * Whether the replica must take a snapshot soon. This is the case when replaying the log would
-   * not rebuild the current state, for example after a repair.
+   * Set when a snapshot is required because log replay could not rebuild the current state, for
+   * example after a divergence repair.
    */
   needsSnapshot = false
   repairs = 0
@@ -54,8 +51,8 @@ export class DivergenceState {
   }
 
   /**
-   * The reason that this replica's state may be wrong, or undefined if there is no known problem.
-   * The reason is sent to other members with the state digest.
+   * The reason this replica's state is untrusted, or undefined if it is trusted. Reported with the
+   * state hash in consistency checks.
    */
   get doubt(): DistrustReason | undefined {
     const doubt = this.finding?.doubt
@@ -83,8 +80,8 @@ export class DivergenceState {
     const { check, digest } = this.own
     const result = checkResultFor(digest, comparison)
     const agreed = findAgreed(comparison)
-    // The cluster agreed on a state that cannot be serialised, so no member can send that state to
-    // this replica. Do not start a repair that could never finish.
+    // Skip the repair. The authoritative state cannot be serialised, so it cannot be transferred to
+    // this replica.
     if (agreed === INVALID)
       return this.doubt === 'contradicted' ? undefined : this.#confirm(comparison)
     if (result === 'confirmed') return this.#confirm(comparison)
@@ -109,7 +106,7 @@ export class DivergenceState {
     this.sources = [...comparison.digests].filter(([, its]) => its === agreed).map(([id]) => id)
   }
 
-  /** Discards the consistency check results after the state is replaced. */
+  /** Discards the consistency check results after a snapshot is restored. */
   replaced(): void {
     this.own = null
     this.sources = []
@@ -123,8 +120,8 @@ export class DivergenceState {
   }
 
   /**
-   * Creates the error that aborts startup when log replay produced the wrong state and no other
-   * member can supply the correct state.
+   * Creates the startup error for a log replay mismatch that cannot be repaired from another
+   * member.
    */
   createError({ why, isMissing }: Finding): ReplicaError {
     return new ReplicaError(
@@ -141,8 +138,8 @@ export class DivergenceState {
     this.finding = null
     this.sources = []
     this.wasCompared = true
-    // Clear the alarm, unless the leader had to break a tie between replicas that all appeared
-    // healthy.
+    // Clear the `diverged` alarm, unless healthy replicas reported conflicting hashes and the
+    // leader had to break the tie.
     if (ruling === undefined || trusted.every(([, digest]) => digest === ruling))
       this.#alarms.clear('diverged')
   }

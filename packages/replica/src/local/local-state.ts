@@ -36,8 +36,8 @@ import { IncomingTransfer, splitChunks, toChunkEntries } from './transfers.ts'
 import { Uptime } from './uptime.ts'
 
 /**
- * The result of applying a log entry. Null means that this replica may have diverged, so the result
- * is unreliable and the calls must be retried.
+ * The result of applying a log entry, or null if this replica may have diverged. The caller must
+ * retry on null.
  */
 export type LocalResult = Result | null
 
@@ -45,11 +45,11 @@ const CHUNK_BYTES = 256 << 10
 /** Yield to the event loop after applying this many bytes of log entries. */
 const SLICE_BYTES = 128 << 10
 /**
- * A state checksum is written to the log only if the state is at most this large. The limit is low
- * because the state may be hashed on every Raft tick.
+ * Maximum state size for writing state checksums to the Raft log. Kept low because the state may be
+ * hashed on every Raft tick.
  */
 const MAX_CHECKSUM_BYTES = 64 << 10
-/** Retry delay after an encoding failure, in election timeouts. */
+/** Wait 10 election timeouts before retrying a snapshot after an encoding failure. */
 const RETRY_TIMEOUTS = 10
 
 /**
@@ -70,22 +70,19 @@ export class LocalState implements StateMachine<LocalResult> {
    */
   readonly slicer: TimeSlicer
   readonly release: Release
-  /**
-   * A random id for this process. It is included in the `register` log entry, so that the process
-   * can recognise its own entry.
-   */
+  /** A random ID that lets this process recognise its own `register` entry in the Raft log. */
   readonly process: number
   /** The value of `uptime.now()` when the replicated clock was last updated. */
   tickedAtMs = 0
   /**
-   * Calls that returned a different result here than on the replica that submitted them. Setting
+   * Command calls whose local results differ from the results on the submitting replica. Setting
    * this field triggers a consistency check.
    */
   mismatch: readonly Call[] | null = null
   /** Set during shutdown, after pending calls have drained. */
   isClosing = false
   incoming: IncomingTransfer | null = null
-  /** Snapshot chunks that still have to be sent to diverged replicas through the Raft log. */
+  /** Snapshot chunks queued for delivery to diverged replicas through the Raft log. */
   outgoing: SnapshotChunk[] = []
   readonly #versions: Versions
   readonly #settings: Settings
@@ -126,7 +123,7 @@ export class LocalState implements StateMachine<LocalResult> {
     })
   }
 
-  /** True unless this replica suspects that its state has diverged. */
+  /** Whether the local state shows no sign of divergence. */
   get isTrusted(): boolean {
     return this.divergence.finding === null && this.#replay?.isConsistent !== false
   }
@@ -136,8 +133,8 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Prepares a snapshot, unless the state may have diverged. A snapshot of an incorrect state would
-   * replace the log and could be sent to other members.
+   * Prepares a snapshot, unless the state may have diverged. Log compaction would make the
+   * divergence permanent, and the snapshot could spread it to other members.
    */
   prepareSnapshot(): Promise<void> | undefined {
     const isPaused = this.#nowMs < this.#retryAtMs
@@ -146,8 +143,8 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Returns false if the state contains a value that cannot be encoded. The log cannot be compacted
-   * until that value is removed.
+   * Whether a prepared snapshot is available. An unencodable value in the state blocks snapshots,
+   * and therefore log compaction.
    */
   canSnapshot(): boolean {
     return this.#snapshot !== null
@@ -183,7 +180,6 @@ export class LocalState implements StateMachine<LocalResult> {
     return encoded
   }
 
-  /** Measures the state size if a measurement is due. */
   *maybeMeasure(): Work<void> {
     if (this.size.isMeasurementDue) yield* this.measure()
   }
@@ -229,8 +225,8 @@ export class LocalState implements StateMachine<LocalResult> {
       if (command.index > (this.incoming?.transfer ?? Infinity))
         yield* this.#receive(entry, command)
       bytes += command.data.length
-      // Yield to the event loop, even if this was the last entry. Otherwise the caller would resume
-      // immediately and might block the loop again by submitting another large command.
+      // Yield even after the last entry, so that a client submitting large commands back to back
+      // cannot starve the event loop.
       if (bytes > SLICE_BYTES) {
         bytes = 0
         yield
@@ -278,8 +274,7 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#replay !== null) return
     if (entry.type === 'register' || entry.type === 'unregister') {
       this.#checksums.retain(replicated.sessions)
-      // The process that was sending the snapshot exited, so the remaining chunks will never
-      // arrive.
+      // Abort the snapshot transfer if the sender restarted or was removed.
       if (entry.member === this.incoming?.source) this.abandonTransfer()
     } else if (entry.type === 'check') yield* this.#check(index)
     else if (entry.type === 'report' || entry.type === 'ruling') {
@@ -288,8 +283,8 @@ export class LocalState implements StateMachine<LocalResult> {
     } else if (entry.type === 'transfer') yield* this.#beginTransfer(entry.source, index)
     else if (entry.type === 'upgrade') {
       this.alarms.clear('migration-failed')
-      // Allow the next snapshot immediately. The migration may have removed a value that made
-      // earlier snapshots fail.
+      // Reset the snapshot retry delay, because the migration may have removed the unencodable
+      // value.
       this.#retryAtMs = -Infinity
       const message = `version ${entry.version} is running`
       this.#settings.log({ level: 'info', type: 'upgraded', message })
@@ -300,8 +295,8 @@ export class LocalState implements StateMachine<LocalResult> {
     if (this.#replay === null) return
     const finding = yield* this.#replay.conclude(this.interpreter.replicated)
     if (finding !== null) this.divergence.replayed(finding)
-    // The application code changed, so take a snapshot soon. Otherwise the log would contain calls
-    // made with both the old and the new code, and neither could safely replay it after a crash.
+    // Request a snapshot, because the application code changed. A Raft log with commands from both
+    // code versions could not be replayed safely after a crash.
     else if (!this.#replay.isConsistent) this.divergence.needsSnapshot = true
     this.#replay = null
     this.#member = member
@@ -365,9 +360,9 @@ export class LocalState implements StateMachine<LocalResult> {
   }
 
   /**
-   * Uses the size of a snapshot as an estimate of the state size. A snapshot is larger than the
-   * state because it includes cached command results. If the estimate reaches `maxStateBytes`, an
-   * exact measurement is therefore scheduled.
+   * Estimates the state size from the snapshot size. This is an overestimate, because snapshots
+   * include cached command results, so an exact measurement is scheduled if the estimate reaches
+   * `maxStateBytes`.
    */
   #measuredSnapshot(bytes: number): void {
     const { maxStateBytes } = this.#settings

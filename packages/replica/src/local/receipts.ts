@@ -9,9 +9,9 @@ interface Computed {
 }
 
 /**
- * Detects divergence by comparing command results between replicas. The replica that submitted a
- * batch writes a checksum of its results to the log, and every replica compares that checksum with
- * its own.
+ * Detects divergence by comparing command results across replicas. The replica that submitted a
+ * batch writes a result checksum to the Raft log, and every replica verifies its local results
+ * against that checksum.
  */
 export class ResultChecksums {
   /**
@@ -39,8 +39,8 @@ export class ResultChecksums {
       batches.delete(receipts[at] as number)
       if (computed !== undefined && computed.sum !== receipts[at + 1]) differing ??= computed.calls
     }
-    // Discard older batches that the submitting replica no longer waits for, for example after a
-    // timeout. It will never send checksums for them.
+    // Evict batches that the submitting replica abandoned, for example after a timeout. Their
+    // checksums will never arrive.
     for (const sequence of batches.keys()) {
       if (entry.type === 'receipt' || sequence >= entry.floor) break
       batches.delete(sequence)
@@ -48,13 +48,13 @@ export class ResultChecksums {
     return differing
   }
 
-  /** Discards the data of every session that is not in `sessions`. */
+  /** Discards the checksums for closed sessions. */
   retain(sessions: Sessions): void {
     for (const id of this.#awaited.keys()) if (!sessions.has(id)) this.#awaited.delete(id)
   }
 }
 
-/** Formats the distinct command names for a message. */
+/** Returns the unique command names as a comma-separated list. */
 export function formatCalls(calls: readonly Call[]): string {
   return [...new Set(calls.map(([name]) => name))].join(', ')
 }

@@ -10,8 +10,8 @@ import type { Alarms } from './alarms.ts'
 import type { StateSize } from './size.ts'
 
 /**
- * The file that the diverged state is saved to. The name starts with a dot because the storage
- * layer rejects unknown files in the data directory unless they are hidden.
+ * File name for the dump of a diverged state. Must be a dotfile, because the storage layer rejects
+ * other unrecognised files in the data directory.
  */
 const FILE = '.diverged.cbor'
 /**

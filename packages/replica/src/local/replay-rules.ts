@@ -3,15 +3,13 @@ import type { Call } from '../state/entries.ts'
 import { formatCalls } from './receipts.ts'
 
 export interface ReplayFacts {
-  /** A command that appears in the log but that the current application code does not define. */
+  /** The name of a replayed command that the current application code does not define. */
   readonly missing: string | null
-  /** Calls that returned a different result during replay than when they first ran. */
+  /** Command calls whose replayed results differ from their original results. */
   readonly differing: readonly Call[] | null
   /** Replayed commands (or `onTimer`) whose source code changed since they first ran. */
   readonly edited: Set<string>
-  /**
-   * Whether any call to a command in `edited` had already returned its result to the application.
-   */
+  /** Whether a call to a changed command was acknowledged to the client before the restart. */
   readonly wasAcknowledged: boolean
   /** Whether this member's previous process shut down cleanly with `close`. */
   readonly wasClosed: boolean
@@ -21,10 +19,7 @@ export interface ReplayFacts {
    */
   readonly membersDisagreed: boolean
   readonly wasTransferred: boolean
-  /**
-   * Whether the state contained a value that cannot be encoded. In that case, the previous process
-   * was unable to take a snapshot at shutdown.
-   */
+  /** Whether an unencodable value in the state prevented the shutdown snapshot. */
   readonly wasInvalid: boolean
   readonly wasThawed: boolean
   readonly isOtherEngine: boolean
@@ -34,8 +29,8 @@ export interface ReplayFacts {
    */
   readonly isNondeterministic: boolean
   /**
-   * Whether the replayed state matches the checksum stored in the log. Null if the log has no
-   * checksum for that state.
+   * Whether the replayed state matches the checksum in the Raft log, or null if there is no
+   * up-to-date checksum.
    */
   readonly matchesChecksum: boolean | null
 }
@@ -76,9 +71,8 @@ function lacksCommand({ missing }: ReplayFacts): Finding | null {
 }
 
 /**
- * Handles the case where a command's source code is unchanged but replay gave a different result,
- * for example because it calls `Math.random()`. The replica may still start, since rolling back the
- * code would not help.
+ * Detects a replay mismatch in unchanged code, such as a command that calls `Math.random()`.
+ * Startup is allowed, because rolling back the code would not help.
  */
 function cannotRepeatOutcome(facts: ReplayFacts): Finding | null {
   const { differing, edited, isOtherEngine, wasThawed, isNondeterministic } = facts
@@ -102,10 +96,9 @@ function runsEditedCode(facts: ReplayFacts): Finding | null {
   if (edited.size === 0 || matchesChecksum === true) return null
   const state = matchesChecksum === null ? 'may produce a different' : 'produces a different'
   const why = `${[...edited].join(', ')} has changed, and replaying it ${state} state`
-  // Allow startup after a clean shutdown if none of the replayed calls ever returned a result. Such
-  // calls were still in flight at shutdown, so it is safe to run them with the new code. Calls that
-  // did return a result are included in the shutdown snapshot of the member that made them, unless
-  // that member crashed.
+  // After a clean shutdown, unacknowledged calls can safely be replayed with the new code, because
+  // no client saw their results. Acknowledged calls are covered by the submitting member's shutdown
+  // snapshot, unless that member crashed.
   const isLeftOver = wasClosed && !wasAcknowledged
   return {
     doubt: isLeftOver || wasInvalid || membersDisagreed ? 'unverified' : 'contradicted',
@@ -119,8 +112,8 @@ function followsDivergence({ wasTransferred }: ReplayFacts): Finding | null {
 }
 
 /**
- * Handles the case where the replayed state does not match the checksum in the log. The replica may
- * still start, because such a mismatch is often harmless.
+ * Detects a state checksum mismatch after log replay. Startup is allowed, because such a mismatch
+ * is often harmless.
  */
 function givesOtherState({ matchesChecksum }: ReplayFacts): Finding | null {
   if (matchesChecksum !== false) return null

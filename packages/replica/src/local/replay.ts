@@ -54,7 +54,7 @@ export class ReplayVerifier {
   readonly #functions = new Set<unknown>()
   /** Running checksum of all replayed command results. */
   #sum = 0
-  /** Batches that call a command whose source code changed, keyed by `formatBatchId`. */
+  /** IDs of the replayed batches that contain a changed command. */
   readonly #editedBatches = new Set<string>()
   #stateChecksum: StateChecksum | null = null
   readonly #registered = new Set<NodeId>()
@@ -128,9 +128,9 @@ export class ReplayVerifier {
    */
   reachedEnd(member: NodeId, replicated: Replicated, computeDigest: () => string | null): void {
     const { changeIndex, sessions } = replicated
-    // A clean shutdown normally leaves both a final snapshot and an `absence` log entry. Accept
-    // either as proof: the snapshot is skipped if the state is unchanged, and the entry cannot be
-    // committed without a quorum.
+    // Detect a clean shutdown from either the shutdown snapshot or the `absence` log entry. One of
+    // the two may be missing, because the snapshot is skipped for an unchanged state and the entry
+    // requires a quorum.
     this.#facts.wasClosed =
       (this.#snapshot?.isFinal === true && !this.#registered.has(member)) ||
       sessionOf(sessions, member)?.absence !== undefined
@@ -152,9 +152,9 @@ export class ReplayVerifier {
   }
 
   /**
-   * Returns whether the replayed commands are nondeterministic, by replaying the log again and
-   * comparing the results. That comparison would miss a command that uses today's date, so the
-   * source code is also searched for uses of `Date`.
+   * Detects nondeterministic commands by replaying the Raft log a second time and comparing the
+   * results. Also searches the command source for `Date`, because both replays would see the same
+   * date.
    */
   *#isNondeterministic(): Work<boolean> {
     if ([...this.#functions].some((each) => READS_CLOCK.test(String(each)))) return true

@@ -13,9 +13,8 @@ const ENCODING_MS_PER_MIB = 100
  */
 const MIN_GROWTH = 1 / 32
 /**
- * Limits the CPU time spent on periodic size measurements. The pause between measurements is at
- * least this many times the estimated duration of one measurement. Does not apply once the state is
- * full.
+ * Multiplier that throttles periodic size measurements: the minimum interval is 10 times the
+ * estimated encoding time. Ignored once the state reaches `maxStateBytes`.
  */
 const PAUSE_FACTOR = 10
 
@@ -29,7 +28,7 @@ export class StateSize {
   readonly #settings: Settings
   readonly #alarms: Alarms
   #measuredAtMs: number
-  /** Total size of the log entries that changed the state since the state was last measured. */
+  /** Bytes of state-changing log entries applied since the last size measurement. */
   #appliedBytes = 0
 
   constructor(settings: Settings, alarms: Alarms) {
@@ -47,8 +46,8 @@ export class StateSize {
   }
 
   /**
-   * Whether the state size should be measured again. A measurement is due after enough log data has
-   * been applied. It is also due periodically, because even a small command can add a lot of data.
+   * Whether to measure the state size again. Measurements are triggered by write volume, and also
+   * by elapsed time, because a small command can add a lot of data.
    */
   get isMeasurementDue(): boolean {
     if (this.#appliedBytes === 0) return false

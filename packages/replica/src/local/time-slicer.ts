@@ -7,8 +7,8 @@ export class TimeSlicer {
   /** Resolves when all queued tasks finish. Null when idle. */
   #idle: Promise<void> | null = null
   /**
-   * Runs one step of a task in the `AsyncLocalStorage` context in which the replica was started. A
-   * task can be shared by several callers, so it must not inherit the context of any one caller.
+   * Runs one task step in the `AsyncLocalStorage` context captured at replica startup. Tasks can
+   * serve several callers, so no caller's context may leak into a task.
    */
   readonly #step = bindContext(<Value>(work: Work<Value>) => work.next())
 

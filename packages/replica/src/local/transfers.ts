@@ -14,10 +14,7 @@ export class IncomingTransfer {
   readonly later: Command[] = []
   readonly transfer: LogIndex
   readonly source: NodeId
-  /**
-   * The time when the last snapshot chunk arrived, or the transfer's start time if no chunk has
-   * arrived.
-   */
+  /** Arrival time of the latest snapshot chunk. Initially, the transfer's start time. */
   progressAtMs: number
 
   constructor({
@@ -30,7 +27,10 @@ export class IncomingTransfer {
     this.progressAtMs = progressAtMs
   }
 
-  /** Returns true if the entry is the next expected chunk. Ignores duplicate chunks. */
+  /**
+   * Buffers a log entry or snapshot chunk, ignoring duplicate chunks. Returns true if a chunk was
+   * added.
+   */
   add(command: Command, entry: Entry): boolean {
     if (entry.type !== 'part') this.later.push(command)
     else if (entry.transfer === this.transfer && entry.number === this.chunks.length) {

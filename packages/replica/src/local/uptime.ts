@@ -4,7 +4,7 @@ import type { Settings } from '../options.ts'
 export class Uptime {
   readonly #settings: Settings
   #countedMs = 0
-  /** Null while the clock is paused. */
+  /** Time of the last `tick()` call, or null while the clock is paused. */
   #runsSinceMs: number | null = null
 
   constructor(settings: Settings) {
@@ -17,7 +17,9 @@ export class Uptime {
     return this.#countedMs + Math.min(environment.now() - this.#runsSinceMs, electionMs)
   }
 
-  /** Must be called on every Raft tick. */
+  /**
+   * Accumulates elapsed time, and pauses or resumes the clock. Must be called on every Raft tick.
+   */
   tick({ hasLeader }: { readonly hasLeader: boolean }): void {
     this.#countedMs = this.now()
     this.#runsSinceMs = hasLeader ? this.#settings.environment.now() : null

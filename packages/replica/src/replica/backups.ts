@@ -33,7 +33,7 @@ export async function readBackup<State extends object, Own>(
 
 /**
  * Restores a backup into an empty directory, creating a new single-member cluster with a higher
- * term. Start the other replicas with empty directories to join it.
+ * Raft term. The other replicas must join the new cluster with empty data directories.
  *
  * Rejects with a RangeError if the backup is corrupt or is not a replica backup, and with
  * `WRONG_STORAGE` if the directory contains data. Nothing is restored in either case.

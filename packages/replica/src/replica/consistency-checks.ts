@@ -51,11 +51,11 @@ export class ConsistencyChecks {
     const isDue =
       (changeIndex > comparison.index || isContested(comparison)) &&
       this.#nowMs - this.#checkedAtMs >= settings.checkIntervalMs
-    // With log format 1, a restarted member does not request a consistency check itself. The leader
-    // therefore starts a check whenever it sees a new session.
+    // In log format 1, members do not request a consistency check after restarting, so the leader
+    // starts a check for each new session.
     const hasNewSession = format === 1 && Math.max(...sessions.keys()) > comparison.index
-    // Do not start a new check while the current check has conflicting hashes and no decision. A
-    // new check would discard the hashes reported so far.
+    // Wait until any hash conflict is resolved, because a new consistency check would discard the
+    // hashes reported so far.
     const isUndecided =
       format === 2 && isContested(comparison) && findAgreed(comparison) === undefined
     if (isUndecided || (!isDue && !hasNewSession)) return
@@ -69,8 +69,8 @@ export class ConsistencyChecks {
     const { local, settings, tasks } = this.#deps
     const { divergence, mismatch } = local
     const { voters } = status.membership
-    // Detect a stalled check or repair. During a snapshot transfer, only a new chunk counts as
-    // progress. Otherwise, checks started by other members would keep resetting the timeout.
+    // Detect a stalled consistency check or repair. During a snapshot transfer, measure from the
+    // last chunk received, so that unrelated checks cannot keep resetting the timeout.
     const isStalled =
       this.#nowMs - (local.incoming ?? divergence).progressAtMs >= 2 * this.stepTimeoutMs
     const isAwaited = divergence.finding !== null && isStalled
@@ -103,9 +103,11 @@ export class ConsistencyChecks {
   }
 
   /**
-   * Chooses the state that all replicas must adopt when a consistency check is inconclusive. The
-   * leader waits until all voters have reported their hashes, or until a timeout. It decides sooner
-   * if a majority reports the same hash and at least one of those voters is healthy.
+   * Chooses the authoritative state when a consistency check is inconclusive. The leader decides as
+   * soon as one of these conditions holds:
+   * - all voters have reported their state hashes;
+   * - a majority that includes a healthy voter reported the same hash;
+   * - the check timed out.
    */
   #breakTie(): void {
     const { node, local, tasks } = this.#deps

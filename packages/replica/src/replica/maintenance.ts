@@ -3,13 +3,13 @@ import { isContested } from '../state/comparison.ts'
 import { type ReplicaDeps, PAUSE_TIMEOUTS, propose } from './tasks.ts'
 
 /**
- * While timers are running, the leader records the elapsed time in the log at least this often. If
- * the entire cluster restarts, a timer is delayed by at most this interval plus the downtime.
+ * Maximum interval between replicated clock updates while timers are active. A full cluster restart
+ * delays a timer by at most this interval plus the downtime.
  */
 const MAX_TICK_MS = 10_000
 /**
- * Limits the CPU time spent on snapshots while the replica is idle. The pause between snapshots is
- * at least this many times the estimated time to encode the state.
+ * Multiplier that throttles snapshots on an idle replica: the minimum interval is 100 times the
+ * estimated encoding time.
  */
 const IDLE_SNAPSHOT_FACTOR = 100
 
@@ -19,10 +19,7 @@ const IDLE_SNAPSHOT_FACTOR = 100
  */
 export class Maintenance {
   readonly #deps: ReplicaDeps
-  /**
-   * Maps the session id of each stopped learner to the time when the leader first saw that it had
-   * stopped.
-   */
+  /** When the leader detected each learner's shutdown, keyed by session ID. */
   #absentSinceMs = new Map<LogIndex, number>()
   #lastChange = { revision: 0, atMs: 0 }
 
@@ -74,8 +71,8 @@ export class Maintenance {
   }
 
   /**
-   * Marks a learner as `departed` once it has been stopped for `absenceMs`, so that upgrades no
-   * longer wait for it. The delay gives a learner that is only restarting time to come back.
+   * Marks learners that have been down for `absenceMs` as `departed`, so that they stop blocking
+   * upgrades. The grace period allows for ordinary restarts.
    */
   #markDeparted({ membership: { learners } }: NodeStatus): void {
     const { local, settings, tasks } = this.#deps
@@ -116,7 +113,7 @@ export class Maintenance {
   }
 
   /**
-   * Removes the log entries from before the last upgrade. Replaying them requires the previous
+   * Compacts the Raft log past the last upgrade. Replaying older entries would require the previous
    * state machine version, which the application may drop in its next release.
    */
   #compact({ firstIndex }: NodeStatus): void {

@@ -7,7 +7,7 @@ interface Read {
   readonly deadlineMs: number
   readonly resolve: () => void
   readonly reject: (reason: unknown) => void
-  /** Whether a Raft read request is in flight for this read. */
+  /** Whether a `node.read()` call is in flight. */
   isRequested: boolean
   lastError: RaftError | null
 }

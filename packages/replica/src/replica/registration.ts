@@ -10,8 +10,8 @@ import { listPresent, sessionOf } from '../state/sessions.ts'
 import type { ReplicaDeps } from './tasks.ts'
 
 /**
- * Maximum length of `Release.givenFields`. The oldest paths are dropped first. The limit is twice
- * the number of fields that are tracked for a single `initial()` function.
+ * Maximum number of paths in `Release.givenFields`. The oldest paths are evicted first. Set to
+ * twice `MAX_FIELDS` in fields.ts.
  */
 const MAX_GIVEN_FIELDS = 2_000
 
@@ -47,9 +47,9 @@ export function warnOfOtherCode({ local, settings }: ReplicaDeps): void {
 }
 
 /**
- * Finds fields that the developer has added to `initial()`, so that they can be added to the
- * existing state. Each field is added only once: if a command later deletes it, it stays deleted.
- * The fields are sent through the log, so replicas that still run the old code add them too.
+ * Finds new fields in `initial()` to backfill into the existing state. Each field is backfilled
+ * only once, so fields deleted by a command do not reappear. The values are replicated through the
+ * Raft log, so they also reach replicas that run older code.
  */
 function findNewFields(
   { local }: ReplicaDeps,
@@ -57,8 +57,7 @@ function findNewFields(
 ): Pick<Register, 'release' | 'additions'> {
   const { release, interpreter } = local
   const { sessions, version: running } = interpreter.replicated
-  // If a migration is pending, it is responsible for creating the new fields, so do not add them
-  // here.
+  // Skip the backfill if a migration is pending, because the migration must create the new fields.
   if ([...versions.all].some(([version, { migrate }]) => version > running && migrate))
     return { release, additions: [] }
   const lists = [...sessions.values()].flatMap((session) => {

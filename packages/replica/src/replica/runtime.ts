@@ -23,7 +23,7 @@ import { Session } from './session.ts'
 import { type ReplicaDeps, propose, Tasks } from './tasks.ts'
 import { Upgrades } from './upgrades.ts'
 
-/** Shutdown timeout for draining calls and reads, in election timeouts. */
+/** At shutdown, wait up to 5 election timeouts for pending calls and reads to drain. */
 const DRAIN_TIMEOUTS = 5
 
 /** The latest result of a `watch()` selector, and the state revision that it was computed from. */
@@ -115,8 +115,8 @@ export class Runtime {
     const { format, version, sessions, keys } = interpreter.replicated
     if (key === undefined || !keys.calls.has(key)) {
       if (size.isFull && options?.shrinks !== true) throw size.createError(name)
-      // Reject the call if some member does not define the command. This is only needed for log
-      // format 1. With format 2, the interpreter makes this check when it applies the entry.
+      // Reject commands that are not deployed to all members. In log format 2, the interpreter
+      // performs this check at apply time instead.
       const lacking = format === 1 ? listLacking(sessions, version, name) : []
       if (lacking.length > 0) resultOf(unknownCommandFailure(name, lacking))
     }
@@ -133,8 +133,8 @@ export class Runtime {
   }
 
   watch<Value>(selector: Selector, waiting: Waiting): AsyncGenerator<Value> {
-    // Run the selector in the `AsyncLocalStorage` context of the `watch()` call. By default, it
-    // would run in the context of the code that iterates over the results.
+    // Bind the selector to the `AsyncLocalStorage` context of the `watch()` caller. Otherwise the
+    // selector would inherit the context of the iterator's consumer.
     const select = bindContext((): Seen => ({
       revision: this.#local.interpreter.revision,
       selection: this.#selections.select(selector),
@@ -211,15 +211,15 @@ export class Runtime {
    * the log.
    */
   async close(): Promise<void> {
-    // Check now whether the cluster has a leader. A later check could give the wrong answer,
-    // because this replica may be in the middle of transferring its own leadership.
+    // Check for a leader before shutdown begins, because a leadership transfer can briefly leave
+    // the leader unknown.
     const hasLeader = this.#member.node.status().leader !== null
     const closed = this.shutDown(async () => {
       try {
         if (!this.#isOpen || this.#isStopped) return
         if (hasLeader) await this.#announceClose()
-        // Stop waiting for the snapshot if the disk is full. No data is lost, because the changes
-        // are already in the log.
+        // Stop waiting for the snapshot if the disk is full. No data is lost, because all changes
+        // are already in the Raft log.
         await Promise.race([this.#saveChanges(), this.#awaitShortage()])
       } finally {
         await this.#member.close()
@@ -303,13 +303,13 @@ export class Runtime {
     local.isClosing = true
     const { changeIndex } = local.interpreter.replicated
     if (changeIndex <= this.#member.node.status().snapshotIndex) return
-    // If the last snapshot failed because of an unsupported value, check again. A command may have
-    // removed that value since then.
+    // If the `state-invalid` alarm is active, try encoding again. A command may have removed the
+    // unencodable value.
     const isInvalid =
       local.alarms.raised.some(({ type }) => type === 'state-invalid') &&
       (await local.slicer.run(local.measure())) === null
-    // A state that cannot be encoded cannot be saved in a snapshot, so the next process will have
-    // to replay the log. Write checksums of the command results, so that it can verify the replay.
+    // If the state is unencodable, write result checksums instead of a snapshot. The next startup
+    // uses the checksums to verify log replay.
     const saving = isInvalid
       ? this.#session?.sendChecksums({ changeIndex, digest: INVALID })
       : saveState(this.#deps)

@@ -26,7 +26,7 @@ interface Pending {
   readonly entry: Uint8Array
   readonly callers: readonly Caller[]
   readonly deadlineMs: number
-  /** Number of `propose()` calls for this batch that have not completed. Retries can overlap. */
+  /** Number of in-flight proposals for this batch. Can exceed 1, because retries may overlap. */
   proposals: number
   /**
    * Whether the batch was sent to the leader or appended to the log. If so, a failure is reported
@@ -51,19 +51,19 @@ export class Session {
   readonly #pending = new Map<number, Pending>()
   #pendingBytes = 0
   /**
-   * The batch that is being collected. Calls made in the same event-loop iteration share one log
-   * entry.
+   * The batch that is accepting new calls. Calls made in the same event-loop iteration share one
+   * Raft log entry.
    */
   #open: { readonly calls: Call[]; readonly callers: Caller[]; bytes: number } | null = null
   #callCount = 0
   #nextSequence = 0
   #floor = 0
   #term: Term
-  /** Checksums of command results that have not yet been written to the log. */
+  /** Result checksums waiting to be written to the Raft log. */
   #checksums: number[] = []
   /**
-   * Sends the current batch. A batch has several callers, so this function is bound to the
-   * session's `AsyncLocalStorage` context instead of inheriting a caller's context.
+   * Sends the current batch. Bound to the session's `AsyncLocalStorage` context, so that one
+   * caller's context does not leak into a shared batch.
    */
   readonly #flush = bindContext(() => this.#sendOpen())
 
@@ -106,8 +106,8 @@ export class Session {
   }
 
   /**
-   * Writes any unsent checksums of command results to the log. If the session is idle, also writes
-   * a checksum of the state. Rejects with a `RaftError` on failure.
+   * Flushes pending result checksums to the Raft log, along with a state checksum if the session is
+   * idle. Rejects with a `RaftError` on failure.
    */
   async sendChecksums(given?: StateChecksum): Promise<void> {
     const { local } = this.#deps
@@ -125,8 +125,8 @@ export class Session {
   }
 
   /**
-   * Throws if too many calls are pending. The count includes every call since the oldest unfinished
-   * call, because the replicas must keep all of those results for deduplication.
+   * Throws if too many calls are pending. A completed call still counts until all earlier calls
+   * complete, because its result stays in the deduplication cache.
    */
   #checkCapacity(): void {
     const { maxPendingCalls, node } = this.#deps.settings
@@ -190,8 +190,8 @@ export class Session {
   #handleResult(batch: Pending, outcomes: LocalResult): void {
     batch.proposals -= 1
     if (outcomes === null) return
-    // The session no longer exists, so fail the batch. Retrying in a new session could apply it
-    // twice, because duplicates are only detected within a session.
+    // The session was closed, so fail the batch. Deduplication is per session, so a retry in a new
+    // session could apply the batch twice.
     if (typeof outcomes === 'boolean') return this.#giveUp(batch, 'the session has ended')
     if (!this.#settle(batch)) return
     if (this.#deps.local.interpreter.replicated.format === 2)

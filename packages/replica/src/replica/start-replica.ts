@@ -10,12 +10,12 @@ import { Runtime } from './runtime.ts'
 
 /**
  * Starts a replica, which bootstraps, joins or rejoins a cluster. Resolves once the replica has
- * caught up. If this replica is the last member to receive a new state machine version, startup
- * also waits for the upgrade. If peers are missing, the replica logs their names and waits until
- * `signal` aborts.
+ * caught up. The last replica in a rolling upgrade also waits for the new state machine version to
+ * become active. If required peers are unreachable, the replica logs their names and keeps waiting
+ * unless `signal` aborts.
  *
- * Rejects with `VERSION_MISSING` or `DIVERGED` if the state machine is incompatible with the log or
- * a migration fails. Other errors are the same as for `startMember`.
+ * Rejects with `VERSION_MISSING` or `DIVERGED` if the state machine is incompatible with the Raft
+ * log or a migration fails. Other errors are the same as for `startMember`.
  *
  * @example
  * const options = { address, founders, secret, location: './data' }

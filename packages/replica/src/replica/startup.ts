@@ -31,8 +31,8 @@ export class Startup {
   /** Registers this process's session and returns the session id. */
   async register(waiting: Waiting): Promise<number> {
     const { node, local, versions } = this.#deps
-    // Test the migrations on a copy of the state before announcing the new version. A broken
-    // migration then fails this replica's startup without affecting the other members.
+    // Dry-run the migrations before announcing the new version, so that a broken migration stops
+    // only this replica.
     if (local.isTrusted) await this.#tryMigrations()
     for (;;) {
       const { index, result } = await this.#retry(() =>
@@ -80,8 +80,8 @@ export class Startup {
   }
 
   /**
-   * Waits until this replica's state has been compared with the other replicas. If log replay found
-   * no problem, startup continues after a short timeout even without a result.
+   * Waits for the startup consistency check. If log replay showed no divergence, the wait is
+   * best-effort and times out quickly.
    */
   async #awaitCheck(): Promise<void> {
     const { node, local, settings, checks, next } = this.#deps

@@ -13,14 +13,14 @@ export interface ReplicaDeps {
 }
 
 /**
- * Minimum pause between runs of an expensive background task, such as a consistency check, in
- * election timeouts.
+ * Wait at least 5 election timeouts between runs of an expensive background task, such as a
+ * consistency check.
  */
 export const PAUSE_TIMEOUTS = 5
 
 /**
- * Runs named background tasks, with at most one instance of each task at a time. There is no retry
- * logic, because callers try to start any outstanding task on every Raft tick.
+ * Runs named background tasks, allowing one instance of each task at a time. Callers retry failed
+ * tasks by calling `start()` on every Raft tick.
  */
 export class Tasks {
   readonly #settings: Settings

@@ -30,8 +30,8 @@ export class Upgrades {
   }
 
   /**
-   * Returns a warning for each upgrade that is waiting only for members that are down. The warnings
-   * appear immediately, whereas the `upgrade-waiting` alarm is delayed.
+   * Returns warnings for upgrades that are blocked only by offline members. Unlike the
+   * `upgrade-waiting` alarm, these warnings have no grace period.
    */
   listWarnings({ members }: Health): readonly string[] {
     const { node, local, settings } = this.#deps
@@ -56,8 +56,8 @@ export class Upgrades {
     const isDue = (): boolean => this.#isUpgradeDue(node.status())
     function* tryNext(): Generator<void, number | null, void> {
       const version = interpreter.replicated.version + 1
-      // Dry-run the migration first. If it fails, no upgrade entry is written, and the developer
-      // can still fix the migration.
+      // Dry-run the migration before proposing the upgrade, so that a broken migration can still be
+      // fixed and redeployed.
       return isDue() && (yield* interpreter.tryMigration()) !== null ? version : null
     }
     for (;;) {
@@ -80,8 +80,8 @@ export class Upgrades {
   }
 
   /**
-   * Writes this member's `Release` metadata to the log again whenever another member starts. The
-   * other member may have started from a format 1 snapshot, which can lack that metadata.
+   * Republishes this member's `Release` metadata whenever a peer starts. The peer may have loaded a
+   * format 1 snapshot that lacks the metadata.
    */
   #announce(): void {
     const { node, local, tasks } = this.#deps
@@ -97,15 +97,15 @@ export class Upgrades {
   #isUpgradeDue(status: NodeStatus): boolean {
     const { node, local } = this.#deps
     if (this.#listBehind(status).length > 0) return false
-    // A leader that is being removed stays in office briefly (Raft paper, §6). It must not start an
-    // upgrade, because the check above skipped it and it may not support the new version.
+    // A removed leader does not step down immediately (Raft paper, §6). Prevent such a leader from
+    // starting an upgrade, because the version check above covers only current members.
     if (!this.#listNeeded(status).some(({ id }) => id === node.id)) return false
     return local.isTrusted && local.interpreter.canUpgrade
   }
 
   /**
-   * Returns the members that an upgrade has to wait for: all members except learners that have been
-   * stopped for longer than `absenceMs`.
+   * Returns the members that must support an upgrade. Excludes learners that have been stopped for
+   * longer than `absenceMs`.
    */
   #listNeeded({ membership: { peers, learners } }: NodeStatus): readonly Peer[] {
     const { sessions } = this.#deps.local.interpreter.replicated
@@ -121,8 +121,8 @@ export class Upgrades {
   }
 
   /**
-   * Lists the pending upgrades, and the members that each upgrade is waiting for. A command that
-   * exists only on other members is not listed, because the developer may be removing it.
+   * Lists pending upgrades and the members that block them. Ignores commands that this member does
+   * not define, because the rollout may be removing those commands.
    */
   #listBlockers(status: NodeStatus): readonly Blocker[] {
     const { interpreter, release } = this.#deps.local

@@ -3,13 +3,13 @@ import { types } from 'node:util'
 import { childrenOf, isObject, stepTo, stepToProperty } from '../codec/children.ts'
 
 /**
- * Proxies are slow. After a selector has read this many values, small objects are no longer wrapped
- * in a proxy.
+ * Number of property reads after which a selector receives small objects directly, to limit proxy
+ * overhead.
  */
 const MAX_STEPS = 10_000
 /**
- * Maximum number of values in an object, including nested values, for it to count as small. See
- * `MAX_STEPS`.
+ * Objects with at most this many values, counted recursively, are not proxied once a selector
+ * exceeds `MAX_STEPS`.
  */
 const RECORD_VALUES = 200
 
@@ -17,7 +17,7 @@ const ARRAY_CHANGES = new Set<unknown>(
   'copyWithin fill pop push reverse shift sort splice unshift'.split(' '),
 )
 const COLLECTION_CHANGES = new Set<unknown>(['set', 'add', 'delete', 'clear'])
-/** Non-mutating Set methods available in newer engines. */
+/** Non-mutating Set methods available in newer JavaScript engines. */
 const SET_OPERATIONS = new Set<unknown>(
   'union intersection difference symmetricDifference isSubsetOf isSupersetOf isDisjointFrom'.split(
     ' ',
@@ -31,13 +31,16 @@ interface ProxyInfo {
   readonly path: () => string
 }
 
-/** Creates the proxies for one selector run. Proxies are cached to preserve object identity. */
+/**
+ * Wraps the state in read-only proxies for one selector call. Proxies are cached to preserve object
+ * identity.
+ */
 export class WriteGuard {
   /** Describes the first mutation that the selector attempted. */
   change: string | null = null
   /**
-   * Whether the selector's result is valid. It is invalid if a proxy blocked a mutation or may have
-   * confused a type check. The selector must then run again without proxies.
+   * False if the selector must be rerun without read-only proxies, because a proxy blocked a write
+   * or may have affected a runtime type check.
    */
   isUsable = true
   readonly #views = new Map<object, object>()
@@ -73,11 +76,11 @@ export class WriteGuard {
   }
 
   /**
-   * Subtracts the number of values in `value`, including nested values, from `budget`. A negative
-   * result means that `value` must be wrapped in a proxy.
+   * Counts the values in `value` recursively and returns the remaining `budget`. A negative result
+   * means that `value` needs a read-only proxy.
    *
-   * The result is always negative if a nested object already has a proxy. Otherwise the selector
-   * could see both the proxy and the original, and `===` would treat them as different.
+   * Also returns a negative result if a nested object is already proxied, because exposing both the
+   * proxy and its target would break `===`.
    */
   #subtractSize(value: unknown, budget: number): number {
     if (!isObject(value) || ArrayBuffer.isView(value)) return budget - 1
@@ -111,8 +114,8 @@ export class WriteGuard {
       setPrototypeOf: () => this.#reject(`sets the prototype of ${path()}`),
       preventExtensions: () => this.#reject(`freezes ${path()}`),
     }
-    // A selector that calls `Object.keys()` on a Map or Set has probably mistaken the proxy for a
-    // plain object, so discard its result.
+    // Discard the selector's result if it calls `Object.keys()` on a proxied Map or Set. The call
+    // usually means that a type check misidentified the collection as a plain object.
     if (hasEntries)
       traps.ownKeys = () => {
         this.isUsable = false
@@ -122,9 +125,10 @@ export class WriteGuard {
   }
 
   /**
-   * Returns a replacement for a mutating method such as `push`. The replacement throws, except that
-   * `sort` and `reverse` run on a copy of the array. After `MAX_STEPS`, these two methods throw as
-   * well, because the selector may hold objects that have no proxy.
+   * Returns a stub that throws in place of a mutating method such as `push`.
+   *
+   * `sort` and `reverse` operate on a copy instead of throwing. This exemption ends after
+   * `MAX_STEPS` reads, when array elements may no longer be write-protected.
    */
   #interceptMutation(target: object, name: string | symbol, { view, path }: ProxyInfo): unknown {
     return (compare?: (a: unknown, b: unknown) => number) => {

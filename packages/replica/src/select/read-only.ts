@@ -11,7 +11,7 @@ export type Selector = (state: never) => unknown
 
 export interface Selected {
   readonly value: unknown
-  /** Unwraps a proxy found in `value`. Other objects are returned unchanged. */
+  /** Returns the object behind a read-only proxy. Other objects are returned unchanged. */
   readonly resolve: (value: object) => object
   /** Whether the selector sorted or reversed a proxied array. */
   readonly isChanged?: boolean
@@ -46,9 +46,8 @@ const DETECTS_PROXY = /\bis(?:Map|Set)\)?\(|\btry\b[^]*\bstructuredClone\b/
 export class ReadOnly {
   readonly #log: Log
   /**
-   * Remembers the access mode for each selector that was slow, failed on a proxy or tried to mutate
-   * the state. The key is the selector's source code, because most callers create a new closure for
-   * each read.
+   * Cached access modes for selectors that were slow, incompatible with proxies, or mutating. Keyed
+   * by source code, because most callers create a new closure for each read.
    */
   readonly #accessModes = new Map<string, Access>()
 
@@ -75,7 +74,7 @@ export class ReadOnly {
     } finally {
       this.#updateAccessMode(source, guard)
     }
-    // Retry once without a proxy.
+    // Rerun the selector without the read-only proxy.
     return this.select(state, selector)
   }
 

@@ -32,8 +32,8 @@ export class Selections {
   }
 
   /**
-   * Returns a promise that a watch must await if watches have used up their time budget for this
-   * event-loop iteration. Otherwise, returns null.
+   * A promise that resolves on the next event-loop iteration if the time budget for watches is
+   * exhausted, or null otherwise.
    */
   get pause(): Promise<void> | null {
     const nowMs = this.#environment.now()
@@ -50,8 +50,8 @@ export class Selections {
   }
 
   /**
-   * Runs the selector and encodes its result. The call itself is never cached, because a selector
-   * may also depend on other data, such as an `AsyncLocalStorage` value.
+   * Runs the selector and encodes its result. Selectors are not memoised, because they may depend
+   * on external data such as an `AsyncLocalStorage` value.
    */
   select(selector: Selector): Packed {
     this.#dropOutdated()

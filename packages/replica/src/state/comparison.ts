@@ -46,17 +46,17 @@ export function checkResultFor(own: string, comparison: Comparison): CheckResult
 }
 
 /**
- * Returns the hash of the state that all replicas must adopt, or undefined if the consistency check
- * has no result yet. The result never changes once it is known.
+ * Returns the authoritative state hash, or undefined if the consistency check is still undecided. A
+ * decision is final.
  */
 export function findAgreed(comparison: Comparison): string | undefined {
   return comparison.ruling ?? findMajority(listDigests(comparison, undefined), comparison)
 }
 
 /**
- * Chooses the winning state hash for an inconclusive consistency check. Only the most reliable
- * replicas are candidates, as ranked by `DistrustReason`. Prefers the hash of a majority, then the
- * leader's hash, then the first hash reported.
+ * Chooses the authoritative state hash for an inconclusive consistency check. Considers only the
+ * replicas with the least severe `DistrustReason`, or none at all. Prefers the majority hash, then
+ * the leader's hash, then the first hash reported.
  */
 export function chooseTieBreak(comparison: Comparison, leader: NodeId): string | undefined {
   const { digests, doubts } = comparison
@@ -68,7 +68,7 @@ export function chooseTieBreak(comparison: Comparison, leader: NodeId): string |
   return undefined
 }
 
-/** Whether the digests differ, or any replica reported that its state may be wrong. */
+/** Whether the reported state hashes differ, or any replica flagged its state as untrusted. */
 export function isContested({ digests, doubts }: Comparison): boolean {
   return doubts !== undefined || new Set(digests.values()).size > 1
 }

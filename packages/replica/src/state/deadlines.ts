@@ -1,23 +1,23 @@
 /**
- * A set of named deadlines, used for timers and for the expiry of idempotency keys.
+ * Named timeouts, used for application timers and idempotency key expiry.
  *
- * Time advances only when a `tick` log entry is applied. The countdown for a new deadline starts at
- * the next `tick` entry, so a deadline can expire late but never early.
+ * Time advances only when a `tick` log entry is applied. A new timer is armed by the next `tick`
+ * entry, so timers can fire late but never early.
  */
 import type { LogIndex } from '@coracle/raft-core'
 
 export interface Deadlines {
-  /** Deadlines whose countdown has not started yet, in log order. */
+  /** Timers that are not armed yet, in creation order. */
   readonly pending: Map<string, { readonly index: LogIndex; readonly delayMs: number }>
-  /** Expiry times of the deadlines whose countdown has started. */
+  /** Expiry times of the armed timers. */
   readonly running: Map<string, number>
   /** Lower bound on the next expiry time. */
   earliestMs: number
 }
 
 /**
- * The current time on the replicated clock. `seen` is the last log index that the leader had
- * applied when it measured this time.
+ * A reading of the replicated clock. `seen` is the leader's applied index at the time of the
+ * reading.
  */
 interface ClockReading {
   readonly clockMs: number
@@ -46,16 +46,16 @@ export function hasDeadline({ pending, running }: Deadlines, name: string): bool
 }
 
 /**
- * Returns the time at which the next `tick` log entry is needed. Returns 0 if a new deadline is
- * waiting for its countdown to start.
+ * Returns the time at which the next `tick` log entry is due, or 0 if a timer is waiting to be
+ * armed.
  */
 export function nextTickMs({ pending, earliestMs }: Deadlines): number {
   return pending.size > 0 ? 0 : earliestMs
 }
 
 /**
- * Starts the countdown for deadlines created at or before the log index `seen`. Then fires the
- * expired deadlines, earliest first.
+ * Arms the timers created up to log index `reading.seen`, then fires expired timers in deadline
+ * order.
  */
 export function advance(
   deadlines: Deadlines,
@@ -72,8 +72,7 @@ export function advance(
     if (atMs <= clockMs) due.push([name, atMs])
     else deadlines.earliestMs = Math.min(deadlines.earliestMs, atMs)
   })
-  // Check that each deadline still exists, because an earlier handler may have cancelled or reset
-  // the deadline.
+  // Skip timers that an earlier callback in this loop cancelled or reset.
   for (const [name] of due.sort(([, a], [, b]) => a - b)) if (running.delete(name)) expire(name)
 }
 

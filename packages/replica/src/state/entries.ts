@@ -34,8 +34,8 @@ export interface Register extends KeyLimits {
   /** The newest state machine version that the process supports. */
   readonly version: number
   /**
-   * A random id for the process that wrote this entry. When a process sees its own id, it has
-   * finished replaying the log.
+   * A random ID of the process that wrote this entry. The process uses the ID to detect the end of
+   * log replay.
    */
   readonly process?: number
   readonly release?: Release
@@ -43,21 +43,18 @@ export interface Register extends KeyLimits {
 }
 
 /**
- * Metadata about the application code that a member runs, such as command names and source hashes.
- * Library versions that support only log format 1 do not send it.
+ * Metadata about a member's application code, such as command names and source hashes. Absent for
+ * members that support only log format 1.
  */
 export interface Release {
   /** Source code digests, keyed by state machine version. */
   readonly code: Map<number, Code>
-  /**
-   * The path of each field in the object that `initial()` returns. Covers only the newest state
-   * machine version.
-   */
+  /** Paths of the fields in the newest state machine version's initial state. */
   readonly fields: readonly string[]
   /**
-   * The path of every field that `initial()` has ever returned, including in earlier deployments.
-   * These fields are not added to the state again. Each process copies the list from the existing
-   * sessions, so the list survives a rollback.
+   * Paths of all fields that `initial()` has returned in this or any earlier deployment. Prevents a
+   * field from being backfilled twice. New sessions inherit the list, so it survives a code
+   * rollback.
    *
    * Undefined if a migration is pending, or if the member runs library version 0.3.0.
    */
@@ -68,8 +65,8 @@ export interface Release {
 }
 
 /**
- * Hashes of the source code of each command and of `onTimer`. They do not cover helper functions,
- * so two commands with the same hash can still behave differently.
+ * Source code hashes for each command and for `onTimer`. Helper functions are not hashed, so equal
+ * hashes do not guarantee equal behaviour.
  */
 export interface Code {
   readonly commands: Map<string, string>
@@ -77,24 +74,21 @@ export interface Code {
 }
 
 /**
- * A field to add to the state because it is new in `initial()`. `path` is a JSON array of keys,
- * such as `["limits","max"]`.
+ * A new `initial()` field to backfill into the existing state. `path` is a JSON array of keys, such
+ * as `["limits","max"]`.
  */
 export type Addition = readonly [path: string, value: Packed]
 
 export interface NoOp {
   readonly type: 'no-op'
-  /**
-   * A copy of a member's `Release` metadata, for replicas that started from a format 1 snapshot
-   * without that metadata.
-   */
+  /** A member's republished `Release` metadata, which may be missing from format 1 snapshots. */
   readonly announces?: readonly [session: LogIndex, release: Release]
 }
 
 /**
- * A log entry that switches the cluster to log format 2. It includes every member's `Release`
- * metadata, which format 2 requires and format 1 snapshots may lack. The entry is ignored if a
- * member registered after it was proposed.
+ * A log entry that switches the cluster to log format 2. Includes every member's `Release`
+ * metadata, which may be missing from format 1 snapshots. Ignored if a new session was registered
+ * while the entry was in flight.
  */
 export interface Reformat {
   readonly type: 'reformat'
@@ -102,8 +96,8 @@ export interface Reformat {
 }
 
 /**
- * Limits for idempotency keys. They are stored in the log, because all replicas must use the same
- * limits to decide whether to apply a call.
+ * Idempotency key limits. Replicated through the Raft log, so that all replicas accept or reject
+ * the same calls.
  */
 export interface KeyLimits {
   readonly idempotencyMs: number
@@ -117,11 +111,11 @@ interface Unregister {
 }
 
 /**
- * Marks a member's session as inactive.
+ * A log entry that marks a member's session as inactive.
  *
- * - `closed`: the member shut down cleanly. The member writes this entry itself.
- * - `departed`: the member has been a stopped learner for `absenceMs`, and no longer blocks new
- *   commands or versions. The leader writes this entry.
+ * - `closed`: written by the member during a clean shutdown.
+ * - `departed`: written by the leader once a learner has been stopped for `absenceMs`. The learner
+ *   then stops blocking upgrades and new commands.
  */
 export interface Absence {
   readonly type: 'absence'
@@ -135,8 +129,8 @@ export interface Batch extends Stamp {
   readonly session: LogIndex
   readonly sequence: number
   /**
-   * The sequence number of the oldest batch that the sender is still waiting for. Cached results of
-   * earlier batches can be discarded.
+   * The sender's lowest unacknowledged sequence number. Cached results for earlier batches can be
+   * evicted.
    */
   readonly floor: number
   readonly calls: readonly Call[]
@@ -150,8 +144,7 @@ export interface Batch extends Stamp {
 type ResultChecksums = readonly number[]
 
 /**
- * A log entry that carries checksums of command results. The checksums are normally sent with the
- * next batch, so this entry is only needed when no batch follows.
+ * A log entry that carries result checksums when there is no command batch to piggyback them on.
  */
 export interface ChecksumEntry {
   readonly type: 'receipt'

@@ -7,8 +7,8 @@ import type { Addition } from './entries.ts'
 import { initialState } from './user-code.ts'
 
 /**
- * When looking for new fields, skip any object with more keys than this. Such an object is probably
- * a lookup table rather than a fixed structure.
+ * Objects with more keys than this limit are treated as dictionaries, and are not scanned for new
+ * fields.
  */
 const MAX_KEYS = 100
 const MAX_FIELDS = 1_000

@@ -8,7 +8,7 @@ import type { Call, KeyLimits } from './entries.ts'
 import { isFailure, type Outcome } from './outcome.ts'
 
 export interface Keys {
-  /** Maps each idempotency key to a hash of the call and the cached result. */
+  /** Maps each idempotency key to `[request hash, cached result]`. */
   readonly calls: Map<string, readonly [string, Outcome]>
   readonly expiry: Deadlines
   bytes: number
@@ -17,8 +17,8 @@ export interface Keys {
 /** Estimated storage overhead per idempotency key, for the call's hash and the expiry time. */
 const OVERHEAD_BYTES = 24
 /**
- * The assumed size of a cached error. All replicas must compute the same cache size, but the actual
- * stack traces and messages can differ between them.
+ * Fixed size charged for each cached error. Cache accounting must be deterministic, but stack
+ * traces and messages can differ between replicas.
  */
 const FAILURE_BYTES = 1_024
 

@@ -46,14 +46,14 @@ export interface Replicated {
   format: 1 | 2
   /** The active state machine version, or 0 before the first session is registered. */
   version: number
-  /** The user's state. */
+  /** The application state. */
   state: object
   readonly timers: Deadlines
   readonly sessions: Sessions
   readonly keys: Keys
   /**
-   * The replicated clock, which drives timers. It is the sum of the elapsed times in all applied
-   * `tick` entries. It can fall behind real time but never runs ahead.
+   * The replicated clock that drives timers, advanced by `tick` log entries. The clock may lag real
+   * time but never runs ahead.
    */
   clockMs: number
   comparison: Comparison
@@ -64,18 +64,17 @@ export interface Replicated {
   /** Log index of the last entry that ran user code. */
   changeIndex: LogIndex
   /**
-   * Set if the state contained a frozen object when a snapshot was taken. The object is no longer
-   * frozen after a restore, so a command that originally failed to modify it may succeed during
-   * replay.
+   * Set if a snapshot contained a frozen object. Restored objects are mutable, so a write that
+   * originally threw may succeed during log replay.
    */
   wasThawed?: true
-  /** Set only in snapshots taken during shutdown. */
+  /** Marks a snapshot that was taken during shutdown. */
   isFinal?: true
 }
 
 /**
- * The result of applying a log entry. For a batch, this is the list of command results, or false if
- * the batch was stale. For other entries, it is true unless the entry was ignored.
+ * The result of applying a log entry: the command results for a batch, true for other entry types,
+ * or false if the entry was ignored.
  */
 export type Result = readonly Outcome[] | boolean
 
@@ -137,8 +136,8 @@ export class Interpreter {
   }
 
   /**
-   * How long after the last `tick` entry the leader should propose the next one. Infinity if there
-   * are no timers or idempotency keys to expire.
+   * Delay between the last `tick` log entry and the next. Infinity if there are no timers or
+   * idempotency keys to expire.
    */
   get nextTickInMs(): number {
     const { timers, keys, clockMs } = this.#replicated
@@ -160,8 +159,8 @@ export class Interpreter {
     if (this.#replicated.version === this.#versions.newest) return this.#replicated.state
     if (this.#preview?.revision !== this.#revision)
       this.#preview = { revision: this.#revision, state: yield* this.migrateToNewest() }
-    // Drop the cached migration result. A selector might modify it, so the real upgrade must run
-    // the migration again.
+    // Invalidate the cached dry-run result. Selectors could mutate that object, so the upgrade must
+    // not reuse it.
     this.#dryRun = null
     return this.#preview.state
   }
@@ -196,8 +195,8 @@ export class Interpreter {
    * null.
    */
   *tryMigration(): Work<object | null> {
-    // Throw if this code lacks the next version. That error must stop the replica, so the lookup is
-    // outside the `try` block.
+    // Look up the next version outside the `try` block, because `VERSION_MISSING` must propagate
+    // and stop the replica.
     this.#versions.get(this.#replicated.version + 1)
     try {
       return yield* this.#dryRunMigration()
@@ -298,8 +297,8 @@ export class Interpreter {
       this.#changed(index)
     }
     if (replicated.format === 1) return register(replicated.sessions, entry, index)
-    // Ignore an entry without `release`. It is a delayed entry from an older library version, whose
-    // process stopped when the cluster switched to log format 2.
+    // Ignore delayed registrations from older library versions, which have no `release` field. The
+    // sender already stopped when the cluster switched to log format 2.
     if (entry.release === undefined || !register(replicated.sessions, entry, index)) return false
     if (entry.version >= replicated.version)
       for (const addition of entry.additions ?? []) {
@@ -324,18 +323,18 @@ export class Interpreter {
   }
 
   /**
-   * Replaces the state with a deep copy. Every replica does this when a repair starts.
+   * Replaces the state with a deep copy. Runs on every replica at the start of a divergence repair.
    *
-   * The repaired replica loads its state from a snapshot, which unfreezes objects and breaks
-   * references to module-level constants. The copy does the same on the other replicas, so that all
-   * replicas behave identically afterwards.
+   * Loading a snapshot unfreezes objects and breaks references to module-level constants.
+   * Deep-copying has the same effect, which keeps the healthy replicas consistent with the repaired
+   * replica.
    */
   *#detach(): Work<boolean> {
     try {
       this.#replicated.state = yield* clone(this.#replicated.state)
     } catch {
-      // A getter in the user's state threw. Ignore the error, because a separate alarm reports that
-      // the state cannot be encoded.
+      // Ignore errors thrown by getters in the application state. The `state-invalid` alarm reports
+      // them.
     }
     this.#revision += 1
     return true
@@ -374,8 +373,8 @@ export class Interpreter {
 
   #tick(tick: Tick, index: LogIndex): boolean {
     const replicated = this.#replicated
-    // Ignore this entry if another `tick` entry was applied after it was proposed. This can happen
-    // during a leader change, and would count the same elapsed time twice.
+    // Ignore stale `tick` entries, which can occur after a leader change, to avoid double-counting
+    // elapsed time.
     if (tick.after !== replicated.tickIndex) return false
     replicated.tickIndex = index
     replicated.clockMs += tick.elapsedMs
@@ -392,12 +391,12 @@ export class Interpreter {
 
   *#upgrade({ version }: Upgrade, index: LogIndex): Work<boolean> {
     const replicated = this.#replicated
-    // Check the conditions again. After this entry was proposed, another leader may have completed
-    // the upgrade, or a member may have been rolled back.
+    // Recheck the upgrade preconditions at apply time. Another leader may have completed the
+    // upgrade, or a member may have been rolled back.
     if (version !== replicated.version + 1 || !this.canUpgrade) return false
     const state = yield* this.tryMigration()
-    // Set `upgradeIndex` even if the migration failed, so that this entry is compacted away.
-    // Replaying it with a corrected migration would otherwise perform the upgrade.
+    // Set `upgradeIndex` even if the migration failed, to trigger log compaction. Otherwise, this
+    // failed upgrade could succeed during replay once the migration is fixed.
     replicated.upgradeIndex = index
     if (state === null) return false
     replicated.state = state

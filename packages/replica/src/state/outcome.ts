@@ -46,8 +46,8 @@ export function resultOf(outcome: Outcome): unknown {
 }
 
 /**
- * Creates the `UPGRADE_PENDING` error for a command that is not available yet. `members` lists the
- * members that lack the command. Pass an empty list if the active state machine version lacks it.
+ * Creates the `UPGRADE_PENDING` error for a command that is not deployed to the given members. An
+ * empty list means that the active state machine version does not define the command.
  */
 export function unknownCommandFailure(name: string, members: readonly NodeId[]): Failure {
   const who = members.length === 0 ? 'the running version' : `the code of ${members.join(', ')}`

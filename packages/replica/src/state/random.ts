@@ -1,6 +1,6 @@
 /**
- * SplitMix64 (Steele, Lea and Flood), uniform in [0, 1). Log replay depends on this algorithm, so
- * it must never change.
+ * Creates a SplitMix64 random number generator (Steele, Lea and Flood), uniform in [0, 1). The
+ * algorithm must never change, because log replay depends on it.
  */
 export function seededRandom(seed: number): () => number {
   let count = 0n

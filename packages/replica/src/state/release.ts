@@ -5,8 +5,8 @@ import type { Code, Release } from './entries.ts'
 import { listInitialFields } from './fields.ts'
 
 /**
- * Returns metadata about the local application code. Also calls `initial()` and throws if its
- * result is invalid, so that startup fails before anything is written to the log.
+ * Returns metadata about the local application code. Throws if `initial()` returns an invalid
+ * state, so that startup fails before writing to the Raft log.
  */
 export function describeRelease(
   versions: Versions,

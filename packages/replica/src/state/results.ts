@@ -4,8 +4,8 @@ import { TooLarge } from '../codec/encode.ts'
 import { bytesOf, pack, type Packed } from '../codec/packed.ts'
 
 /**
- * A result counts as large if it exceeds this fraction of `maxResultBytes`. Only large results are
- * added up across the calls in a batch.
+ * Threshold for a large result, as a fraction of `maxResultBytes`. Smaller results are exempt from
+ * the cumulative per-batch limit.
  */
 const LARGE_RESULT_FRACTION = 1 / 64
 
@@ -19,8 +19,8 @@ const LARGE_RESULT_FRACTION = 1 / 64
 export class Results {
   readonly #maxBytes: number
   /**
-   * Maps each large result to the total size of its copies in this batch. The value is Infinity if
-   * a single copy exceeded the limit.
+   * Cumulative encoded bytes for each large object returned in this batch. Infinity if the object
+   * alone exceeds `maxResultBytes`.
    */
   #copied: Map<unknown, number> | null = null
 

@@ -32,16 +32,16 @@ export function sessionOf(sessions: Sessions, member: NodeId): Session | undefin
 }
 
 /**
- * Returns all sessions except those of learners that have been stopped for a long time. Upgrades
- * wait only for the returned sessions.
+ * Returns the sessions that can block an upgrade. Excludes learners that have been stopped for
+ * longer than `absenceMs`.
  */
 export function listPresent(sessions: Sessions): readonly Session[] {
   return [...sessions.values()].filter(({ absence }) => absence !== 'departed')
 }
 
 /**
- * Returns the members whose code lacks the command `name` in the given state machine version.
- * Members whose code is unknown are not included.
+ * Returns the members that do not define the command in the given state machine version. Skips
+ * members that have not published their command list.
  */
 export function listLacking(sessions: Sessions, version: number, name: string): readonly NodeId[] {
   const members: NodeId[] = []
@@ -52,8 +52,8 @@ export function listLacking(sessions: Sessions, version: number, name: string): 
 }
 
 /**
- * Opens a session for a member and closes its previous session. Returns false without any change if
- * the entry is stale, that is, if the member has registered again since proposing it.
+ * Opens a session for a member, replacing any previous session. Returns false and does nothing if a
+ * newer registration has superseded the entry.
  */
 export function register(sessions: Sessions, entry: Register, id: LogIndex): boolean {
   const { member, replaces, version, idempotencyMs, maxIdempotencyBytes } = entry
@@ -77,8 +77,8 @@ export function unregister(sessions: Sessions, member: NodeId): boolean {
 }
 
 /**
- * Applies a batch exactly once. For a duplicate batch, returns the cached results. Returns null
- * without applying the batch if its session is closed or the client no longer waits for it.
+ * Applies a batch exactly once, returning cached results for duplicates. Returns null without
+ * applying the batch if the session is closed or the sequence number is stale.
  */
 export function applyOnce(
   sessions: Sessions,

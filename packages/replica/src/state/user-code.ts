@@ -1,6 +1,6 @@
 /**
- * Wrappers for calling user code. They catch exceptions from commands and timers, which would
- * otherwise stop every replica.
+ * Wrappers that catch exceptions from commands and timer handlers. An uncaught exception would stop
+ * every replica.
  */
 import type { LogIndex } from '@coracle/raft-core'
 import { isObject } from '../codec/children.ts'
@@ -16,7 +16,7 @@ import { type Failure, failureOf, type Outcome, unknownCommandFailure } from './
 import type { Results } from './results.ts'
 
 /**
- * Runs a command. If the command throws, its earlier changes to the state are kept on all replicas.
+ * Runs a command. State changes are not rolled back if the command throws.
  *
  * @param results Enforces the result size limit. Null in log format 1.
  */

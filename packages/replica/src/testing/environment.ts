@@ -1,9 +1,8 @@
 const DAY_MS = 86_400_000
 
 /**
- * Runs `work` with instrumented versions of `Date` and `Math.random`, and records their use in
- * `used`. The clock is also moved forward by `skewDays`. The instrumented functions do not throw,
- * because a command could catch the error and hide the problem.
+ * Runs `work` with spies on `Date` and `Math.random`, and with the clock advanced by `skewDays`.
+ * The spies record calls in `used` instead of throwing, because a command could swallow the error.
  */
 export function withWatchedGlobals<Value>(
   skewDays: number,

@@ -12,8 +12,8 @@ import { withWatchedGlobals } from './environment.ts'
 type Three = readonly [Interpreter, Interpreter, Interpreter]
 
 /**
- * The parts of a replica that are compared after each step, such as `state` and `timers`. The keys
- * appear in error messages.
+ * The replica data to compare after each log entry, such as `state` and `timers`. Property names
+ * are used as labels in error messages.
  */
 type Visible = Readonly<Record<string, unknown>>
 
@@ -28,7 +28,7 @@ const OBSERVER: Observer = {
  * problems, the third replica is restored from a snapshot after every entry.
  */
 export class Lockstep {
-  /** The index of the last entry. */
+  /** Index of the last applied log entry. */
   index: LogIndex = 0
   #all: Three
 

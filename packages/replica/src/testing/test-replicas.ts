@@ -8,9 +8,9 @@ import { describeRelease } from '../state/release.ts'
 import { Lockstep } from './lockstep.ts'
 
 export interface TestOptions {
-  /** Integer seed for `random`. Default 1. */
+  /** Integer seed for `context.random`. Default 1. */
   readonly seed?: number
-  /** Initial value of `now`, in milliseconds since the Unix epoch. Default 0. */
+  /** Initial value of `context.now`, in milliseconds since the Unix epoch. Default 0. */
   readonly now?: number
 }
 
