@@ -23,7 +23,7 @@ describe('mutations', () => {
     await run('git', ['apply', '--check', join(PATCHES, `${name}.patch`)], { cwd: root })
   })
 
-  test('mutations.md lists all mutations, in order', async () => {
+  test('mutations.md lists all mutations, sorted by ID', async () => {
     const page = await readFile(join(root, 'apps/sim/mutations.md'), 'utf8')
     const rows = page.split('\n').filter((line) => /^\| [A-Z]\d/.test(line))
     expect(rows.map(nameIn), 'pnpm mutations NAME --table apps/sim/mutations.md').toEqual(

@@ -30,7 +30,7 @@ describe('pnpm sim', () => {
     expect(together.code).toBe(0)
   })
 
-  test('prints its usage', async () => {
+  test('prints usage for --help and for an unknown flag', async () => {
     expect(await run('--sead', '1')).toMatchObject({
       code: 2,
       output: expect.stringContaining('pnpm sim --seeds 1000'),

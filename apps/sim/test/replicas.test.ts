@@ -40,7 +40,7 @@ test('the replica simulation is deterministic for a given seed', async () => {
   expect(await run()).toEqual(await run())
 })
 
-test('the recovery procedure works when no replica can start after a code change', async () => {
+test('the cluster can be recovered after a code change prevents all replicas from starting', async () => {
   let wasTaken = false
   for (let seed = 1; seed <= 300 && !wasTaken; seed += 1) {
     const { violation, coverage } = await simulateMistakes({ seed, traceLines: 0 })
