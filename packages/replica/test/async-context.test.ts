@@ -23,7 +23,7 @@ test('commands run in the async context in which the replica was started', async
   expect([...seen]).toEqual(['service'])
 })
 
-test('a read passes its async context to the selector but not to the migration', async () => {
+test("read() propagates the caller's async context to the selector but not to migrate()", async () => {
   const seen = new Set<unknown>()
   const next = defineMachine({
     version: 2,

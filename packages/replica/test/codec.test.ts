@@ -39,7 +39,7 @@ test.each<[string, unknown]>([
   expect(hex(decoded)).toBe(bytes)
 })
 
-test('round-trips arbitrary values', () => {
+test('the codec round-trips arbitrary values', () => {
   const anything = fc.anything({
     withBigInt: true,
     withDate: true,
@@ -93,12 +93,12 @@ test.each<[string, unknown]>([
   ['value[0] is a hole', Object.assign([], { length: 2 ** 31 })],
   ['value is an object with another prototype', Object.assign({}, JSON.parse('{"__proto__":{}}'))],
   ['value is an object with a symbol as key', { [Symbol()]: 1 }],
-])('rejects an unsupported value with the TypeError "%s"', (message, value) => {
+])('encode() throws the TypeError "%s" for an unsupported value', (message, value) => {
   expect(() => hex(value)).toThrow(TypeError)
   expect(() => hex(value)).toThrow(message)
 })
 
-test('preserves null prototypes only when requested', () => {
+test('encode() preserves null prototypes only when requested', () => {
   const [query, params] = [Object.create(null), Object.create(Object.create(null))]
   for (const bare of [query, params]) {
     bare.id = '7'

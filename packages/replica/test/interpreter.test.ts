@@ -45,13 +45,13 @@ function replay(...entries: Entry[]) {
   }
 }
 
-test('reads return the initial state while the log is empty', () => {
+test('reads return the initial state while the Raft log is empty', () => {
   const versions = new Versions(defineMachine({ ...v1, version: 2 }))
   const interpreter = new Interpreter(versions, { ran() {}, fired() {}, notMigrated() {} })
   expect(finish(interpreter.view())).toEqual({ count: 0 })
 })
 
-test('discards cached results once the client has received them', () => {
+test('evicts cached command results once the client acknowledges them', () => {
   const { interpreter, results } = replay(
     batch(1, 0),
     batch(0, 0),
@@ -63,7 +63,7 @@ test('discards cached results once the client has received them', () => {
   expect(interpreter.replicated.sessions.get(1)!.outcomes.size).toBe(1)
 })
 
-test('ignores delayed log entries that a member proposed before it restarted', () => {
+test("ignores delayed log entries from a member's previous session", () => {
   expect(replay(register('a', 1, 1), batch(0, 0), register('a', 0, 1)).results).toEqual([
     true,
     false,
@@ -182,7 +182,7 @@ test('rejects a command until every member supports it', () => {
   expect([results[2], results[4]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('the result of a consistency check does not change once it is decided', () => {
+test('a consistency check ignores further reports and tie-breaks once it has a result', () => {
   const check: Entry = { type: 'check', voters: ['a'] }
   const report = (index: number): Entry => ({
     type: 'report',
@@ -200,7 +200,7 @@ test('checksums of command results are stable across releases', () => {
   expect(checksumOutcomes(outcomes)).toMatchInlineSnapshot(`3384854570`)
 })
 
-test('a repaired replica stays consistent when commands store a shared constant in the state', () => {
+test('a repaired replica does not diverge again if the state references a shared constant', () => {
   const constant = Object.freeze({})
   const versions = new Versions(
     defineMachine({
@@ -220,7 +220,7 @@ test('a repaired replica stays consistent when commands store a shared constant 
   expect(received).toEqual(sent)
 })
 
-test('enables a new command once an outdated member is marked as permanently stopped', () => {
+test('a permanently stopped member with old code does not block a new command', () => {
   const older = describeRelease(new Versions({ ...v1, commands: {} }), { maxResultBytes: 100 })
   const { results } = replay(
     reformat(1),
@@ -233,7 +233,7 @@ test('enables a new command once an outdated member is marked as permanently sto
   expect([results[3], results[5]]).toMatchObject([[{ code: 'UPGRADE_PENDING' }], [1]])
 })
 
-test('an upgrade does not rerun the migration if the state is unchanged since the dry run', () => {
+test('an upgrade reuses the migration dry-run result if the state is unchanged', () => {
   const countRuns = (between: (interpreter: Interpreter) => unknown): number => {
     let runs = 0
     const migrate = (state: { count: number }) => (++runs, state)

@@ -32,7 +32,7 @@ const running = (run: (context: Context<Box>) => unknown) =>
     defineMachine({ initial: (): Box => ({ box: new Map([['a', 0]]) }), commands: { run } }),
   ).commands.run
 
-test('infers state and command types', async () => {
+test('defineMachine() infers state and command types', async () => {
   const { commands, read } = testReplicas(jobs)
   expectTypeOf<keyof typeof commands>().toEqualTypeOf<'start' | 'finish' | 'roll'>()
   expectTypeOf(commands.finish).parameter(0).toEqualTypeOf<string>()
@@ -44,7 +44,7 @@ test('infers state and command types', async () => {
   defineMachine({ version: 2, previous: jobs, initial: () => ({ n: 0 }), commands: {} })
 })
 
-test('infers the state type of a definition that extends the previous version', async () => {
+test('defineMachine() infers the state type when extending a previous version', async () => {
   const counted = defineMachine({
     ...jobs,
     version: 2,
@@ -71,7 +71,7 @@ test('fires timers on schedule unless they are cancelled or reset', async () => 
   await expect(commands.start({ job: 'e', ms: Number.NaN })).rejects.toThrow('finite number')
 })
 
-test('deduplicates calls with the same idempotency key for five minutes', async () => {
+test('an idempotency key deduplicates calls for five minutes', async () => {
   const { commands, advance } = testReplicas(jobs)
   const key = { idempotencyKey: 'k' }
   const rolled = await commands.roll(undefined, key)
@@ -122,13 +122,13 @@ test.each<[string, (context: Context<Box>) => unknown]>([
   ['run was applied, but its result[0] is a symbol', () => [Symbol()]],
   ['returned a promise', () => Promise.reject(new Error('late'))],
   ['timers require onTimer', ({ timers }) => timers.set('a', 1)],
-])('testReplicas reports a buggy command with the error "%s"', async (message, command) => {
+])('testReplicas() reports "%s" for a buggy command', async (message, command) => {
   const globals = [Date, Math.random]
   await expect(running(command)()).rejects.toThrow(message)
   expect([Date, Math.random]).toEqual(globals)
 })
 
-test('testReplicas detects shared constants in the state and selectors that write to it', async () => {
+test('testReplicas() detects mutating selectors and state that references a shared constant', async () => {
   const constant = {}
   const run = running(
     ({ state }) => state.box.get('a') === constant || void state.box.set('a', constant),
@@ -140,7 +140,7 @@ test('testReplicas detects shared constants in the state and selectors that writ
   )
 })
 
-test("passes a thrown error's properties to the caller", async () => {
+test('an error thrown by a command reaches the caller with its properties intact', async () => {
   const run = running(() => {
     throw Object.assign(new RangeError('sold out'), { status: 409, retry() {} })
   })
@@ -160,18 +160,18 @@ test.each<[string, object]>([
   ['version must be 2', { previous: jobs, migrate() {} }],
   ['migrate must be', { version: 2, previous: jobs, migrate: 1 }],
   ['must return an object', { initial: () => 0 }],
-])('rejects an invalid state machine definition with "%s"', (message, fields) => {
+])('an invalid state machine definition throws "%s"', (message, fields) => {
   expect(() => testReplicas({ ...jobs, ...fields })).toThrow(message)
 })
 
-test('preserves non-enumerable error properties', async () => {
+test('an error thrown by a command keeps its non-enumerable properties', async () => {
   const run = running(() => z.object({ seat: z.number() }).parse({ seat: 'a' }))
   await expect(run()).rejects.toMatchObject({
     cause: { name: 'ZodError', issues: [{ path: ['seat'], expected: 'number' }] },
   })
 })
 
-test('applies the same size limit to all result types', async () => {
+test('maxResultBytes applies equally to strings and collections', async () => {
   const fill = (bytes: number) => running(({ state }) => state.box.set('a', 'x'.repeat(bytes)))()
   expect(await fill(2_000_000)).toBeInstanceOf(Map)
   await expect(fill(2_100_000)).rejects.toMatchObject({
@@ -183,7 +183,7 @@ test('applies the same size limit to all result types', async () => {
   await expect(running(() => 'é'.repeat(1_100_000))()).rejects.toThrow('raise maxResultBytes')
 })
 
-test("validates arguments and passes the schema's output to the command", async () => {
+test('a command receives its argument after schema validation and parsing', async () => {
   const order = z.object({ name: z.string().trim() })
   const { commands, read } = testReplicas(
     defineMachine({
@@ -213,7 +213,7 @@ test('async commands and mismatched schemas are compile errors', () => {
   defineMachine({ initial, commands: { a: () => JSON.parse('1'), b: () => expect.fail() } })
 })
 
-test('a generic function can define a state machine', async () => {
+test('defineMachine() type-checks inside a generic function', async () => {
   const whole = <State extends object, Own extends Commands<State>>(machine: Machine<State, Own>) =>
     defineMachine<State, Own>(machine)
   const inferred = <State extends object, Own extends Commands<State>>(

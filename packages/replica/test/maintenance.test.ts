@@ -155,7 +155,7 @@ test('runs only one state size measurement at a time', async () => {
   expect(encodings).toBe(1)
 })
 
-test('a leader does not fire timers while its state is diverged', async () => {
+test('a diverged leader does not fire timers', async () => {
   const { local, tick, isRunning } = await leaderWithTimer()
   local.divergence.replayed({ doubt: 'contradicted', why: 'onTimer has changed' })
   for (let ticks = 0; ticks < 50; ticks++) await tick(100)

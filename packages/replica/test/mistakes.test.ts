@@ -22,7 +22,7 @@ const renamed = defineMachine({
 const count = (replica: Pick<Replica<Count, unknown>, 'read'>) => replica.read((it) => it.count)
 const THREE = ['a', 'b', 'c']
 
-describe('a single replica restarted with changed code', () => {
+describe('a single-member cluster after an application code change', () => {
   /**
    * Runs two commands and crashes the replica. The second command is needed because its log entry
    * carries the checksum of the first command's result.
@@ -75,7 +75,7 @@ describe('a single replica restarted with changed code', () => {
     expect([accepted, await count(await run('a', scaling(2)))]).toEqual([200, 200])
   })
 
-  test('fails to start if it crashed immediately after running the old command', async () => {
+  test('fails to start if it crashed immediately after running a command that has since changed', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await (await run('a', counter)).commands.add(100)
     run.crash('a')
@@ -120,14 +120,14 @@ describe('a single replica restarted with changed code', () => {
       expect(run.logged('state-unverified')).toEqual([])
     })
 
-    test('warns if unchanged source code produces a different state during log replay', async () => {
+    test('logs a warning if replay produces a different state although the command source is unchanged', async () => {
       const run = await crashWhileIdle()
       await run('a', silent(2))
       expect(run.logged('state-unverified')).toEqual([expect.stringContaining('a different state')])
     })
   })
 
-  test('starts with a warning if a result depends on the current date', async () => {
+  test('starts with a warning if a command result depends on the current date', async () => {
     const dated = withAdd(() => new Date().toDateString())
     const run = await crashAfterCalls(dated)
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 3 * 86_400_000 })
@@ -214,7 +214,7 @@ describe('a single replica restarted with changed code', () => {
   })
 })
 
-describe('adding new fields from initial() to the state', () => {
+describe('backfilling new initial() fields into the state', () => {
   type Flags = { beta?: boolean }
   const commands = { drop: ({ state }: Context<Flags>) => delete state.beta }
   const plain = defineMachine({ initial: (): Flags => ({}), commands })
@@ -241,12 +241,12 @@ describe('adding new fields from initial() to the state', () => {
     expect(await deploy(versioned, 'drop', plain, versioned)).toEqual({})
   })
 
-  test('adds a field even if an earlier upgrade with that field was rolled back', async () => {
+  test('backfills a field that was first introduced by a rolled-back upgrade', async () => {
     const migrating = defineMachine({ ...flagged, ...next, migrate: flagged.initial })
     expect(await deploy(migrating, plain, flagged)).toEqual({ beta: true })
   })
 
-  test('adds a field again after a migration removed it', async () => {
+  test('backfills a field that is reintroduced after a migration removed it', async () => {
     const run = clusterOf(['a'], { electionTicks: 2 })
     await run('a', flagged)
     await run('a', defineMachine({ ...plain, ...next, migrate: plain.initial }))
@@ -298,7 +298,7 @@ test('a member fetches the state from its peers if log replay gives different re
   expect(run.logged('code-differs').join()).toContain('different code for add')
 })
 
-test('a diverged replica saves its old state and blocks reads until it is repaired', async () => {
+test('a diverged replica blocks reads during repair and dumps the diverged state to disk', async () => {
   const location = await directory()
   const shared = { founders: THREE, network: inProcessNetwork(memoryNetwork()) }
   const reads: Promise<number>[] = []

@@ -18,7 +18,7 @@ test('a backup preserves the state and the idempotency keys', async () => {
   expect([await commands.add(5, key), await commands.add(1)]).toEqual([5, 6])
 })
 
-test('rejects a key-value server backup with a descriptive error', async () => {
+test('readBackup() and restoreBackup() throw a descriptive error for a key-value server backup', async () => {
   const stateMachine = {
     durableIndex: 0,
     apply: (commands: readonly unknown[]) => commands,
@@ -36,7 +36,7 @@ test('rejects a key-value server backup with a descriptive error', async () => {
   }
 })
 
-test('close() stops a running lead() callback without an error', async () => {
+test('lead() resolves normally when the replica is closed', async () => {
   const replica = await start(counter, { storage: memoryDisk().open() })
   const leading = replica.lead(async () => {
     for (;;) await replica.commands.add(1)
@@ -93,7 +93,7 @@ test('lead() still works after leave() fails', async () => {
   expect(await replica.read(({ count }) => count)).toBe(1)
 })
 
-test('rejects an unknown option', async () => {
+test('startReplica() rejects an unknown option', async () => {
   const options = { location: await directory(), timeout: 1 }
   await expect(start(counter, options)).rejects.toThrow('unknown option timeout')
 })

@@ -128,7 +128,7 @@ test('writes a data directory fixture for future compatibility tests', async () 
 })
 
 test.each(released.releases())(
-  'preserves ids, state, timers and idempotency keys from release %s',
+  'loads member IDs, state, timers and idempotency keys written by release %s',
   async (release) => {
     const parent = await directory()
     const written = await released.unpack(release, { into: parent })
@@ -217,7 +217,7 @@ test('writes crash and backup fixtures for future compatibility tests', async ()
 })
 
 test.each(crashed.releases())(
-  'recovers crashed replicas and restores a backup from release %s',
+  'data from release %s supports crash recovery and backup restore',
   async (release) => {
     const parent = await directory()
     await checkCrashed(parent, await crashed.unpack(release, { into: parent }))

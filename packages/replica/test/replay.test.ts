@@ -71,16 +71,16 @@ async function doubtAfter(snapshot: 'at rest' | 'final', ...entries: Entry[]) {
   return after.divergence.finding?.doubt
 }
 
-test('new code may replay a call that was still in flight during a clean shutdown', async () => {
+test('replay with changed code is allowed for unacknowledged calls after a clean shutdown', async () => {
   expect(await doubtAfter('final', CALL)).toBe('unverified')
   expect(await doubtAfter('at rest', CLOSE, CALL)).toBe('unverified')
 })
 
-test('new code may not replay a call after a crash', async () => {
+test('replay with changed code fails verification after a crash', async () => {
   expect(await doubtAfter('at rest', CALL)).toBe('contradicted')
 })
 
-test('new code may not replay a call that has already returned a result', async () => {
+test('replay with changed code fails verification for acknowledged calls', async () => {
   expect(await doubtAfter('final', CALL, CHECKSUM)).toBe('contradicted')
   expect(await doubtAfter('at rest', CLOSE, CALL, CHECKSUM)).toBe('contradicted')
 })

@@ -37,7 +37,7 @@ test('a standalone replica keeps its state across a restart', async () => {
   expect(await second.commands.add(3)).toBe(5)
 })
 
-test('copies arguments, command results and selector results', async () => {
+test('mutating a command argument or a returned value does not affect the state', async () => {
   const { commands, read } = await start(box, { storage: memoryStorage() })
   const argument = [1]
   const result = commands.set(argument)
@@ -99,7 +99,7 @@ test('reads fail when the cluster has no quorum', async () => {
   expect(await a.read(({ count }) => count, { consistency: { atLeast: 0 } })).toBe(0)
 })
 
-test('an invalid or large state raises an alarm without stopping the replica', async () => {
+test('an unencodable or large state raises an alarm without stopping the replica', async () => {
   const run = clusterOf(['a'], { snapshotEntries: 1, electionTicks: 2, warnStateBytes: 5_000 })
   await (await run('a', box)).commands.spoil()
   const replica = await run('a', box)
@@ -110,7 +110,7 @@ test('an invalid or large state raises an alarm without stopping the replica', a
   await eventually(() => expect(replica.status().alarms).toEqual([]))
 })
 
-test('log replay does not report alarms that were already cleared', async () => {
+test('a restart does not log alarms that were already cleared', async () => {
   const run = clusterOf(['a'], { electionTicks: 2, warnStateBytes: 5_000 })
   const first = await run('a', box)
   await first.commands.set('x'.repeat(5_000))
@@ -125,7 +125,7 @@ test('log replay does not report alarms that were already cleared', async () => 
   expect(logged).toContain('state-large')
 })
 
-test('rejects with INVALID_RESULT if a result is too large or cannot be encoded', async () => {
+test('a call rejects with INVALID_RESULT if its result is too large or cannot be encoded', async () => {
   const results = {
     url: () => new URL('https://example.com'),
     getter: () => Object.defineProperty({}, 'a', { enumerable: true, get: () => JSON.parse('') }),
@@ -145,7 +145,7 @@ test('rejects with INVALID_RESULT if a result is too large or cannot be encoded'
   expect(await read(({ count }) => count)).toBe(3)
 })
 
-test('keeps serving the old version until all members are upgraded', async () => {
+test('the old state machine version stays active until all members are upgraded', async () => {
   const run = clusterOf(['a', 'b', 'c'])
   await Promise.all(['a', 'b', 'c'].map((address) => run(address, counter)))
   await run('b', upgrade)
@@ -177,7 +177,7 @@ test.each(['closed', 'crashed'])(
   },
 )
 
-test('a failed migration leaves the state unchanged and can be fixed', async () => {
+test('a failed migration leaves the state unchanged, so a corrected migration succeeds', async () => {
   const run = clusterOf(['a'], { electionTicks: 2 })
   await (await run('a', counter)).commands.add(1)
   await expect(run('a', total)).rejects.toThrow('keep it as `previous`')
@@ -236,7 +236,7 @@ test('onDivergence controls whether a diverged replica stops or raises an alarm'
   expect(await a!.commands.add(1)).toBe(2)
 })
 
-test("replicas adopt the leader's state if no state has a majority", async () => {
+test("diverged replicas adopt the leader's state if no majority agrees", async () => {
   const run = clusterOf(['a', 'b'])
   const replicas = await Promise.all([run('a', box), run('b', box)])
   await replicas[0].commands.roll()
@@ -246,7 +246,7 @@ test("replicas adopt the leader's state if no state has a majority", async () =>
   expect(first).toBe(second)
 })
 
-test('a null or invalid signal does not affect other calls in the batch', async () => {
+test('a null or invalid AbortSignal does not affect other calls in the batch', async () => {
   const { commands } = await start(counter, { storage: memoryStorage() })
   const signals = [null, { throwIfAborted() {} }, undefined] as never[]
   const calls = signals.map((signal, at) => commands.add(10 ** at, { signal }))
@@ -258,7 +258,7 @@ test('a null or invalid signal does not affect other calls in the batch', async 
 })
 
 test.each(['wallClock', 'log'])(
-  'fails to start if the %s option is not a function',
+  'startReplica() rejects if the %s option is not a function',
   async (name) => {
     await expect(start(counter, { storage: memoryStorage(), [name]: 1 })).rejects.toThrow(
       `${name} must be a function`,

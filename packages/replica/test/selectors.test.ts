@@ -50,7 +50,7 @@ test.each<[string, Selector]>([
     'calls state.admins.add()',
     ({ admins, users }) => [admins.add(users.get('ada')!).size, admins.delete(users.get('ada')!)],
   ],
-])('protects the state and warns when a selector %s', (change, selector) => {
+])('leaves the state unchanged and logs a warning when a selector %s', (change, selector) => {
   const warnings: string[] = []
   const [readOnly, state] = [new ReadOnly(({ message }) => warnings.push(message)), createState()]
   for (let read = 0; read < 2; read++)
@@ -107,7 +107,7 @@ test.each<Selector>([
   },
 )
 
-test('runs a selector only once, even if it reads many values or throws', () => {
+test('does not rerun a selector that throws or scans a large array', () => {
   const [readOnly, state] = [createReadOnly(), createState()]
   const seen: number[] = []
   const sum: Selector = ({ scores }) => scores.forEach((score) => seen.push(score))
@@ -126,7 +126,7 @@ test('reruns a selector without the read-only proxy if the proxy causes an error
   expect(runs).toBe(4)
 })
 
-test('preserves object identity when a selector reads many values', () => {
+test('object identity is preserved when a selector scans a large array', () => {
   const owners = [{}, {}]
   const items = Array.from({ length: 20_000 }, (_, at) => ({ owner: owners[at % 2] }))
   const state = { first: owners[0], last: owners[1], items }
@@ -160,7 +160,7 @@ test('yields to the event loop while migrating the state for a read', async () =
   expect((await watch.next()).value).toEqual([20_002, true])
 })
 
-test('gives each watcher its own copy of a shared result', async () => {
+test('watchers with the same selector receive separate copies of the result', async () => {
   const flags = defineMachine({
     initial: () => ({ flags: ['a'] }),
     commands: { add: ({ state }, flag: string) => state.flags.push(flag) },
