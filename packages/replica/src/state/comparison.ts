@@ -54,9 +54,9 @@ export function findAgreed(comparison: Comparison): string | undefined {
 }
 
 /**
- * Chooses the authoritative state hash for an inconclusive consistency check. Considers only the
- * replicas with the least severe `DistrustReason`, or none at all. Prefers the majority hash, then
- * the leader's hash, then the first hash reported.
+ * Chooses the authoritative state hash for an inconclusive consistency check. Considers only
+ * healthy replicas or, if there are none, the replicas with the least severe `DistrustReason`.
+ * Prefers the majority hash, then the leader's hash, then the first hash reported.
  */
 export function chooseTieBreak(comparison: Comparison, leader: NodeId): string | undefined {
   const { digests, doubts } = comparison
