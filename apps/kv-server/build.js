@@ -1,6 +1,6 @@
 /**
- * Bundles the server from workspace sources and third-party packages, so that a fresh clone builds
- * in one step. The dependencies listed in package.json stay external.
+ * Bundles the server directly from workspace sources, so that a fresh clone builds in one step.
+ * Third-party packages are bundled too, except for the `dependencies` in package.json.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -55,7 +55,8 @@ const builds = await Promise.all([
   build({
     ...shared,
     entryPoints: { 'client-commands': 'src/client/commands.ts' },
-    // Keep the routes out of this bundle, because only `coracle console` needs them.
+    // Exclude the console's HTTP routes from this bundle, because only `coracle console` needs
+    // them.
     plugins: [httpByRequire(), leaveTo('./console-routes.js', /\/console\/routes\.ts$/)],
   }),
 ])
@@ -72,7 +73,7 @@ writeFileSync(
   formatLicenses(bundled.map((file) => join(here, file))),
 )
 
-/** Redirects imports that match `filter` to `path`, an output file of the other build. */
+/** An esbuild plugin that replaces imports matching `filter` with an external import of `path`. */
 function leaveTo(path, filter) {
   return {
     name: 'leave-to',

@@ -34,13 +34,16 @@ export interface ClientTls {
 }
 
 export interface Keepalive {
-  /** Idle time during a call after which the client sends a ping, in milliseconds. */
+  /**
+   * The keepalive interval in milliseconds. The client sends a ping if a call is idle for this
+   * long.
+   */
   readonly keepaliveMs: number
   readonly keepaliveTimeoutMs: number
 }
 
 export interface MemberClient extends Disposable {
-  /** `host:port` of the member. */
+  /** The member's address, as `host:port`. */
   readonly address: string
   /** Writes a key. Resolves with the new revision once the cluster acknowledges the write. */
   put(key: string, value: string, options?: CallOptions): Promise<number>
@@ -52,9 +55,9 @@ export interface MemberClient extends Disposable {
   authenticate(user: User, options?: CallOptions): Promise<void>
   /** Lists all keys with a prefix at a single revision. Linearizable by default. */
   list(prefix: string, options?: ListOptions): Promise<ReadonlyMap<string, string>>
-  /** The status of the member. */
+  /** Returns the member's status. */
   status(options?: CallOptions): Promise<MemberStatus>
-  /** The hash of the keys at `revision`. */
+  /** Returns the hash of the key-value store at `revision`. */
   hashKv(revision: number, options?: CallOptions): Promise<HashKv>
 }
 
@@ -64,9 +67,11 @@ export interface User {
 }
 
 export interface ListOptions extends CallOptions {
-  /** Reads the local state of this member, without a quorum. Default false. */
+  /**
+   * Whether to use a serializable read, which is served locally without a quorum. Default: false.
+   */
   readonly serializable?: boolean
-  /** Sorts by create revision. Default: by key. */
+  /** Whether to sort by create revision instead of by key. Default: false. */
   readonly byCreation?: boolean
 }
 

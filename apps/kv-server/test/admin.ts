@@ -28,7 +28,10 @@ export interface Alarm {
   readonly alarm: number
 }
 
-/** Methods reject with gRPC errors whose message ends with the etcd error string. */
+/**
+ * An admin client. Failed calls reject with a gRPC error whose message ends with the etcd error
+ * string.
+ */
 export interface Admin extends Disposable {
   members(): Promise<readonly Member[]>
   add(

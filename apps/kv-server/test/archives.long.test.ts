@@ -70,7 +70,7 @@ function environmentOf(unit: string): NodeJS.ProcessEnv {
   )
 }
 
-// Needs GNU tar and namespaces.
+// These tests require GNU tar and Linux namespaces.
 describe.runIf(process.platform === 'linux')('Linux release archives', () => {
   beforeAll(() => {
     execFileSync(process.execPath, ['tooling/tasks/archives.js', folder], {

@@ -27,7 +27,7 @@ export interface Files {
 
 export interface Wanted {
   readonly commonName?: string
-  /** Default: the loopback addresses. */
+  /** The subject alternative names. Default: the loopback addresses. */
   readonly hosts?: readonly string[]
   /** Base file name. Default: the common name. */
   readonly as?: string

@@ -1,4 +1,4 @@
-/** `coracle backup` against a member with TLS and authentication. */
+/** Tests `coracle backup` against a member with TLS and authentication enabled. */
 import { readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { startBackup } from '@coracle/backup'

@@ -26,7 +26,9 @@ import { listTexts } from './direct-client.ts'
 import { builtProgram, startCluster, type TestMember } from './members.ts'
 
 const GZIP = readFileSync(new URL('etcd-3.4-snapshot.db.gz', import.meta.url))
-/** Contains the same snapshot in a subdirectory, plus an entry with an absolute path. */
+/**
+ * A zip archive with the test snapshot in a subdirectory, and an extra entry with an absolute path.
+ */
 const ZIP = readFileSync(new URL('etcd-3.4-snapshot.zip', import.meta.url))
 const PLAIN = gunzipSync(GZIP)
 

@@ -1,4 +1,7 @@
-/** A member with an empty data directory must not create a second cluster or elect a lagging member. */
+/**
+ * Tests that a member with an empty data directory cannot bootstrap a second cluster or vote for a
+ * lagging member.
+ */
 import { rm } from 'node:fs/promises'
 import { eventually } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'

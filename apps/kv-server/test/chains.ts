@@ -1,4 +1,7 @@
-/** Certificate chains for a `localhost` server and a client, grouped by whether Go accepts them. */
+/**
+ * Test certificate chains for servers and clients, grouped by whether Go's TLS library accepts
+ * them.
+ */
 import {
   BasicConstraints,
   ExtendedKeyUsage,
@@ -114,15 +117,13 @@ export const REJECTED: Readonly<Record<string, Chain>> = {
   'a signer marked as a CA only by the Netscape extension': below(issue(root, [NETSCAPE_CA])),
 }
 
-/** Chains that Go rejects but version 0.2.0 accepted. */
+/** Certificate chains that Go rejects but Coracle 0.2.0 accepted. */
 export const TOLERATED: Readonly<Record<string, Chain>> = {
   'a root without basic constraints': below(issue(null, [MAY_SIGN])),
   'a root, for a host in the common name': chainForNames([]),
 }
 
-/**
- * Issues a certificate with the common name `localhost` and the given SANs from a trusted issuer.
- */
+/** Uses a trusted CA to issue a certificate with the common name `localhost` and the given SANs. */
 export function chainForNames(hosts: readonly string[], by: 'root' | 'middle' = 'root'): Chain {
   const issuer = { root, middle }[by]
   const [notBefore, notAfter] = [new Date(Date.now() - DAY_MS), new Date(Date.now() + DAY_MS)]

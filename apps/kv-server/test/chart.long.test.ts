@@ -22,7 +22,7 @@ const MANIFESTS = join(DEPLOY, 'kubernetes.yaml')
 
 type Variables = Readonly<Record<string, string>>
 
-/** The fields of a container that the tests use. */
+/** The subset of the container spec that the tests use. */
 interface Container {
   readonly env: readonly { readonly name: string; readonly value?: string }[]
   readonly envFrom: readonly [{ readonly configMapRef: { readonly name: string } }]
@@ -167,7 +167,7 @@ test.runIf(isInstalled('helm'))(
 
 test('the committed manifests match the chart checksum', compareChecksum)
 
-/** The environment of a pod. */
+/** Returns a pod's environment variables. */
 function variablesOf({ env }: Container, memberIndex: number): Variables {
   const name = `coracle-${memberIndex}`
   // The only variable without a `value` is the pod name.
@@ -176,7 +176,7 @@ function variablesOf({ env }: Container, memberIndex: number): Variables {
   )
 }
 
-/** The environment of a fourth member. */
+/** Returns the environment variables for a fourth member that joins the cluster. */
 function joining(container: Container): Variables {
   const variables = variablesOf(container, 3)
   const { ETCD_INITIAL_CLUSTER: founders = '' } = variables

@@ -80,8 +80,8 @@ describe('graceful leader shutdown', () => {
     await putSomewhere(others, 'after', 'the hand-over')
     const since = others.flatMap(({ log }, i) => log.slice(seen[i]))
     const elections = since.filter(({ msg }) => msg === 'starting an election')
-    // Expect one election without a pre-vote, which shows that it was started by a leadership
-    // transfer.
+    // Expect exactly one election, with no pre-vote. This shows that a leadership transfer
+    // triggered it.
     expect(elections.map(({ fields }) => fields['pre-vote'])).toEqual([false])
     await leader.restart()
     await expectAllHold(members, 'after', new Map([['after', 'the hand-over']]))

@@ -24,7 +24,7 @@ export function directClient(address: string, tls?: ClientTls): EtcdClient {
   })
 }
 
-/** The values of all keys with a prefix. Waits until the member can be reached. */
+/** Returns the values of all keys with a prefix. Waits until the member is reachable. */
 export async function listTexts(
   client: EtcdClient,
   prefix: string,
@@ -34,7 +34,7 @@ export async function listTexts(
   return new Map(pairs.map(({ keyText, text }) => [keyText, text]))
 }
 
-/** The hash of the keys at a revision. */
+/** Returns the KV hash at a revision. */
 export async function fetchHash(
   client: EtcdClient,
   revision: number,

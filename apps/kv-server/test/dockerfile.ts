@@ -7,7 +7,8 @@ import { type Copy, DockerfileParser, type Env, type From, type Instruction } fr
 
 export interface Image {
   /**
-   * Builds the image in `$scratch` from `$context`, excluding the patterns in the file `$ignored`.
+   * A shell script that builds the image. It reads the build context from `$context` and the ignore
+   * patterns from the file `$ignored`, and writes to `$scratch`.
    */
   readonly script: string
   /** Command prefix for running inside the image with its user and environment. */

@@ -24,7 +24,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-/** The fixture was written by etcd 3.4.23 and has puts at indexes 5 to 9 and 12. */
+/** The fixture is an etcd 3.4.23 WAL with puts at Raft indexes 5 to 9 and 12. */
 test('finds writes after a given index in the etcd WAL', async () => {
   const log = gunzipSync(await readFile(new URL('etcd-3.4-log.wal.gz', import.meta.url)))
   await writeFile(join(directory, '0000000000000000-0000000000000000.wal'), log)

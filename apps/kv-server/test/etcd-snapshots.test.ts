@@ -1,6 +1,6 @@
 /**
- * Uses an etcd 3.4.23 snapshot with a compaction, a transaction, deleted keys, leases, users and
- * roles. Expected values come from etcd and etcdctl output.
+ * Tests restoring an etcd 3.4.23 snapshot that contains a compaction, a transaction, deleted keys,
+ * leases, users and roles. Expected values come from etcd and etcdctl output.
  */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Startup errors must name the flag that caused them. */
+/** Tests that startup errors mention the flag that caused them. */
 import { afterAll, expect, test } from 'vitest'
 import { howToChangePort } from '../src/member/listen/port-advice.ts'
 import { loadAuthToken } from '../src/member/config/auth-token.ts'

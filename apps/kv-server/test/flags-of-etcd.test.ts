@@ -1,4 +1,4 @@
-/** etcd command lines and environment variables must work unchanged. */
+/** Tests that etcd command lines and environment variables work unchanged. */
 import { describe, expect, test } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'

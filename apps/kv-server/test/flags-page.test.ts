@@ -146,7 +146,7 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
   return [line(heads), `|${'---|'.repeat(heads.length)}`, ...rows.map(line)].join('\n')
 }
 
-/** Escapes `|`, which separates cells. */
+/** Formats text as code for a Markdown table, escaping the `|` separator. */
 function code(text: string): string {
   return `\`${text.replaceAll('|', '\\|')}\``
 }

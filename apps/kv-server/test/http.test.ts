@@ -1,4 +1,4 @@
-/** HTTP requests to the members of a cluster: health checks, metrics and the JSON gateway. */
+/** Tests a cluster's HTTP endpoints: health checks, metrics and the JSON gateway. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -17,7 +17,10 @@ const hasEngine = spawnSync('docker', ['info']).status === 0
 /** Emulation requires root and mount namespaces. */
 const hasNamespaces = process.platform === 'linux' && process.getuid?.() === 0
 
-/** Runs inside the container: starts the server, waits for the health check, writes, reads, stops it. */
+/**
+ * A smoke test that runs inside the container. It starts the server, waits for the health check,
+ * writes and reads a key, and stops the server.
+ */
 const VISIT = `
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -64,7 +67,7 @@ function runByDocker(image: Image): string {
   return execFileSync('docker', ['run', '--rm', id, ...visit(image)], options)
 }
 
-/** Runs in temporary mount, PID and network namespaces. */
+/** Builds and runs the image without Docker, in temporary mount, PID and network namespaces. */
 function runBySteps(image: Image): string {
   const scratch = mkdtempSync(join(tmpdir(), 'coracle-image-'))
   const script = `{ ${image.script}\n } >&2
@@ -73,7 +76,7 @@ function runBySteps(image: Image): string {
     const own = ['--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
     return execFileSync('unshare', [...own, 'sh', '-c', script, 'sh', ...visit(image)], {
       encoding: 'utf8',
-      // Includes stderr in the error.
+      // Capture stderr so that it appears in the error message.
       stdio: 'pipe',
       env: {
         ...WITH_REGISTRY,

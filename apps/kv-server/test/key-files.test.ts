@@ -21,7 +21,7 @@ function derOf(pem: string): Buffer {
   return Buffer.from(pem.replaceAll(/-----.*-----/g, ''), 'base64')
 }
 
-/** Encodings in which editors and other programs save PEM files. */
+/** The PEM file encodings that editors and other tools produce. */
 const SAVED: readonly (readonly [string, (pem: string) => string | Uint8Array])[] = [
   ['unmodified', (pem) => pem],
   ['in DER', derOf],

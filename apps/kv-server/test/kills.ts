@@ -4,9 +4,11 @@ import { freePorts, until } from '@coracle/tooling-test-support'
 import { adminOf } from './admin.ts'
 import { type TestCluster, TestMember } from './members.ts'
 
-/** An operation that is repeated while a member is killed. */
+/** A workload that runs while a member is killed. */
 export interface Work {
-  /** Runs the operation for the i-th time, through any member. Resolves when it is acknowledged. */
+  /**
+   * Runs iteration `i` of the workload on any member. Resolves when the operation is acknowledged.
+   */
   act(i: number): Promise<void>
   /** Rejects if an acknowledged change is missing on this member. */
   check(member: TestMember): Promise<void>
@@ -330,7 +332,9 @@ const promotions: Kind = async (cluster) => {
   }
 }
 
-/** Maps each workload name to the role of the member to kill and the workload's factory. */
+/**
+ * The workloads by name. Each entry contains the role of the member to kill and a workload factory.
+ */
 export const KINDS: Readonly<Record<string, readonly ['leader' | 'follower', Kind]>> = {
   put: ['leader', puts],
   transaction: ['follower', transactions],

@@ -92,7 +92,8 @@ describe('a snapshot', () => {
       expect((await first.client.put('kept/new', 'x')).revision).toBeGreaterThan(
         revision + 1_000_000,
       )
-      // Reading at a revision from the old cluster must fail instead of returning stale data.
+      // Revisions from before the restore must be marked as compacted, so that clients cannot read
+      // stale data.
       using admin = adminOf(first.address)
       await expect(admin.compact(revision + 1)).rejects.toThrow('has been compacted')
       expect((await admin.members()).map(({ name }) => name).sort()).toEqual(

@@ -23,9 +23,8 @@ const SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const RUNS = Number(process.env['CORACLE_MALFORMED_RUNS'] ?? 5)
 const LENGTH = 900_000
 /**
- * The allocation limit for rejecting a request. Receiving a body allocates up to 10 times its size,
- * and parsing it would add another 20 times. A limit of 15 times therefore fails the test if the
- * body was parsed.
+ * The allocation budget for a rejected request. Receiving a body allocates up to 10x its size, and
+ * parsing allocates another 20x. A 15x budget therefore detects whether the body was parsed.
  */
 const MAX_ALLOCATED_BYTES = 15 * LENGTH
 

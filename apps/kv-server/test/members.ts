@@ -47,7 +47,7 @@ export interface ClusterOptions extends processes.ClusterOptions {
   readonly options?: (memberIndex: number) => StartOptions
 }
 
-/** Resolves when all members are ready. */
+/** Starts a cluster and waits until all members are ready. */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
   const cluster = await createCluster(options)
   await cluster.ready()

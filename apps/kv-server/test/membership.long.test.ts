@@ -1,4 +1,4 @@
-/** Membership changes while clients write: no acknowledged write may be lost. */
+/** Tests that membership changes under load lose no acknowledged writes. */
 import { rm } from 'node:fs/promises'
 import { planMember, StartError } from '@coracle/tooling-processes'
 import { concurrently, freePorts, until } from '@coracle/tooling-test-support'
@@ -33,7 +33,7 @@ class ResizableCluster implements AsyncDisposable {
     this.#count = founded.members.length
   }
 
-  /** Adds a member through an existing one, and starts it. */
+  /** Adds a member to the cluster, starts it and waits until it is ready. */
   async grow(options: { readonly isLearner?: boolean } = {}): Promise<TestMember> {
     const { member } = await this.add(options)
     await member.ready()
@@ -93,7 +93,7 @@ async function leaderOf(members: readonly TestMember[]): Promise<TestMember> {
 }
 
 interface Load {
-  /** Resolves with the acknowledged writes. */
+  /** Stops the load and returns the acknowledged writes. */
   stop(): Promise<ReadonlyMap<string, string>>
 }
 
@@ -159,7 +159,7 @@ describe('membership changes under write load', () => {
     const acknowledged = await load.stop()
     await expectAllHold(members, 'load/', acknowledged)
 
-    // The member was down when it was removed, so it learns of the removal after its restart.
+    // The member was removed while it was down, so it detects the removal only after restarting.
     await dead.restart().catch(() => {})
     expect(await dead.process.exited).toMatchObject({ code: 0 })
     const told = dead.log.map(({ msg }) => msg)

@@ -3,7 +3,7 @@ import koffi from 'koffi'
 
 export interface Notice {
   readonly state: string
-  /** The process ID of the sender, according to the kernel. */
+  /** The sender's PID, as reported by the kernel. */
   readonly pid: number
 }
 
@@ -31,7 +31,7 @@ const PID_AT = 16
 export class NotifySocket implements Disposable {
   readonly #fd: number
 
-  /** A leading `@` selects the abstract socket namespace. */
+  /** Binds the socket. A leading `@` in the address selects the abstract namespace. */
   constructor(address: string) {
     this.#fd = socket(AF_UNIX, SOCK_DGRAM, 0) as number
     const name = Buffer.from(address.replace(/^@/, '\0'))

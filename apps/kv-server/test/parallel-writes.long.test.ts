@@ -1,4 +1,7 @@
-/** A leader writes to its disk in parallel with its followers, even if its writes block the event loop. */
+/**
+ * Tests that the leader writes to disk in parallel with its followers, even if its writes block the
+ * event loop.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -66,7 +69,10 @@ function isReplicated(data: Uint8Array): boolean {
   return logs.every((log) => existsSync(log) && readFileSync(log).includes(Buffer.from(data)))
 }
 
-/** Blocks the event loop, as a slow disk does, until both followers have the data in their logs. */
+/**
+ * Simulates a slow disk by blocking the event loop until both followers have the data in their Raft
+ * logs.
+ */
 function blockUntilReplicated(data: Uint8Array): void {
   const sleeper = new Int32Array(new SharedArrayBuffer(4))
   for (let pauses = 0; pauses < MOST_PAUSES; pauses++) {

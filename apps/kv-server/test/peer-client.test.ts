@@ -1,4 +1,4 @@
-/** Requests to a member with several URLs. */
+/** Tests requests to a peer that has multiple URLs. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'

@@ -1,4 +1,4 @@
-/** Lines read from stdin must not depend on the encoding or line endings. */
+/** Tests reading lines from stdin with different encodings and line endings. */
 import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'

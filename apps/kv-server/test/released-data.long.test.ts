@@ -1,4 +1,4 @@
-/** This version must be able to open data written by every release. */
+/** Tests that the current version can open data written by every previous release. */
 import { execFile, spawnSync } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -22,7 +22,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-/** A one-member cluster with its data in `infra1`. */
+/** Configures a single-member cluster with the data directory `infra1`. */
 function planOne(): Promise<ClusterPlan> {
   // Use low thresholds, so that a few writes produce a snapshot followed by log entries.
   const flags = ['--snapshot-count=40', '--snapshot-catchup-entries=10', '--bcrypt-cost=4']

@@ -47,7 +47,9 @@ async function listPresent(): Promise<string[]> {
   ]
 }
 
-/** Returns the previously released names of the given kind for which `isUnknown` returns true. */
+/**
+ * Lists the names from previous releases that are no longer recognised, according to `isUnknown`.
+ */
 async function unknown(
   kind: string,
   isUnknown: (name: string) => Promise<boolean>,

@@ -75,7 +75,7 @@ describe('restore with only --data-dir', () => {
     const [member] = cluster.members as [TestMember]
     const { stderr } = coracle('--data-dir', restoredOf(member), 'snapshot', 'restore', file)
     expect(stderr).toContain('restored snapshot')
-    // kubeadm manifests use the `existing` state on nodes that joined a cluster.
+    // kubeadm sets `--initial-cluster-state=existing` on nodes that joined a cluster.
     const flags = ['--initial-cluster-state=existing', '--initial-cluster-token=k8s']
     await start(cluster, flags)
     await expectAllHold(cluster.members, 'kept/', DATA)

@@ -1,4 +1,4 @@
-/** Notifications to systemd, for units with Type=notify. */
+/** Tests systemd notifications for units with `Type=notify`. */
 import { spawnSync } from 'node:child_process'
 import { open, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -95,7 +95,7 @@ test.runIf(isInstalled('systemd-analyze')).for(['coracle.service', 'coracle-back
   async (name) => {
     await using cluster = await createCluster({ size: 1 })
     const unit = await readFile(join(import.meta.dirname, '../deploy', name), 'utf8')
-    // The check requires the program to exist.
+    // `systemd-analyze verify` requires the ExecStart program to exist.
     const path = join(cluster.directory, name)
     await writeFile(path, unit.replace(/^ExecStart=coracle\b/m, `ExecStart=${process.execPath}`))
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })

@@ -11,7 +11,7 @@ import { createCluster, TestMember } from './members.ts'
 
 const url = (port: number | undefined): string => `http://127.0.0.1:${port}`
 
-/** Returns two URLs in stored order, which is also the order in which peers try them. */
+/** Returns two URLs in the order in which peers will try them. */
 async function twoUrls(): Promise<readonly [string, string]> {
   const [first = '', second = ''] = (await freePorts(2)).map(url).toSorted()
   return [first, second]

@@ -21,7 +21,7 @@ function configOf(...args: string[]): ServerConfig {
   return resolveConfig(line.settings)
 }
 
-/** The URL of a peer that responds after a delay. */
+/** Starts a fake peer that responds after a delay, and returns its URL. */
 async function startPeer(delayMs: number, respond: () => object): Promise<string> {
   const server = createServer((_request, response) => {
     setTimeout(() => response.end(JSON.stringify(respond())), delayMs)

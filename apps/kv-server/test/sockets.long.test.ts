@@ -10,7 +10,7 @@ import { expect, test } from 'vitest'
 import { directClient, listTexts } from './direct-client.ts'
 import { createCluster, type TestCluster, type TestMember } from './members.ts'
 
-/** The response of an HTTP request over a Unix socket. */
+/** Sends an HTTP request over a Unix socket and returns the response. */
 function fetchText(socketPath: string, path: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const asked = request({ socketPath, path, agent: false }, (response) => {

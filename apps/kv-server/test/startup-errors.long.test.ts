@@ -209,7 +209,7 @@ describe('startup errors', () => {
     expect(refusal).toContain(`data directory ${raft} is corrupted: log-1 is truncated`)
   })
 
-  // A mount namespace needs root.
+  // Creating a mount namespace requires root.
   test.runIf(process.platform === 'linux' && process.getuid?.() === 0)(
     'reports a data directory on a read-only file system',
     async () => {

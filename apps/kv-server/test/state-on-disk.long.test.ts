@@ -71,7 +71,8 @@ describe('a member with a full disk', () => {
     await member.restart({
       through: ['env', `DISK_IS_FULL=${marker}`, `NODE_OPTIONS=--import=${fixture}`],
     })
-    // Write enough data for the log to reach its maximum segment size before the disk fills up.
+    // Write enough data for the Raft log to reach its maximum segment size before the disk fills
+    // up.
     const acknowledged = new Map(await fill(member, 100))
     await writeFile(marker, '')
     const putMore = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** The output of members on a terminal. */
+/** Tests the server's terminal output. */
 import { spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

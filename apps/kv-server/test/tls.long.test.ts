@@ -491,8 +491,8 @@ test('enables peer TLS with a rolling restart and no downtime', async () => {
 })
 
 /**
- * Updates a member's peer URL. Retries until the member list shows it, because a leader change can
- * interrupt the request.
+ * Updates a member's peer URL. Retries until the new URL appears in the member list, because a
+ * leader change can interrupt the request.
  */
 async function moveTo(url: string, { plan }: TestMember, asked: TestMember): Promise<void> {
   using admin = adminOf(asked.address)
@@ -521,7 +521,7 @@ async function expectRejected(
       String(said).includes(why) &&
       /^127\.0\.0\.1:\d+$/.test(String(remote)),
   )
-  // The rejected side only sees a closed connection, and logs the certificate that it used.
+  // The rejected member gets no error details, so it logs its own certificate path as a hint.
   await member.logged(
     ({ msg, fields: { cert } }) =>
       msg === 'peer unreachable' && flags.includes(`--peer-cert-file=${String(cert)}`),

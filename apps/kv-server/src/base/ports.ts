@@ -18,7 +18,7 @@ export async function freePorts(
   return ports
 }
 
-/** The first of these ports that is in use, or null. */
+/** Returns the first port in `ports` that is in use, or null if all are free. */
 export async function takenPort(ports: readonly number[]): Promise<number | null> {
   for (const port of ports) {
     try {

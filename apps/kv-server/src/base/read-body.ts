@@ -1,4 +1,4 @@
-/** Reads the body of an HTTP request or response. Null if it is larger than `maxBytes`. */
+/** Reads an HTTP request or response body. Returns null if the body exceeds `maxBytes`. */
 export async function readBody(
   message: AsyncIterable<Uint8Array>,
   maxBytes: number,

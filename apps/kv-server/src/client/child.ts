@@ -25,7 +25,7 @@ const REASONS: ReadonlyMap<string | undefined, string> = new Map([
   ['E2BIG', 'its arguments or variables are too long for the system'],
 ])
 
-/** Rejects if the program cannot be started. */
+/** Spawns a child process. Rejects if the program cannot be started. */
 export async function startChild(
   command: readonly string[],
   { variables, hasOwnGroup = false }: ChildOptions,

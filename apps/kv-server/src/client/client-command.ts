@@ -33,6 +33,6 @@ export interface Context<Flags> {
   readonly clientOptions: EtcdClientOptions
   readonly flags: Flags & Style
   readonly operands: readonly string[]
-  /** The operands after `--`. */
+  /** The positional arguments after `--`. */
   readonly afterDashes: readonly string[]
 }

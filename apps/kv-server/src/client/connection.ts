@@ -14,7 +14,7 @@ import { blameFlags, readAuthorities, readPair } from '../base/certificates/file
 import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
 import { duration, toggle, withVariable } from './flags.ts'
 
-/** Durations are in milliseconds. */
+/** The parsed connection flags. Durations are in milliseconds. */
 export interface ConnectionFlags {
   readonly endpoints: readonly string[]
   readonly cacert?: string
@@ -87,7 +87,7 @@ export async function readClientOptions(
   return { ...options, user: await readUser(flags, options) }
 }
 
-/** Throws a UsageError for an invalid endpoint. */
+/** Creates an etcd client. Throws a UsageError if an endpoint is invalid. */
 export function openClient(options: EtcdClientOptions): EtcdClient {
   try {
     return etcdClient(options)
@@ -103,7 +103,7 @@ function addEndpoints(text: string, before: readonly string[]): readonly string[
   return [...(before === LOCAL ? [] : before), ...endpoints]
 }
 
-/** Returns undefined if no flag enables TLS. */
+/** Loads the TLS options from the flags. Returns undefined if TLS is disabled. */
 async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {
   const { cacert, cert, key, insecureTransport = true, insecureSkipTlsVerify = false } = flags
   if (!cert !== !key) throw new UsageError('--cert and --key must be given together')

@@ -101,7 +101,7 @@ const hashkv: ClientCommand<ClusterFlag & { readonly rev?: number }> = {
 
 export const endpoint: CommandGroup = { commands: { health, status, hashkv } }
 
-/** Resolves with the exit code. */
+/** Prints each endpoint's response or error, and returns the exit code. */
 async function printReport<Response extends StatusResponse | HashKVResponse>(
   report: Report<Response>,
   answers: readonly EndpointResult<Response>[],

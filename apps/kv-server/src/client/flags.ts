@@ -69,7 +69,10 @@ export function withVariable(option: Option): Option {
   return process.env[name] ? option.env(name) : option
 }
 
-/** Returns false if help was printed. Throws a UsageError for invalid arguments. */
+/**
+ * Parses a command's flags. Returns false if help was printed. Throws a UsageError for invalid
+ * arguments.
+ */
 export function parseFlags(command: Command, args: readonly string[]): boolean {
   const toggles = command.options.filter(({ flags }) => flags.endsWith(BOOLEAN))
   const end = args.includes('--') ? args.indexOf('--') : args.length

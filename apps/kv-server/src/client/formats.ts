@@ -71,7 +71,7 @@ function formatJsonValue(
   return isMessage ? formatJson(type, value as object, style) : JSON.stringify(value)
 }
 
-/** Formats `fields` output, one field per line. */
+/** Formats a response for `--write-out=fields`, with one field per line. */
 export function fieldLines(
   fields: Readonly<Record<string, string | bigint | boolean>>,
   prefix = '',

@@ -65,9 +65,10 @@ const add: ClientCommand<AddFlags> = {
 }
 
 /**
- * Adds a hint that `--auto-promote` requires Coracle 0.4. The hint is also added if the request's
- * outcome is unknown, because an older leader causes that error: it responds to the unsupported RPC
- * with "not leader", and the follower then waits for a new leader until the request times out.
+ * Adds a hint to the error that `--auto-promote` requires Coracle 0.4.
+ *
+ * Errors with an unknown outcome also get the hint. An older leader rejects the RPC with "not
+ * leader", so the forwarding follower waits for a new leader until the request times out.
  */
 function adviseOnPromotion(error: unknown): never {
   const mayBeUnknown =

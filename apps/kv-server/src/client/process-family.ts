@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 export interface ProcessFamily extends Disposable {
   /**
-   * Sends a signal to all the processes. Returns false if they have all exited. Signal 0 only
-   * checks whether they exist.
+   * Sends a signal to the process and its descendants. Returns false if they have all exited. Use
+   * signal 0 to check whether any are still running.
    */
   kill(signal: NodeJS.Signals | 0): boolean
 }

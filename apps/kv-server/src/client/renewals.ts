@@ -29,8 +29,8 @@ export async function* renewals(etcd: EtcdClient, id: bigint): AsyncIterable<num
         etcd.leases.renew(id, { signal, timeoutMs: ttlMs * RETRY_TIMEOUT }),
       ),
     )
-    // Keep the first request open while retrying. Retries have a short timeout, so on a slow
-    // cluster only the first request may succeed.
+    // Race the original keep-alive request against the retries. On a slow cluster, every retry may
+    // time out while the original request still succeeds.
     const first = renewBefore(deadline, () =>
       etcd.leases.renew(id, { signal, timeoutMs: Infinity }),
     )

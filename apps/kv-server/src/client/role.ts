@@ -128,7 +128,7 @@ function formatInterval({ key, range_end: end }: Interval): Bytes {
     : joinBytes(['[', key, ', ', end, ')'])
 }
 
-/** Returns an empty string unless the range is a prefix range. */
+/** Returns the ` (prefix KEY)` label for a prefix range, or an empty string for other ranges. */
 function formatPrefix({ key, range_end: end }: Interval): Bytes {
   const isPrefix = Buffer.compare(intervalOf({ prefix: key }).range_end, end) === 0
   return isPrefix && key.length > 0 ? joinBytes([' (prefix ', key, ')']) : ''

@@ -18,7 +18,10 @@ import { isBrokenPipe, print, warn } from './output.ts'
 const OK = 0
 const FAILED = 1
 
-/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid arguments. */
+/**
+ * Runs a client command and returns its exit code. Rejects with a {@link UsageError} for invalid
+ * arguments.
+ */
 export async function runClientCommand(
   name: string,
   command: ClientCommand | CommandGroup,

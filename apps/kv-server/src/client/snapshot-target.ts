@@ -14,7 +14,10 @@ export type SnapshotTarget =
   /** A named pipe or a device. */
   | { readonly type: 'stream' }
 
-/** Throws a {@link UsageError} for a directory or a terminal. */
+/**
+ * Resolves the snapshot output path. Throws a {@link UsageError} if it is a directory or a
+ * terminal.
+ */
 export function resolveTarget(path: string): SnapshotTarget {
   const found = statSync(path, { throwIfNoEntry: false })
   if (found?.isDirectory()) throw new UsageError(`${path} is not a regular file but a directory`)

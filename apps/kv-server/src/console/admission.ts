@@ -16,8 +16,8 @@ const PAGE_HEADER = 'x-coracle-console'
 /** Body size limit for sign-in requests, which are unauthenticated. */
 const SIGN_IN_BYTES = 64 * 1024
 /**
- * The body size limit for requests that contain no value. It fits four maximum-length keys after
- * JSON escaping.
+ * The body size limit for requests that contain only keys. It allows for four JSON-escaped keys of
+ * maximum length.
  */
 const KEYS_BYTES = 1024 * 1024
 const JSON_LIMITS = { maxDepth: 4, maxValues: 32 }

@@ -9,7 +9,7 @@ import { withPorts } from './listen/any-port.ts'
 import { runMember } from './start/run-member.ts'
 import { VERSION_TEXT } from './version.ts'
 
-/** Resolves with the exit code. */
+/** Runs the server command and returns its exit code. */
 export async function runMemberCommand(
   args: readonly string[],
   { commands }: CommandContext,

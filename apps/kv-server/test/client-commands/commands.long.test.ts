@@ -209,7 +209,7 @@ describe('lock', () => {
     expect(await count()).toBe(0)
   })
 
-  /** Prints its parent PID and each signal received. Exits on SIGTERM. */
+  /** A script that prints its parent PID and each signal it receives, and exits on SIGTERM. */
   const LISTENER = `
     for (const name of ["SIGINT", "SIGHUP", "SIGTERM"]) process.on(name, () => console.log(name))
     process.on("SIGTERM", () => process.exit(3)).stdin.resume()

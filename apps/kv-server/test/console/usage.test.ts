@@ -4,7 +4,10 @@ import { usage } from '../../src/console/operations/usage.ts'
 
 const MIB = 1 << 20
 
-/** A fake etcd with `count` six-byte keys that records the requested page sizes. */
+/**
+ * Creates a fake etcd client that serves `count` six-byte keys and records the requested page
+ * sizes.
+ */
 function etcdWith(count: number, value: Uint8Array) {
   const all = Array.from({ length: count }, (_, i) => ({
     key: Buffer.from(`k/${1_000 + i}`),

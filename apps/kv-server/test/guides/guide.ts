@@ -10,7 +10,7 @@ export function pageOf(name: string): string {
   return readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8')
 }
 
-/** The code blocks of a page, in order. */
+/** Returns the code blocks on a documentation page, in order. */
 export function blocksOf(name: string, language = 'sh'): readonly string[] {
   return [...pageOf(name).matchAll(/^ *```(\w*)\n(.*?)^ *```$/gms)]
     .filter(([, tag]) => tag === language)
@@ -27,7 +27,7 @@ export function commandsOf(name: string): readonly string[] {
   )
 }
 
-/** Resolves with the output. Rejects if the command fails. */
+/** Runs a shell command and returns its output. Rejects if the command fails. */
 export function shell(command: string, cwd: string, input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, ETCDCTL_API: '3' }

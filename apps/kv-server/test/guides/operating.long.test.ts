@@ -20,7 +20,10 @@ afterAll(async () => {
   await rm(directory, { recursive: true })
 })
 
-/** Runs a block written for member `a` on every member, substituting the name and address. */
+/**
+ * Runs a code block on every member, replacing member `a`'s name and address with each member's
+ * own.
+ */
 async function onEach(block: string | undefined): Promise<void> {
   await Promise.all(
     members.map(async ([name, member], memberIndex) => {

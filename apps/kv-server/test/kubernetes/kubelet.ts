@@ -1,4 +1,4 @@
-/** A stand-in for the scheduler and the kubelet. It runs pods as processes and reports their readiness. */
+/** A fake scheduler and kubelet that runs pods as local processes and reports their readiness. */
 import { mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -23,7 +23,7 @@ interface Worker {
 }
 
 export class Kubelet implements AsyncDisposable {
-  /** Pods with these names are killed, and are not restarted. */
+  /** The names of pods to kill and keep stopped. */
   readonly down: Set<string> = new Set()
   readonly #directory = mkdtempSync(join(tmpdir(), 'coracle-kubelet-'))
   readonly #workers = new Map<string, Worker>()

@@ -1,4 +1,7 @@
-/** A Helm release with mutual TLS, and a write load that records every acknowledged write. */
+/**
+ * Manages a Helm release with mutual TLS, and generates write load while recording acknowledged
+ * writes.
+ */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
@@ -80,7 +83,10 @@ export class Release implements AsyncDisposable {
     await this.coracle('auth', 'enable')
   }
 
-  /** Waits for the rollout. All pods must then be voters of one cluster, and have every acknowledged write. */
+  /**
+   * Waits for the rollout, then checks that all pods are voters in the same cluster and have every
+   * acknowledged write.
+   */
   async verify(replicas: number): Promise<void> {
     await this.#api.run('kubectl', 'rollout', 'status', 'statefulset/coracle')
     for (const client of this.#clients.slice(0, replicas)) {

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Long enough for a rolling update of five pods on an overloaded machine. */
+/** The polling timeout. It allows for a rolling update of five pods on an overloaded machine. */
 const TIMEOUT_MS = 300_000
 
-/** Retries `check` until it neither throws nor returns false. */
+/** Retries `check` while it throws or returns false. */
 export async function waitFor(condition: string, check: () => unknown): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS
   let cause: unknown

@@ -63,7 +63,10 @@ async function etcd(source?: Side): Promise<Side> {
   return sideOf(await startSingleMember(realEtcd(), plan))
 }
 
-/** Rejects with `code` and `stderr` if the command fails. */
+/**
+ * Runs `coracle migrate`. On failure, rejects with an error that has `code` and `stderr`
+ * properties.
+ */
 function migrate(...args: string[]) {
   const env = { ...process.env, ETCDCTL_PASSWORD: 'secret' }
   const running = promisify(execFile)(

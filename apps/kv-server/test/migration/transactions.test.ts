@@ -10,7 +10,7 @@ function permutations<Item>(items: readonly Item[]): Item[][] {
   )
 }
 
-/** `+a` puts key `a` and `-a` deletes it. Keys x and y already exist. */
+/** In these histories, `+a` puts key `a` and `-a` deletes it. Keys `x` and `y` already exist. */
 test.each([
   ['+a +b +a +c', 4],
   ['+a -a +b -b', 2],

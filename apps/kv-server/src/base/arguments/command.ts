@@ -1,6 +1,6 @@
 /**
- * Information about the CLI that the dispatcher passes to every command. Passing it avoids a
- * circular import of the dispatcher.
+ * CLI metadata passed to every command, so that commands do not need a circular import of the
+ * dispatcher.
  */
 export interface CommandContext {
   /** The path of the `coracle` entry script, used to spawn member processes. */

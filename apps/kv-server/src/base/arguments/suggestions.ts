@@ -1,4 +1,7 @@
-/** "Did you mean" for unknown flags, variables, keys and commands. */
+/**
+ * Generates "did you mean" suggestions for unknown flags, environment variables, config keys and
+ * commands.
+ */
 import editDistance from 'damerau-levenshtein'
 
 /** The maximum edit distance that is treated as a typo. */

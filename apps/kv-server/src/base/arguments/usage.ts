@@ -14,7 +14,7 @@ export class ConfigFileError extends UsageError {
   override readonly name = 'ConfigFileError'
 }
 
-/** Prints a {@link UsageError}, and returns the exit code. Throws any other error. */
+/** Prints a {@link UsageError} and returns its exit code. Rethrows all other errors. */
 export function reportUsageError(error: unknown): number {
   if (!(error instanceof UsageError)) throw error
   process.stderr.write(`coracle: ${error.message}\n`)

@@ -1,4 +1,4 @@
-/** Reads files with certificates, keys, CAs and revocation lists. */
+/** Reads certificate, private key, CA and CRL files. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { OperatorError } from '../operator-error.ts'

@@ -1,4 +1,4 @@
-/** Parses PEM files (RFC 7468), and files with a single DER structure. */
+/** Parses PEM (RFC 7468) and DER files. */
 import { decodeText } from '../text/text-file.ts'
 
 export interface Block {

@@ -6,7 +6,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { CertificateList } from '@peculiar/asn1-x509'
 
-/** Serial numbers, in hexadecimal and without leading zeros. */
+/** The serial numbers of revoked certificates, in hexadecimal without leading zeros. */
 export type Revoked = ReadonlySet<string>
 
 export interface RevocationList {

@@ -17,7 +17,7 @@ export function explain(error: unknown): string {
   return chain.map(({ message }) => message.split('\n')[0]).join(': ')
 }
 
-/** The message of a system error, such as `permission denied`. */
+/** Returns the description of a system error, such as `permission denied`. */
 export function describeSystemError(error: unknown): string {
   const { errno } = error as { readonly errno?: unknown }
   const [, words] = (typeof errno === 'number' && getSystemErrorMap().get(errno)) || []
@@ -38,7 +38,7 @@ export function isPortTaken(error: ListenError): boolean {
   return error.port > 0 && 'code' in error && error.code === 'EADDRINUSE'
 }
 
-/** The error and its causes, outermost first. */
+/** Returns an error's cause chain, starting with the error itself. */
 export function causes(error: unknown): readonly Error[] {
   const chain: Error[] = []
   let at: unknown = error

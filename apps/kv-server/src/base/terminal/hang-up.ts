@@ -1,7 +1,6 @@
 /**
- * SIGHUP handling. Node resets signal dispositions at startup, so `nohup` alone does not protect a
- * Node process. We therefore ignore SIGHUP ourselves if no standard stream is a terminal, which is
- * the case under `nohup`.
+ * Makes commands work under `nohup`. Node resets signal dispositions at startup, so SIGHUP must be
+ * ignored explicitly. We assume that `nohup` is in use if no standard stream is a terminal.
  */
 import { isatty } from 'node:tty'
 
@@ -19,7 +18,7 @@ export const TERMINATION_SIGNALS: readonly NodeJS.Signals[] = IS_ON_TERMINAL
   ? ['SIGINT', 'SIGTERM', 'SIGHUP']
   : ['SIGINT', 'SIGTERM']
 
-/** Ignores SIGHUP, unless the command uses a terminal. */
+/** Ignores SIGHUP unless the process is attached to a terminal. */
 export function surviveHangUp(): void {
   if (!IS_ON_TERMINAL) process.on('SIGHUP', () => {})
 }

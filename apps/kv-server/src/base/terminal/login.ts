@@ -3,9 +3,9 @@ import { authFailed } from '@coracle/etcd-protocol/errors'
 import { promptPassword } from './password.ts'
 
 /**
- * Prompts for a user's password. If the password has leading or trailing whitespace and the cluster
- * rejects it, returns the trimmed password instead. The stored password may have been trimmed,
- * because `user add --interactive=false` trims its input, as etcdctl does.
+ * Prompts for a user's password. If authentication fails, falls back to the password without
+ * surrounding whitespace. The fallback is needed because `user add --interactive=false` trims
+ * passwords, as etcdctl does.
  */
 export async function promptLogin(name: string, connect: () => EtcdClient): Promise<User> {
   const password = await promptPassword('Password: ')

@@ -1,7 +1,7 @@
 /**
- * Returns a signal that aborts on SIGINT or SIGTERM, with the signal name as the reason. Later
- * signals are ignored, because both the terminal and a parent process such as pnpm may deliver
- * Ctrl-C.
+ * Returns an AbortSignal that fires on the first SIGINT or SIGTERM, with the signal name as its
+ * reason. Repeated signals are ignored, because Ctrl-C may arrive twice: from the terminal and from
+ * a parent process such as pnpm.
  */
 export function stopSignal(): AbortSignal {
   const controller = new AbortController()

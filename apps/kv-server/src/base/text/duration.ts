@@ -1,4 +1,4 @@
-/** Durations in Go's syntax: `300ms`, `1.5h`, `1h30m`. */
+/** Parses and formats Go duration strings, such as `300ms`, `1.5h` and `1h30m`. */
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,

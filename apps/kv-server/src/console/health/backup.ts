@@ -9,10 +9,7 @@ import {
 } from '@coracle/etcd-protocol'
 
 export interface BackupFacts {
-  /**
-   * The location of the backup archive. After a cluster is restored, it is null until a backup
-   * agent starts.
-   */
+  /** The backup archive location. Null in a restored cluster until a backup agent starts. */
   readonly to: string | null
   readonly timeline?: string | null
   /** The last revision that can be restored; 0 if none. */
@@ -71,8 +68,8 @@ export async function fetchBackup(
 }
 
 /**
- * Finds the databases that are offline for an in-place restore. Each restore writes a marker key,
- * but a marker may be stale, so this function also checks the database's catalog.
+ * Finds the databases that are offline for an in-place restore. A restore's marker key may be
+ * stale, so each marker is verified against the database catalog.
  */
 async function findClosed(
   etcd: EtcdClient,

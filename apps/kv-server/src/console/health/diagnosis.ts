@@ -19,10 +19,10 @@ export interface ClusterFacts {
 export interface MemberFacts {
   /** The member ID. All IDs in this module are hexadecimal. */
   readonly id: string
-  /** Empty if the member was added and has never started. */
+  /** The member name. Empty if the member has not started yet. */
   readonly name: string
   readonly isLearner: boolean
-  /** Null if the member is unresponsive. */
+  /** The member's status, or null if the member is unresponsive. */
   readonly status: StatusFacts | null
   /** How long the member has been unresponsive, if known. */
   readonly silentMs?: number
@@ -41,7 +41,7 @@ export interface StatusFacts {
   readonly quotaUsedBytes: number
   /** The `errors` field of the status response. */
   readonly errors: readonly string[]
-  /** The p99 latency of recent log writes. */
+  /** The p99 latency of recent Raft log writes. */
   readonly fsyncMs?: number
   /** The member's `--leader-priority`. Undefined for etcd, and for Coracle 0.4 and earlier. */
   readonly leaderPriority?: number
@@ -64,9 +64,8 @@ type ReachableMember = MemberFacts & { readonly status: StatusFacts }
 const LAG_ENTRIES = 5_000
 const QUOTA_SHARE = 0.8
 /**
- * The fsync latency that triggers the slow disk warning. A disk is too slow at one heartbeat
- * interval (100 ms). The threshold is twice that, because histogram rounding can double the
- * reported latency.
+ * The fsync latency threshold for the slow disk warning. It is twice the heartbeat interval,
+ * because histogram buckets can overstate latency by a factor of two.
  */
 const SLOW_FSYNC_MS = 200
 const FREQUENT_ELECTIONS = { count: 4, withinMs: 15 * 60_000 }
@@ -147,8 +146,8 @@ function* availability(facts: ClusterFacts): Iterable<Finding> {
 }
 
 /**
- * Builds the warning for a cluster that has a quorum although this client cannot reach most
- * members. This is common when connecting through a tunnel or from outside a container network.
+ * Builds the warning shown when the cluster has a quorum but this client cannot reach most members.
+ * This is common when connecting through a tunnel or from outside a container network.
  */
 function unreachable(silent: readonly MemberFacts[]): Finding {
   return warning(

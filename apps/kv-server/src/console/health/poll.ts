@@ -56,10 +56,7 @@ type PollResult = Report | ClientError
 
 const QUORUM_TIMEOUT_MS = 2_000
 
-/**
- * Caches a cluster-wide client and per-member clients, so that repeated polls do not
- * re-authenticate.
- */
+/** Caches the cluster client and the per-member clients, to avoid authenticating on every poll. */
 export class ClusterClients implements AsyncDisposable {
   readonly options: EtcdClientOptions
   readonly any: EtcdClient
@@ -159,7 +156,10 @@ async function fetchReport(etcd: EtcdClient, options: CallOptions): Promise<Poll
   }
 }
 
-/** Falls back to the Status RPC for etcd and older Coracle releases. */
+/**
+ * Fetches a member's status report. Falls back to the Status RPC for etcd and older Coracle
+ * releases.
+ */
 async function requestReport(etcd: EtcdClient, options: CallOptions): Promise<Report> {
   try {
     return toReport(await etcd.raw.call('coracle.Inspection/Report', {}, options))

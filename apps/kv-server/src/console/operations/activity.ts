@@ -119,8 +119,8 @@ function toLoads({ loads, window_ms }: ActivityResponse): Load[] {
 }
 
 /**
- * Returns the prefixes or clients with the highest request rates. Also includes those that write
- * the most bytes, because they cause database growth.
+ * Returns the top prefixes or clients by request rate and by bytes written. Write volume is
+ * included because it drives database growth.
  */
 function busiest(loads: readonly Load[], by: 'prefix' | 'client'): Load[] {
   const pairs = summed(loads, toLoadKey)

@@ -7,8 +7,8 @@ import type { Caller, Handlers } from './operation.ts'
 import { MEMBER_TIMEOUT_MS, pollThroughMember } from './reports.ts'
 
 /**
- * The maximum time between two polls. After a longer pause, the downtime counters are reset,
- * because a member may have recovered unobserved.
+ * Downtime counters are reset if polling pauses for longer than this, because a member may have
+ * recovered during the pause.
  */
 const MAX_GAP_MS = 15_000
 

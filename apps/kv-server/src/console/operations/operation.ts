@@ -1,7 +1,10 @@
 import type { Operation, RequestOf, ResponseOf } from '@coracle/console/api'
 import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 
-/** Operations go through an ordinary client, so the cluster enforces the caller's permissions. */
+/**
+ * The context of a console request. Operations use a regular etcd client, so the cluster enforces
+ * the user's permissions.
+ */
 export interface Caller {
   readonly etcd: EtcdClient
   /**

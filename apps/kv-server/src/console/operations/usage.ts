@@ -88,15 +88,16 @@ async function countedSizes(prefix: Uint8Array, limit: number, caller: Caller): 
       else children.push({ ...size, key: name })
       total = sum(total, size)
     }
-    // Always keep the last child, because more of its keys may be on the next page.
+    // Keep the last child prefix regardless of its size, because its keys may continue on the next
+    // page.
     children = [...largest(children.slice(0, -1)), ...children.slice(-1)]
   }
   return { total, children: largest(children) }
 }
 
 /**
- * Reads a prefix in pages of about `PAGE_BYTES`. etcd buffers each response in memory and can limit
- * only its key count, so the limit is estimated from the size of the previous page.
+ * Reads a prefix in pages of about `PAGE_BYTES`, because etcd buffers each response in memory.
+ * Range requests have no byte limit, so the key limit is estimated from the previous page's size.
  */
 async function* fetchPages(
   prefix: Uint8Array,

@@ -33,7 +33,7 @@ export interface AuditLinesOptions {
   /** The name of this member. */
   readonly member: string
   readonly log: Pick<Log, 'error' | 'info'>
-  /** Default: the system clock. */
+  /** The clock for timestamps and delays. Default: the system clock. */
   readonly clock?: { readonly timeOfDay: () => number; sleep(ms: number): Promise<void> }
 }
 
@@ -68,8 +68,8 @@ export class AuditLines implements AuditLog, AsyncDisposable {
   /** The number of records dropped since the last enqueued record. */
   #lost = 0
   /**
-   * The number of records not yet written. A dropped record counts until the audit log contains a
-   * line that reports the loss.
+   * The number of unwritten records, including dropped records that have not yet been reported in
+   * the audit log.
    */
   #unwritten = 0
   #writing: Promise<void> | null = null
@@ -150,7 +150,10 @@ export class AuditLines implements AuditLog, AsyncDisposable {
     this.#writing = null
   }
 
-  /** Writes a batch, retrying on errors. Resolves with false if the log is closed first. */
+  /**
+   * Writes a batch, retrying on errors. Returns false if the audit log is closed before the write
+   * succeeds.
+   */
   async #writeBatch(batch: Buffer): Promise<boolean> {
     let written = 0
     let retryMs = 1

@@ -1,4 +1,4 @@
-/** Parses `--auth-token`, and loads its keys. */
+/** Parses `--auth-token` and loads the JWT key files. */
 import { readFile } from 'node:fs/promises'
 import { checkJwtKeys, type EtcdAuthOptions, JWT_METHODS, type JwtMethod } from '@coracle/etcd-api'
 import { UsageError } from '../../base/arguments/usage.ts'
@@ -18,7 +18,10 @@ interface JwtFiles {
 const DEFAULT_TTL = '5m'
 const KNOWN = ['sign-method', 'pub-key', 'priv-key', 'ttl']
 
-/** Throws a {@link UsageError} unless the text is `simple` or `jwt,name=value,...`. */
+/**
+ * Parses an `--auth-token` value: `simple` or `jwt,name=value,...`. Throws a {@link UsageError} if
+ * it is invalid.
+ */
 export function parseAuthToken(text: string): AuthToken {
   const [type, ...rest] = text.split(',')
   if (type === 'simple') return { type }

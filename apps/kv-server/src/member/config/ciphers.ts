@@ -24,7 +24,7 @@ export function openSslName(suite: string): string | null {
  */
 const TOO_WEAK = /^TLS_(?:RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(?:RC4_128|3DES_EDE_CBC)_SHA$/
 
-/** Whether etcd accepts a suite that OpenSSL disables. */
+/** Whether a cipher suite is supported by etcd but disabled in OpenSSL. */
 export function isTooWeak(suite: string): boolean {
   return TOO_WEAK.test(suite)
 }

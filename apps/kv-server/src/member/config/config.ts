@@ -40,7 +40,7 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly srvDomain: SrvDomain | null
   /** The discovery service used during bootstrap, or null if disabled. */
   readonly discovery: DiscoveryService | null
-  /** False if this member was added to an existing cluster. */
+  /** Whether to bootstrap a new cluster instead of joining an existing one. */
   readonly isNewCluster: boolean
   /**
    * Whether this member automatically joins the existing cluster if its data directory is empty.
@@ -53,7 +53,7 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly origin?: string | undefined
   /** Seed peers, used by a joining member until it receives the cluster membership. */
   readonly contacts: readonly Peer[]
-  /** Restart as a one-member cluster from this member's data. */
+  /** Whether to force a new single-member cluster, keeping this member's data. */
   readonly forceNewCluster: boolean
   /** Interval between the leader's corruption checks, in milliseconds. 0 disables the checks. */
   readonly corruptCheckMs: number
@@ -68,13 +68,13 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly snapshotEntries: number
   readonly keepEntries: number
   readonly maxRequestBytes: number
-  /** Null if auto-compaction is disabled. */
+  /** The auto-compaction policy, or null if auto-compaction is disabled. */
   readonly autoCompaction: AutoCompaction | null
   readonly authToken: AuthToken
   readonly servesConsole: boolean
   /** Slow request log thresholds. */
   readonly slowRequests: { readonly requestMs: number; readonly applyMs: number }
-  /** `stdout` or a file path. Null disables the audit log. */
+  /** The audit log output (`stdout` or a file path), or null if audit logging is disabled. */
   readonly auditLogPath: string | null
   readonly logRedaction: boolean
   readonly logRedactionSecretFile: string | null

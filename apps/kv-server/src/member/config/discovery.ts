@@ -10,7 +10,10 @@ export interface SrvDomain {
 
 const DOMAIN_FORM = /^[^\s./@:]+(?:\.[^\s./@:]+)*$/
 
-/** A separate cluster that the initial members register with. */
+/**
+ * Connection settings for the discovery service, an external cluster where the initial members
+ * register.
+ */
 export interface DiscoveryService {
   /** Identifies the new cluster. Replaces `--initial-cluster-token`. */
   readonly token: string
@@ -21,15 +24,15 @@ export interface DiscoveryService {
   readonly keepaliveMs: number
   readonly keepaliveTimeoutMs: number
   readonly certificate: { readonly certFile: string; readonly keyFile: string } | null
-  /** If null, Node's default CA certificates are used. */
+  /** The CA file for verifying the discovery service, or null to use Node's default CAs. */
   readonly trustedCaFile: string | null
   readonly verifiesCertificates: boolean
-  /** Null disables authentication. */
+  /** The discovery service credentials, or null to connect without authentication. */
   readonly user: { readonly name: string; readonly password: string } | null
 }
 
 export interface DiscoveryEndpoint {
-  /** In gRPC's syntax: `host:port` or `unix:path`. */
+  /** The gRPC target address: `host:port` or `unix:path`. */
   readonly address: string
   readonly isSecure: boolean
 }
@@ -100,8 +103,8 @@ const ENDPOINT_FORM = /^(?:(https?):\/\/)?((?:\[[^\]\s]+\]|[^\s:/?#[\]@]+):\d{1,
 const SOCKET_FORM = /^(unixs?):(?:\/\/)?(\S+)$/
 
 /**
- * Parses an endpoint URL. The scheme determines whether TLS is used. If there is no scheme,
- * `isSecure` decides.
+ * Parses an endpoint URL. The scheme determines whether TLS is used, and `isSecure` is the default
+ * for URLs without a scheme.
  */
 export function parseEndpoint(
   url: string,

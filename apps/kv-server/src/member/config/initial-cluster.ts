@@ -96,8 +96,8 @@ function ownMember(
 }
 
 /**
- * Whether two different URL lists could refer to the same addresses, which is possible if they
- * contain host names. The names are resolved later, during bootstrap.
+ * Whether two mismatched URL lists might still match after DNS resolution. Host names are not
+ * resolved until bootstrap.
  */
 function mayBeSame(missing: readonly string[], surplus: readonly string[]): boolean {
   const isName = (url: string): boolean =>

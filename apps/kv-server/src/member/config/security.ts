@@ -12,7 +12,7 @@ import {
 } from './urls.ts'
 
 export interface Security {
-  /** Null if no client URL uses HTTPS. */
+  /** The TLS configuration for client connections, or null if no client URL uses HTTPS. */
   readonly clientTls: TlsConfig | null
   readonly peerTls: TlsConfig | null
 }
@@ -25,7 +25,10 @@ export interface Listening {
   readonly srvDomain: string | null
 }
 
-/** Throws a {@link UsageError} if a listen URL is https and there is no certificate. */
+/**
+ * Builds the client and peer TLS configurations. Throws a {@link UsageError} if an HTTPS listen URL
+ * has no certificate.
+ */
 export function resolveSecurity(settings: Settings, listening: Listening): Security {
   const { clients, peers, dataDir, srvDomain } = listening
   const wanted = wantedBy(listening)

@@ -14,7 +14,7 @@ export interface TlsConfig {
   readonly keyFile: string
   /** The client certificate for outgoing connections. If null, the server certificate is used. */
   readonly calling: { readonly certFile: string; readonly keyFile: string } | null
-  /** If null, Node's default CA certificates are used. */
+  /** The trusted CA file, or null to use Node's default CAs. */
   readonly trustedCaFile: string | null
   readonly crlFile: string | null
   /**
@@ -23,7 +23,7 @@ export interface TlsConfig {
   readonly serverName: string | null
   /** Whether incoming connections need a client certificate. */
   readonly requiresCertificate: boolean
-  /** An empty list allows any name. */
+  /** The allowed certificate common names. An empty list allows any name. */
   readonly allowedCommonNames: readonly string[]
   readonly allowedHostnames: readonly string[]
   /** Whether the SAN of a client certificate must match the source address. */

@@ -10,7 +10,7 @@ export type Endpoint = Place & { readonly isSecure: boolean }
 
 /**
  * Returns the advertised client URLs, which default to the listen URLs. Throws a {@link UsageError}
- * if that default would advertise a wildcard address.
+ * if none are set and the member listens on a wildcard address.
  */
 export function advertisedClientUrls(settings: Settings): readonly string[] {
   if (settings['advertise-client-urls'] !== '') return urls(settings, 'advertise-client-urls')
@@ -37,8 +37,8 @@ const OPTIONAL: ReadonlySet<ListenFlag> = new Set([
 ])
 
 /**
- * The flags that may list an HTTP URL and an HTTPS URL with the same port. Client listeners detect
- * TLS on each connection, but peer listeners do not.
+ * The listen flags that allow HTTP and HTTPS on the same port. Client listeners auto-detect TLS per
+ * connection, but peer listeners do not.
  */
 const MIXED_TLS_FLAGS: ReadonlySet<ListenFlag> = new Set([
   'listen-client-urls',
@@ -119,7 +119,7 @@ function suggestUrl(text: string, flag: string): string {
   const [, scheme = 'http', host = '', port = ''] = ALMOST_A_URL.exec(text) ?? []
   if (host === '' && port === '') return ''
   const usual = /peer|cluster/.test(flag) ? '2380' : '2379'
-  // A plain number is a port.
+  // Treat a bare number as a port.
   const [name, at] = port === '' && isPort(host) ? ['', host] : [host, port || usual]
   const meant = `${scheme.toLowerCase()}://${name || 'localhost'}:${at}`
   return URL_FORM.test(meant) && isPort(at) ? `: did you mean ${meant}?` : ''

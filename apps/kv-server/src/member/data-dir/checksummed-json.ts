@@ -11,7 +11,8 @@ export function encodeChecksummed<Value>(value: Value, covered: readonly (keyof 
 }
 
 /**
- * Returns null if the file is corrupted. Accepts files from older releases, which have no checksum.
+ * Parses a JSON file and verifies its checksum. Returns null if the file is corrupted. Files from
+ * older releases have no checksum and are accepted.
  */
 export function decodeChecksummed<Value>(
   bytes: Uint8Array,

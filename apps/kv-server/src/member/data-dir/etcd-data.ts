@@ -18,8 +18,8 @@ import { ETCD_MEMBER } from './foreign-files.ts'
 export const ETCD_FINGERPRINT = '.etcd-fingerprint'
 const ABSENT = 'absent'
 /**
- * The fingerprint is a hash of this many bytes from the start of the etcd database. That range
- * includes both bbolt meta pages, so the hash changes with every etcd commit.
+ * The number of leading bytes of the etcd database to hash for the fingerprint. This covers both
+ * bbolt meta pages, so the fingerprint changes with every etcd commit.
  */
 const META_BYTES = 128 << 10
 

@@ -6,7 +6,7 @@ import { quoted } from '../../base/text/quoted.ts'
 /** The subdirectory in which etcd stores all its data. */
 export const ETCD_MEMBER = 'member'
 
-/** Maps characteristic file names to the programs that create them. */
+/** Maps well-known file names to the programs that create them. */
 const PROGRAMS: Readonly<Record<string, string>> = {
   [ETCD_MEMBER]: 'etcd',
   CURRENT: 'a LevelDB or RocksDB',
@@ -16,14 +16,14 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   'dump.rdb': 'Redis',
 }
 /**
- * The size limit for unknown files in the data directory. Small files are allowed because container
- * entrypoint scripts often create them, for example to store a member ID.
+ * The size limit for unrecognised files in the data directory. Small files are allowed because
+ * container entrypoint scripts often create them, for example to store a member ID.
  */
 const SMALL_FILE_BYTES = 64 << 10
 
 /**
- * Checks the unknown files in a data directory. Returns an error message if they appear to be
- * another program's data, or null if they are harmless.
+ * Checks a data directory for unrecognised files. Returns an error message if it appears to contain
+ * another program's data, and null otherwise.
  */
 export async function findDirectoryConflict(
   dataDir: string,

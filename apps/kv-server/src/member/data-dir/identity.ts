@@ -1,6 +1,6 @@
 /**
- * `member.json` records which member owns a data directory. A member must not vote using another
- * member's log (§5.2).
+ * `member.json` records which member owns a data directory. This prevents a member from voting with
+ * another member's Raft log (Raft paper, §5.2).
  */
 import { existsSync } from 'node:fs'
 import { access, chmod, constants, readdir, readFile, rm, stat } from 'node:fs/promises'
@@ -44,9 +44,9 @@ export interface Identity {
   readonly token?: string
   /** This member's peer URLs in the last committed cluster configuration. */
   readonly peerUrls?: readonly string[]
-  /** The member joined an existing cluster. */
+  /** Whether the member joined an existing cluster. */
   readonly joined?: boolean
-  /** The member was removed from the cluster. */
+  /** Whether the member was removed from the cluster. */
   readonly removed?: boolean
 }
 
@@ -77,7 +77,7 @@ const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, toTemporaryPath(name)
 /** The data directory entries that hold a member's state. */
 export const MEMBER_FILES: readonly string[] = [...OWN, STORAGE, STATE]
 const ID_FORM = /^[1-9a-f][0-9a-f]{0,15}$/
-/** Hidden files, and the directory that ext4 creates at the root of a volume. */
+/** Matches directory entries to ignore: dotfiles and ext4's `lost+found`. */
 const IGNORED = /^(?:\.|lost\+found$)/
 
 /** Returns the directory for the Raft log and snapshots. */
@@ -90,7 +90,10 @@ export function stateLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): strin
   return join(dataDir, STATE)
 }
 
-/** Returns the log and store directories. Either may be a symlink or a mount point. */
+/**
+ * Returns the Raft log directory and the key-value store directory. Either may be a symlink or a
+ * mount point.
+ */
 export function listPartDirectories(dataDir: string): readonly string[] {
   return [storageLocation({ dataDir }), stateLocation({ dataDir })]
 }
@@ -110,7 +113,7 @@ export function isInitialized(dataDir: string): boolean {
   }
 }
 
-/** The file names in a directory, except ignored ones. */
+/** Lists a directory, excluding dotfiles and `lost+found`. */
 export async function readFileNames(dataDir: string): Promise<readonly string[]> {
   return (await readdir(dataDir)).filter((name) => !IGNORED.test(name))
 }
@@ -230,8 +233,8 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
 
 /**
  * Writes `member.json` on first start. Call this after creating and locking the Raft log, and
- * before the member can vote. The order guarantees that if `member.json` exists but the log does
- * not, the log was lost.
+ * before the member can vote. This order lets later starts detect a lost Raft log: if `member.json`
+ * exists, the log must exist too.
  */
 export async function recordIdentity(config: IdentifiedConfig): Promise<Identity> {
   const { dataDir } = config
@@ -245,8 +248,8 @@ export async function recordIdentity(config: IdentifiedConfig): Promise<Identity
 }
 
 /**
- * Rolls back data directory initialization. The log must be closed and contain only the initial
- * membership.
+ * Rolls back data directory initialization. The Raft log must be closed and contain only the
+ * initial membership.
  */
 export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promise<void> {
   const log = storageLocation({ dataDir })

@@ -4,8 +4,8 @@ import { ETCD_FINGERPRINT } from './etcd-data.ts'
 import { MEMBER_FILES } from './identity.ts'
 
 /**
- * If running as root, changes the owner of the member's files to the owner of the `model` path.
- * Otherwise the service account could not access files that root created.
+ * When running as root, copies the owner of the reference path `model` to the member's files, like
+ * `chown --reference`. Otherwise the service account could not access them.
  */
 export async function copyOwnership(model: string, dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return

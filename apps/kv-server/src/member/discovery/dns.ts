@@ -1,7 +1,7 @@
 /** DNS lookups for discovery, and URL comparison by resolved address. */
 import { lookup, Resolver } from 'node:dns/promises'
 
-/** A target of an SRV record (RFC 2782). */
+/** An SRV record target (RFC 2782). */
 export interface Service {
   /** A host name without the trailing dot. */
   readonly host: string
@@ -13,7 +13,7 @@ export interface Dns {
    * Looks up SRV records. Returns an empty array if there are none, and rejects if the query fails.
    */
   readonly lookUpServices: (name: string) => Promise<readonly Service[]>
-  /** The IP addresses of a host. Rejects if there are none. */
+  /** Resolves a host name to its IP addresses. Rejects if there are none. */
   readonly lookUpAddresses: (host: string) => Promise<readonly string[]>
 }
 

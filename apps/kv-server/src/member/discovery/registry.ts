@@ -15,8 +15,9 @@ const FIRST_PAUSE_MS = 100
 const MAX_PAUSE_MS = 2_000
 
 /**
- * Registers this member and waits for the others. Resolves with one `name=url[,name=url]` entry per
- * member, in registration order. Rejects with an {@link OperatorError} or the signal's reason.
+ * Registers this member and waits for the other initial members to register. Returns one
+ * `name=url[,name=url]` entry per member, in registration order. Rejects with an
+ * {@link OperatorError} on failure, or with the abort reason if cancelled.
  */
 export async function discoverByRegistry(
   service: DiscoveryService,
@@ -36,7 +37,7 @@ export async function discoverByRegistry(
     if (entries.length !== known)
       log.info({ members: entries }, `found ${entries.length} of ${size} members`)
     if (entries.length === size) return entries
-    // Reset the backoff after a new registration, because more are likely to follow.
+    // Reset the backoff when a member registers, because other members are likely to register soon.
     if (entries.length !== known) pauseMs = FIRST_PAUSE_MS
     known = entries.length
     await pause(pauseMs, signal)
@@ -45,7 +46,7 @@ export async function discoverByRegistry(
 
 interface Found {
   readonly size: number
-  /** Up to `size` members, in registration order. */
+  /** The first `size` registered members, in registration order. */
   readonly entries: readonly string[]
 }
 
@@ -63,8 +64,8 @@ class Registry {
   }
 
   /**
-   * Lists the registered members. Rejects with an {@link OperatorError} if other members have
-   * already filled the cluster.
+   * Lists the registered members. Rejects with an {@link OperatorError} if the cluster is full and
+   * does not include this member.
    */
   async find(ownKey: string): Promise<Found> {
     const size = await this.#size()

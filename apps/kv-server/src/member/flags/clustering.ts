@@ -5,19 +5,19 @@ export interface ClusterSettings {
   readonly name: string
   readonly 'listen-peer-urls': string
   readonly 'initial-advertise-peer-urls': string
-  /** If empty, the member bootstraps a single-member cluster. */
+  /** The initial member list. If empty, the member bootstraps a single-member cluster. */
   readonly 'initial-cluster': string
   readonly 'initial-cluster-state': 'new' | 'existing'
   readonly 'auto-join': boolean
   readonly 'initial-cluster-token': string
-  /** Empty if not set. */
+  /** The DNS discovery domain. Empty if not set. */
   readonly 'discovery-srv': string
   readonly 'discovery-srv-name': string
   readonly 'force-new-cluster': boolean
   readonly 'strict-reconfig-check': boolean
   readonly 'max-learners': number
   readonly 'initial-corrupt-check': boolean
-  /** In milliseconds. */
+  /** The corruption check interval, in milliseconds. */
   readonly 'corrupt-check-time': number
   readonly 'heartbeat-interval': number
   readonly 'election-timeout': number

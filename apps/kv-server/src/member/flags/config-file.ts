@@ -27,7 +27,7 @@ export type ValueKind = 'duration' | 'number' | 'switch' | 'text'
 
 export interface FlagSchema {
   readonly names: readonly string[]
-  /** Candidates for "did you mean". */
+  /** The names to use for "did you mean" suggestions. */
   readonly suggested: readonly string[]
   readonly findValueKind: (name: string) => ValueKind
 }
@@ -210,7 +210,7 @@ class Reader {
 /** Converts a YAML scalar to command-line syntax. */
 function toFlagText({ value, source }: Scalar, kind: ValueKind): string {
   if (kind === 'switch') return normalizeBoolean(String(value))
-  // As in etcd, a plain number is in nanoseconds.
+  // As in etcd, a duration without a unit is in nanoseconds.
   if (kind === 'duration') return typeof value === 'number' ? `${value}ns` : String(value)
   // Use the source text, because YAML parses a value such as 007 as a number and drops the leading
   // zeros.

@@ -3,9 +3,9 @@
  */
 import { duration, type FlagsFor, list, onOff, text } from './kinds.ts'
 
-/** Paths are empty if not set. Times are in milliseconds. */
+/** The parsed discovery flags. Unset paths are empty strings, and durations are in milliseconds. */
 export interface DiscoverySettings {
-  /** Empty if the discovery service is not used. */
+  /** The discovery token. Empty if the discovery service is not used. */
   readonly 'discovery-token': string
   readonly 'discovery-endpoints': readonly string[]
   readonly 'discovery-dial-timeout': number

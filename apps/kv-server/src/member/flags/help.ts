@@ -8,7 +8,7 @@ const WIDTH = 120
 /** Width of the flag column. A few long flags overflow it. */
 const FLAG_WIDTH = 44
 
-/** The flags that are listed without `--all`, in this order. */
+/** The flags shown in the short help, in display order. */
 const ESSENTIAL = [
   'name',
   'data-dir',

@@ -13,7 +13,7 @@ export interface Flag<Value> {
    */
   readonly parse: (text: string) => Value
   /**
-   * Called if `parse` fails. Returns a value to use instead, or null to report the error. This lets
+   * Returns a fallback for a value that `parse` rejected, or null to report the error. This lets
    * Coracle start with out-of-range values that etcd accepts.
    */
   readonly substitute?: (text: string) => string | null
@@ -50,7 +50,7 @@ function integerIn(given: string): number | null {
 
 interface IntegerRange {
   readonly least: number
-  /** Default: the largest safe integer. */
+  /** The maximum value. Default: `Number.MAX_SAFE_INTEGER`. */
   readonly most?: number
   /**
    * If true, an out-of-range value is an error. By default, it is replaced with a valid value and a
@@ -97,7 +97,7 @@ export function quota(initial: number, help: string): Flag<number> {
   }
 }
 
-/** The longest delay of a Node timer: 2^31 ms. */
+/** Node's maximum timer delay (2^31 ms), in hours. */
 const MAX_TIMER_HOURS = 596
 
 /** Defines a duration flag, parsed into milliseconds. */
@@ -150,7 +150,9 @@ export function onOff(initial: boolean, help: string): Flag<boolean> {
   return { value: '', default: String(initial), parse: booleanIn, help }
 }
 
-/** Accepts the spellings of Go's `strconv.ParseBool`. Throws an InvalidArgumentError for others. */
+/**
+ * Parses a boolean like Go's `strconv.ParseBool`. Throws an InvalidArgumentError for invalid input.
+ */
 export function booleanIn(given: string): boolean {
   if (/^(?:1|t|T|true|True|TRUE)$/.test(given)) return true
   if (/^(?:0|f|F|false|False|FALSE)$/.test(given)) return false

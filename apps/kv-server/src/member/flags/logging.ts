@@ -4,17 +4,17 @@ import { duration, type Flag, type FlagsFor, list, oneOf, onOff, text } from './
 
 export interface LogSettings {
   readonly 'log-level': LogLevel
-  /** Empty if not set. */
+  /** The log format. If empty, it is selected automatically. */
   readonly 'log-format': 'json' | 'console' | ''
   /** Each output is `default`, `stderr`, `stdout` or a file path. */
   readonly 'log-outputs': readonly string[]
-  /** In milliseconds. */
+  /** The slow request threshold, in milliseconds. */
   readonly 'warning-unary-request-duration': number
   readonly 'warning-apply-duration': number
   /** `stdout` or a file path. An empty string disables the audit log. */
   readonly 'audit-log-path': string
   readonly 'log-redaction': boolean
-  /** If empty, a random secret is generated. */
+  /** The path of the log redaction secret. If empty, a random secret is generated. */
   readonly 'log-redaction-secret-file': string
 }
 

@@ -1,4 +1,7 @@
-/** Parses the flags, environment variables and configuration file of a member, with etcd's names and defaults. */
+/**
+ * Parses the server's flags, environment variables and configuration file. Names and defaults
+ * follow etcd.
+ */
 import { Command, Option } from 'commander'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
 import { ConfigFileError, firstLine, toUsageError, UsageError } from '../../base/arguments/usage.ts'
@@ -56,7 +59,7 @@ const COMPATIBILITY_FLAGS: Readonly<Record<string, IgnoredFlag>> = {
   ...IGNORED_FLAGS,
   ...UNSUPPORTED_FLAGS,
 }
-/** Candidates for "did you mean". */
+/** The flag names to use for "did you mean" suggestions. */
 const SUGGESTED: readonly string[] = [CONFIG_FILE, ...NAMES]
 /** All accepted flag names, including ignored and deprecated flags. */
 const ALL_NAMES: readonly string[] = [
@@ -84,12 +87,12 @@ interface ParseOptions {
 type Variables = Readonly<Record<string, string | undefined>>
 
 /**
- * The explicitly configured settings. Each entry has the unparsed value (`text`) and the flag,
- * environment variable or config file line that set it (`by`).
+ * Maps each explicitly set flag to its raw value (`text`) and its source (`by`). The source is a
+ * command-line flag, an environment variable or a config file line.
  */
 type Given = Map<string, { readonly text: string; readonly by: string }>
 
-/** The environment variable of a flag: `ETCD_DATA_DIR` for `data-dir`. */
+/** Converts a flag name to its environment variable, such as `data-dir` to `ETCD_DATA_DIR`. */
 export function toVariableName(flag: string): string {
   return `ETCD_${flag.replaceAll('-', '_').toUpperCase()}`
 }
@@ -145,7 +148,8 @@ function readFlagsAndEnv(
   const given: Given = new Map()
   for (const name of ALL_NAMES) {
     const variable = toVariableName(name)
-    // An empty variable counts as unset: container images declare variables without a value.
+    // Treat an empty variable as unset, because container images often declare variables without a
+    // value.
     const fromEnv = env[variable] === '' ? undefined : env[variable]
     const option = options[camelCase(name)]
     if (option !== undefined && fromEnv !== undefined)
@@ -158,7 +162,10 @@ function readFlagsAndEnv(
   return given
 }
 
-/** As in etcd, flags and variables are ignored if there is a configuration file. */
+/**
+ * Reads settings from the configuration file. As in etcd, flags and environment variables are then
+ * ignored.
+ */
 function readFileSettings(path: string, outside: Given, warnings: string[]): Given {
   for (const [name, { by }] of outside)
     if (name !== CONFIG_FILE) warnings.push(`${by} is ignored: --config-file=${path} is set`)

@@ -1,7 +1,7 @@
 /** TLS flags: certificates, client and peer authentication, and protocol versions. */
 import { type FlagsFor, list, onOff, oneOf, text, integer } from './kinds.ts'
 
-/** Paths are empty if not set. */
+/** The parsed TLS flags. Unset paths are empty strings. */
 export interface SecuritySettings {
   readonly 'cert-file': string
   readonly 'key-file': string

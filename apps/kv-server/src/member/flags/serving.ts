@@ -10,22 +10,22 @@ import type { StorageSettings } from './storage.ts'
 
 export interface ServingSettings {
   readonly 'listen-client-urls': string
-  /** If empty, `listen-client-urls` serves both gRPC and HTTP. */
+  /** The HTTP-only listen URLs. If empty, `listen-client-urls` serves both gRPC and HTTP. */
   readonly 'listen-client-http-urls': string
-  /** Empty if not set. */
+  /** The client URLs to advertise. Empty if not set. */
   readonly 'advertise-client-urls': string
-  /** Empty if not set. */
+  /** The listen URLs for metrics and health checks. Empty if not set. */
   readonly 'listen-metrics-urls': string
   readonly metrics: 'basic' | 'extensive'
   readonly 'max-request-bytes': number
   readonly 'max-txn-ops': number
   readonly 'max-concurrent-streams': number
-  /** In milliseconds, like all duration settings. */
+  /** The minimum interval between client pings. All duration settings are in milliseconds. */
   readonly 'grpc-keepalive-min-time': number
   readonly 'grpc-keepalive-interval': number
   readonly 'grpc-keepalive-timeout': number
   readonly 'watch-progress-notify-interval': number
-  /** `simple`, or `jwt` with its options. */
+  /** The auth token type: `simple`, or `jwt` followed by its options. */
   readonly 'auth-token': string
   readonly 'auth-token-ttl': number
   readonly 'bcrypt-cost': number

@@ -8,7 +8,10 @@ export interface StorageSettings {
   readonly 'snapshot-catchup-entries': number
   readonly 'quota-backend-bytes': number
   readonly 'auto-compaction-mode': 'periodic' | 'revision'
-  /** A duration, or a number of hours or revisions. Empty if not set. */
+  /**
+   * How much history to retain: a duration, a number of hours or a number of revisions. Empty if
+   * not set.
+   */
   readonly 'auto-compaction-retention': string
   readonly storage: 'file' | 'level'
   readonly 'unsafe-no-fsync': boolean

@@ -1,8 +1,8 @@
-/** Error messages for arguments that are neither commands, flags nor values. */
+/** Error messages for unexpected positional arguments. */
 import { splitCommand } from '../../base/arguments/split-command.ts'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
 
-/** The commands that only etcdctl has. */
+/** etcdctl commands that Coracle does not implement. */
 const OF_ETCDCTL = new Set(['check', 'downgrade', 'make-mirror'])
 
 /**

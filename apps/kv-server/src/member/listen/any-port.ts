@@ -19,9 +19,9 @@ type Texts = Pick<
 const FORM = /^(https?:\/\/(\[[^\]]+\]|[^\s:/?#[\]@]+)):0\/?$/
 
 /**
- * Replaces port 0 in the URLs with free ports. The ports must be chosen before the server listens,
- * because the peer URLs are written to the first log entry. If another process takes a chosen port
- * in the meantime, startup fails.
+ * Replaces port 0 in the URLs with free ports. The ports are allocated before the server listens,
+ * because the first Raft log entry contains the peer URLs. Startup fails if another process binds
+ * one of the ports first.
  */
 export async function withPorts<Given extends Texts>(settings: Given): Promise<Given> {
   const clients = await chosen(settings['listen-client-urls'], [])
@@ -42,7 +42,7 @@ export async function withPorts<Given extends Texts>(settings: Given): Promise<G
 
 interface Chosen {
   readonly text: string
-  /** The ports that replaced port 0, one per host, in URL order. */
+  /** The allocated ports, one per host, in URL order. */
   readonly ports: readonly number[]
 }
 
@@ -65,7 +65,7 @@ async function chosen(text: string, earlier: readonly Chosen[]): Promise<Chosen>
   return { text: urls.join(','), ports }
 }
 
-/** Replaces the nth occurrence of port 0 with the nth allocated port. */
+/** Replaces port 0 in the advertised URLs with the allocated listen ports, in order. */
 function advertised(text: string, ports: readonly number[], prefix = ''): string {
   let next = 0
   return text

@@ -57,8 +57,8 @@ export async function serveClients(
         ...toPeerRequestOptions(config, security),
         timeoutMs: requestTimeoutMs(config),
       }).catch((error: unknown) => {
-        // Do not log console requests: the console polls unresponsive members repeatedly and
-        // displays the failure itself.
+        // Do not log failed console requests. The console polls unresponsive members repeatedly,
+        // and already displays the error.
         if (!call.path.startsWith('/coracle.Inspection/'))
           log.warn(
             { error: String(error), 'leader-id': call.leader.id },

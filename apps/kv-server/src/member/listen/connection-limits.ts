@@ -19,7 +19,7 @@ export interface ConnectionLimits {
  * File descriptors reserved for storage, logs, snapshots, peer requests and metrics. Matches etcd.
  */
 const RESERVED_FILES = 150
-/** Matches the transports' default connection limit. */
+/** The peer connection limit, equal to the transports' default. */
 const MAX_PEER_CONNECTIONS = 512
 
 export function connectionLimits(
@@ -47,7 +47,7 @@ function openFilesLimit(): number {
   return limit === 'unlimited' ? Infinity : Number(limit)
 }
 
-/** Returns null if /proc is missing or unreadable. */
+/** Reads the file descriptor limit from /proc. Returns null if /proc is unavailable. */
 function limitOnLinux(): string | null {
   try {
     return /^Max open files +(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? null
@@ -56,7 +56,10 @@ function limitOnLinux(): string | null {
   }
 }
 
-/** A slow fallback: generating the full diagnostic report takes 20 ms. */
+/**
+ * Reads the file descriptor limit from Node's diagnostic report. This is only a fallback, because
+ * generating the report takes 20 ms.
+ */
 function limitInReport(): number | 'unlimited' {
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft: number | 'unlimited' } }

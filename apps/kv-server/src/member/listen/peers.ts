@@ -1,4 +1,4 @@
-/** The transport between members, which listens on `--listen-peer-urls`. */
+/** Creates the peer transport, which listens on `--listen-peer-urls`. */
 import type { Socket } from 'node:net'
 import type { TransportEvent } from '@coracle/raft-core/transport'
 import type { GrpcTransport } from '@coracle/transport-grpc'
@@ -49,9 +49,8 @@ function logPeerEvent(log: Log, event: TransportEvent, tls: TlsConfig | null): v
 }
 
 /**
- * Returns the certificate paths to log when a TLS peer is unreachable. A bad certificate is a
- * possible cause, because a peer closes the connection without explanation when it rejects a
- * certificate.
+ * Returns the certificate paths to log when a TLS peer is unreachable. A peer that rejects our
+ * certificate just closes the connection, which looks like a network failure.
  */
 function listTlsFiles(event: TransportEvent, tls: TlsConfig | null): Record<string, string> {
   if (tls === null || event.type !== 'peer-unreachable' || !/^(?:http|unix)s:/.test(event.address))

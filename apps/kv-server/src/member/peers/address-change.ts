@@ -23,8 +23,8 @@ export function findNewAddress(
 }
 
 /**
- * Waits until the member's new address is committed. Returns false if the node stops first. Polls
- * the node status, because `watch` reports membership changes before they are committed.
+ * Waits until the member's new address is committed. Returns false if the Raft node stops first.
+ * Uses polling, because the node's `watch` method also reports uncommitted membership changes.
  */
 export async function waitForAddressCommit(
   node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,

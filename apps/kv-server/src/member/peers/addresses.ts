@@ -1,6 +1,6 @@
 /**
- * Joins peer URLs into the comma-separated address stored in the membership. Transports try the
- * URLs in order.
+ * Converts between peer URL lists and Raft member addresses. An address is a comma-separated list
+ * of URLs, which the transport tries in order.
  */
 import { bootstrapMembership, type Membership } from '@coracle/raft-core'
 import type { InitialMember } from '../config/initial-cluster.ts'
@@ -13,7 +13,7 @@ export function splitPeerUrls(address: string): readonly string[] {
   return address.split(',')
 }
 
-/** The initial membership of a new cluster. */
+/** Builds the Raft membership for a new cluster. */
 export function toInitialMembership(members: readonly InitialMember[]): Membership {
   return bootstrapMembership(
     members.map(({ nodeId, peerUrls }) => ({ id: nodeId, address: joinPeerUrls(peerUrls) })),

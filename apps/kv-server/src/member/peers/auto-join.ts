@@ -102,9 +102,11 @@ async function register(
 }
 
 /**
- * Prevents a member with a copied peer list from joining another cluster. One matching peer is
- * enough, because manually added members need no token. The error is retried, because the matching
- * peer may be temporarily down.
+ * Throws unless at least one peer has the same cluster token. This prevents a misconfigured member
+ * from joining the wrong cluster.
+ *
+ * Not all peers have to match, because manually added members may have no token. The caller retries
+ * on failure, because a matching peer may be temporarily down.
  */
 function checkToken({ clusterToken }: ServerConfig, views: readonly ClusterView[]): void {
   const own = hashClusterToken(clusterToken)

@@ -1,10 +1,10 @@
 /**
- * Prevents a member that lost its disk from voting. Such a member could help elect a leader that is
- * missing acknowledged writes.
+ * Prevents a member from voting after a disk loss. Its vote could elect a leader that is missing
+ * acknowledged writes.
  *
- * An empty log can mean either a first start or a lost disk. To tell them apart, the member checks
- * whether any peer has a record of it running before. A peer may be down at startup, so Raft
- * messages from each peer are buffered until that peer has been checked.
+ * An empty Raft log can mean either a first start or a disk loss. To distinguish them, the member
+ * queries its peers to find out whether it has started before. A peer may be down at startup, so
+ * each peer's Raft messages are buffered until that peer has been queried.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Message, NodeId, Peer, RaftNode, Transport } from '@coracle/raft-core'
@@ -15,7 +15,7 @@ import { findBootstrapConflict, JoinError } from './bootstrap-rules.ts'
 import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 import type { ClusterView } from './protocol.ts'
 
-/** The log index at which every new or restored cluster starts. */
+/** The initial Raft log index of a new or restored cluster. */
 const INITIAL_INDEX = 1
 const CHECK_INTERVAL_MS = 10
 const CHECKS_PER_POLL = 50
@@ -28,8 +28,8 @@ const QUERY_TIMEOUT_MS = 10_000
 const MAX_HELD_MESSAGES = 16
 
 /**
- * Thrown if a member with `--auto-join` finds an existing cluster while bootstrapping. Its log has
- * no data yet, so the caller can discard the log and join that cluster.
+ * Thrown if a member with `--auto-join` finds an existing cluster while bootstrapping. The local
+ * Raft log contains no user data yet, so the caller can discard it and join the existing cluster.
  */
 export class RejoinError extends JoinError {}
 
@@ -76,11 +76,11 @@ export class BootstrapGate {
   }
 
   /**
-   * Checks with the peers that this member may bootstrap. Resolves with an error if it may not.
-   * Resolves with null once the member has persisted an entry from a leader, or if the node stops.
+   * Queries the peers to verify that bootstrapping is safe, and returns an error if it is not.
+   * Returns null once the member has persisted an entry from a leader, or if the node stops.
    *
-   * Wait for the result before publishing the member's client URLs. If the member published them
-   * and then crashed with an empty log, its next start would be mistaken for a lost disk.
+   * Await this before publishing the member's client URLs. Otherwise, a crash while the Raft log is
+   * still empty would look like a disk loss on the next start.
    */
   async run(node: Pick<RaftNode, 'status' | 'stopped'>, log: Log): Promise<JoinError | null> {
     let isStopped = false

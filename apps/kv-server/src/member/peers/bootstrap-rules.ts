@@ -1,6 +1,5 @@
 /**
- * Decides whether a member with an empty log may bootstrap, based on the membership that its peers
- * report.
+ * Decides whether a member with an empty Raft log may bootstrap, based on its peers' member lists.
  */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
@@ -34,20 +33,21 @@ export function fetchView(
 }
 
 /**
- * Whether the member has ever started. Its client URLs are empty until it first contacts a leader.
+ * Whether the member has ever started. A member has no client URLs until it first contacts a
+ * leader.
  */
 export function hasStarted({ clientUrls }: RemoteMember): boolean {
   return clientUrls.length > 0
 }
 
-/** Whether the cluster has ever had a leader, and so may hold data. */
+/** Whether the cluster has ever elected a leader, in which case it may contain data. */
 export function isEstablished({ members }: ClusterView): boolean {
   return members.some(hasStarted)
 }
 
 /**
- * Checks the membership reported by a peer. Returns the reason that this member must not bootstrap,
- * or null if there is no conflict.
+ * Checks whether a peer's member list conflicts with bootstrapping this member. Returns an error
+ * message, or null if there is no conflict.
  */
 export function findBootstrapConflict(config: ServerConfig, view: ClusterView): string | null {
   const { nodeId } = config.member

@@ -1,4 +1,4 @@
-/** Detects data corruption: members that have applied the same log must have the same hash. */
+/** Detects data corruption by comparing the members' KV hashes at the same revision. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import { type Peer, systemEnvironment } from '@coracle/raft-core'
 import { splitPeerUrls } from './addresses.ts'
@@ -6,8 +6,8 @@ import { type PeerRequestOptions, fetchPeerHash } from './peer-client.ts'
 
 const RESPONSE_TIMEOUT_MS = 5_000
 /**
- * The hash request timeout grows by this multiple of the local hashing time, so that peers have
- * enough time to hash a large store.
+ * The timeout multiplier for peer hash requests. The timeout is extended by `MAX_SLOWDOWN` times
+ * the local hashing time, so that peers can finish hashing a large store.
  */
 const MAX_SLOWDOWN = 4
 
@@ -25,7 +25,7 @@ export interface Comparison extends Omit<PeerRequestOptions, 'timeoutMs'> {
 export interface Findings {
   readonly revision: number
   readonly compactRevision: number
-  /** The hash of each member, starting with the local member. */
+  /** Each member's KV hash. The local member is first. */
   readonly memberHashes: readonly MemberHash[]
   /** Peers that did not respond. */
   readonly silent: readonly string[]
@@ -34,7 +34,8 @@ export interface Findings {
 }
 
 /**
- * Fetches the peers' hashes at this member's current revision. Returns null if local hashing fails.
+ * Fetches the peers' KV hashes at this member's current revision. Returns null if the local hash
+ * cannot be computed.
  */
 export async function compareWith(
   id: string,

@@ -46,7 +46,7 @@ async function join(config: ServerConfig, tls: PeerRequestOptions['tls']): Promi
   return toJoinedConfig(config, view, id)
 }
 
-/** Returns the configuration for joining the cluster in `view` as `nodeId`. */
+/** Builds the configuration for joining an existing cluster with the given node ID. */
 export function toJoinedConfig(
   config: ServerConfig,
   view: ClusterView,

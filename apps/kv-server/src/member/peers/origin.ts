@@ -57,7 +57,7 @@ export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing
   }
 }
 
-/** Describes each reachable voter that was not restored from the same snapshot as this member. */
+/** Returns a message for each reachable voter whose snapshot origin differs from this member's. */
 async function otherOrigins(
   node: Pick<RaftNode, 'status'>,
   { origin, tls }: Comparing,

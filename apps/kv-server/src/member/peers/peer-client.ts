@@ -33,7 +33,10 @@ const LIMITS = { maxTotalSockets: 32 }
 const plainAgent = new HttpAgent(LIMITS)
 const secureAgent = new HttpsAgent({ ...LIMITS, maxCachedSessions: 0 })
 
-/** The connection failed, so the request was not sent: a retry at another address is safe. */
+/**
+ * Thrown if the connection failed before the request was sent. It is safe to retry at another
+ * address.
+ */
 class NeverSentError extends Error {
   override readonly name = 'NeverSentError'
 }
@@ -42,7 +45,7 @@ export interface PeerRequestOptions {
   /** The cluster ID in hexadecimal. */
   readonly clusterId: string
   readonly timeoutMs: number
-  /** Default: `timeoutMs`. */
+  /** The connection timeout. Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number
   /** TLS options for HTTPS URLs, or null if TLS is not configured. */
   readonly tls: ConnectionOptions | null
@@ -50,7 +53,7 @@ export interface PeerRequestOptions {
 
 interface PeerRequest extends Omit<PeerRequestOptions, 'clusterId'> {
   readonly method: 'GET' | 'POST'
-  /** A peer URL. */
+  /** The peer's base URL. */
   readonly base: string
   readonly path: string
   readonly clusterId?: string
@@ -121,7 +124,7 @@ function parseForwardedResponse({ status, body }: PeerResponse, base: string): F
   return refusal
 }
 
-/** Fetches a member's hash at `revision`. Returns null if the member is unreachable. */
+/** Fetches a member's KV hash at `revision`. Returns null if the member is unreachable. */
 export async function fetchPeerHash(
   urls: readonly string[],
   revision: number,
@@ -170,7 +173,8 @@ async function readResponseBody(response: IncomingMessage, base: string): Promis
 }
 
 /**
- * Resolves when the response headers arrive. `limit` is either an abort signal or an idle timeout.
+ * Sends an HTTP request and resolves when the response headers arrive. `limit` is either an abort
+ * signal or an idle timeout.
  */
 function send(
   { method, base, path, clusterId, credentials, body, tls, ...times }: PeerRequest,

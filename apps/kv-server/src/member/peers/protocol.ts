@@ -5,12 +5,12 @@
 import { createHash } from 'node:crypto'
 import type { ForwardedAnswer } from '@coracle/etcd-api'
 
-/** Carries the cluster ID in every response and every POST request. */
+/** The HTTP header that carries the cluster ID in responses and POST requests. */
 export const CLUSTER_HEADER = 'x-coracle-cluster-id'
 
 export const MEMBERS_PATH = '/members'
 export const VERSION_PATH = '/version'
-/** The path prefix to which the gRPC method path is appended. */
+/** The URL prefix for forwarded requests. It is followed by the gRPC method path. */
 export const FORWARD_PATH = '/forward'
 export const HASH_PATH = '/hashkv'
 export const STATE_PATH = '/state'
@@ -18,7 +18,7 @@ export const STATE_PATH = '/state'
 /** One member's view of the cluster, returned by {@link MEMBERS_PATH}. */
 export interface ClusterView {
   readonly format: 1
-  /** All IDs in this protocol are hexadecimal. */
+  /** The cluster ID. All IDs in this protocol are hexadecimal. */
   readonly clusterId: string
   /** Identifies the snapshot that the cluster was restored from, if any. */
   readonly origin?: string | undefined

@@ -1,6 +1,6 @@
 /**
- * Reads each member's published name and client URLs from the state machine and from unapplied log
- * entries.
+ * Reads member attributes (names and client URLs) from the state machine and from unapplied Raft
+ * log entries.
  */
 import {
   decodeCommand,

@@ -1,4 +1,4 @@
-/** HTTP routes for the peer port. Each route checks the caller before reading the body. */
+/** HTTP routes for the peer port. Each route authorizes the request before reading its body. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import {
   describeMembers,
@@ -95,8 +95,8 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
     const { url = '' } = request
     const body = await readBody(request, MAX_BODY_BYTES)
     if (body === null) response.setHeader('connection', 'close')
-    // Reject an oversized request with a gRPC error. With an HTTP error, the sender could not tell
-    // whether the request was applied.
+    // Reject an oversized request with a gRPC error, because the sender treats an HTTP error as an
+    // unknown outcome.
     const outcome =
       body === null
         ? { code: requestTooLarge.code, message: requestTooLarge.message }
@@ -170,7 +170,7 @@ async function toClusterView(context: PeerRouteContext): Promise<ClusterView> {
   }
 }
 
-/** Hashing is cancelled if the requester disconnects. */
+/** Computes the KV hash for a peer. Hashing is cancelled if the peer disconnects. */
 async function computeHash(
   stateMachine: KvStateMachine,
   body: Uint8Array,

@@ -1,5 +1,6 @@
 /**
- * Streams a snapshot over HTTP, with the log position in a header and the checksum in a trailer.
+ * Streams a snapshot over HTTP. The Raft index and term are sent in a header, and the checksum in a
+ * trailer.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'

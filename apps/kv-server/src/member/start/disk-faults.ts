@@ -1,4 +1,4 @@
-/** Logs every disk fault, and shuts the member down after a fatal fault. */
+/** Logs disk errors, and shuts down the member if an error is fatal. */
 import type { DiskFault } from '@coracle/kv-state-machine'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
@@ -13,9 +13,9 @@ const SHUTDOWN_MS = 5_000
 
 export interface DiskFaults {
   readonly onFault: (fault: DiskFault) => void
-  /** Aborts on a shutdown request or the first fatal fault. */
+  /** Aborts when shutdown is requested or a fatal disk error occurs. */
   readonly stop: AbortSignal
-  /** Returns the fatal log message if a fault stopped the member, otherwise null. */
+  /** Returns the error message if a disk error stopped the member, and null otherwise. */
   failure(): string | null
 }
 
@@ -34,7 +34,7 @@ export function diskFaults(
     onFault({ kind, file, error, isFatal }) {
       const stack = kind === 'defect' ? { stack: error.stack } : {}
       log.error({ kind, file, error: explain(error), ...stack }, 'disk fault')
-      // Faults during shutdown are expected, because writes blocked on a full disk are cancelled.
+      // Ignore errors during shutdown, which cancels any writes that are blocked on a full disk.
       if (!isFatal || stopping.signal.aborted) return
       // Stop the member, so that clients fail over instead of getting errors for some keys.
       const message =

@@ -36,8 +36,8 @@ export async function startFirst(
     discoverInitialCluster(as, { dns: systemDns(), ...options })
   const settled =
     restored === null ? await settle(flags) : await resolveRestoredConfig(flags, restored, settle)
-  // Check with the peers even after a restore. A restored member must not rejoin its old cluster,
-  // because it no longer has its vote or the entries that it acknowledged.
+  // Run the bootstrap check even after a restore. A restored member must not rejoin its old
+  // cluster, because it has lost its persisted vote and its acknowledged log entries.
   const config =
     flags.autoJoin && restored === null
       ? await autoJoin(settled, options)
@@ -56,8 +56,8 @@ export async function startFirst(
 }
 
 /**
- * Checks that the log belongs to this member. Without `member.json`, the log may have been copied
- * from another member.
+ * Checks that the Raft log belongs to this member. If `member.json` is missing, the log may have
+ * been copied from another member.
  */
 function checkOwner(config: ServerConfig, { owner }: Stored): void {
   const { nodeId } = config.member

@@ -2,8 +2,8 @@
 import * as nodeModule from 'node:module'
 
 /**
- * The minimum amount by which memory (objects and buffers) may grow before a major GC runs. Larger
- * values use more memory and barely improve performance.
+ * The minimum memory growth between major GCs, including buffers. Larger values use more memory and
+ * barely improve performance.
  */
 const MIN_GROWTH_BYTES = 64 << 20
 const ADJUSTMENT_INTERVAL_MS = 5_000

@@ -1,4 +1,4 @@
-/** Publishes the name and the client URLs of this member to the cluster. */
+/** Publishes this member's name and client URLs to the cluster. */
 import { encodeCommand, type MemberAttributes } from '@coracle/kv-state-machine'
 import { RaftError, type RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'

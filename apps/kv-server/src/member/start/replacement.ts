@@ -55,15 +55,15 @@ function isStateMissing(error: Error): boolean {
 }
 
 /**
- * Returns the advice to append to an error, or null if the member does not need to be replaced.
- * Returns an empty string for corruption errors, whose message already contains the advice.
+ * Returns member replacement advice for an error, or null if no replacement is needed. Returns an
+ * empty string for corruption errors, because their message already contains the advice.
  */
 function adviceAfter(error: Error): string | null {
   if (error instanceof StorageError && error.code === 'CORRUPT') return ''
   if (error instanceof RaftError && error.code === 'WRONG_STORAGE')
     return '; restore its original log, or replace this member of the cluster by a new one'
-  // An invariant violation means that the log no longer matches the entries that this member
-  // acknowledged, for example because an old copy of the log was restored.
+  // An invariant violation means that the Raft log does not match the entries this member
+  // acknowledged. This can happen if the log was restored from an old copy.
   const isBroken = error instanceof InvariantError
   return isBroken ? '; replace this member of the cluster by a new one' : null
 }

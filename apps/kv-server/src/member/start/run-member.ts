@@ -1,4 +1,4 @@
-/** Runs a member until a signal stops it, it is removed from the cluster, or it fails. */
+/** Runs a member until it is stopped, is removed from the cluster, or fails. */
 import { RaftError, recoverCluster } from '@coracle/raft-core'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
@@ -49,7 +49,7 @@ export interface RunOptions {
   readonly warnings: readonly string[]
 }
 
-/** Resolves with the exit code. On failure, the last log line gives the reason. */
+/** Runs a member and returns the process exit code. On failure, the error is logged last. */
 export async function runMember(
   config: ServerConfig,
   { log, printHint, warnings }: RunOptions,
@@ -79,8 +79,8 @@ export async function runMember(
   } catch (error) {
     if (faults.failure() !== null || (stop.aborted && error === stop.reason)) return stopped()
     if (error instanceof RemovedError) {
-      // As in etcd, exit with code 0 so that a removed member is not restarted. Report readiness
-      // first, because systemd treats any earlier exit as a failure.
+      // As in etcd, exit with code 0 so that a removed member is not restarted. Notify systemd
+      // first, because it treats an exit before the readiness notification as a failure.
       manager.ready()
       log.warn(error.message)
       log.warn({ 'data-dir': config.dataDir }, 'data-dir used by this member must be removed')
@@ -92,8 +92,8 @@ export async function runMember(
 }
 
 /**
- * Returns a signal that aborts on SIGTERM or SIGINT, or when the IPC channel to the parent process
- * closes. On a second signal, the process exits immediately.
+ * Returns an AbortSignal that fires on SIGTERM or SIGINT, or when the parent process disconnects. A
+ * second SIGTERM or SIGINT exits the process immediately.
  */
 function stopSignal(log: Log): AbortSignal {
   const controller = new AbortController()
@@ -136,7 +136,7 @@ async function runUntil(
   const limits = connectionLimits(config)
   const space = loggedDiskSpace(config.dataDir, log, stop)
   const state = openState(config, { waitForSpace: space, onFault })
-  // Handles errors from the log's background tasks. Foreground write errors already stop the node.
+  // Report background errors from the Raft storage. Foreground write errors already stop the node.
   const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>
     state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
   const storage = await openStorage(config, { waitForSpace: space, onError })

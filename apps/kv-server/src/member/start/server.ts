@@ -46,7 +46,7 @@ export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine
   readonly stateMachine?: DurableKvStateMachine
   /** The optional server for HTTP requests from peers. */
   readonly peers?: PeerServer
-  /** The new peer URLs of this member, if they have changed since its last start. */
+  /** This member's new peer URLs, if they changed since the last start. */
   readonly address?: string | null
   /** Cancels startup, which can be slow with a large snapshot. */
   readonly signal?: AbortSignal
@@ -67,7 +67,10 @@ export interface Server extends AsyncDisposable {
   readonly bootstrapFailure: Promise<Error | null>
 }
 
-/** Resolves once clients and peers can connect, without waiting for a leader. */
+/**
+ * Starts a member. Resolves once clients and peers can connect, without waiting for a leader
+ * election.
+ */
 export async function startServer(config: ServerConfig, parts: ServerParts): Promise<Server> {
   const { log, storage, transport, peers, address = null, signal } = parts
   checkPublishable(config)
@@ -178,8 +181,8 @@ function nodeOptions(config: ServerConfig) {
 }
 
 /**
- * Defragments the store, and then takes a snapshot so that the old files can be deleted. A new
- * snapshot needs a newly committed log entry. If there is no quorum, the old files remain until the
+ * Defragments the store, and then takes a snapshot so that the old files can be deleted. Taking the
+ * snapshot requires committing a Raft log entry. Without a quorum, the old files remain until the
  * next snapshot.
  */
 export async function defragmentState(
@@ -197,7 +200,7 @@ export async function defragmentState(
 }
 
 /**
- * Compares this member's hash with its peers' hashes at startup. Throws on a mismatch, so that
+ * Compares this member's KV hash with its peers' hashes at startup. Throws on a mismatch, so that
  * corrupted data is never served.
  */
 async function checkInitialCorruption(
@@ -224,8 +227,8 @@ class Member implements Server {
   readonly ready: Promise<boolean>
   readonly bootstrapFailure: Promise<Error | null>
   /**
-   * Whether the member has caught up. It is set when the member applies its own first proposal,
-   * because all entries committed before startup precede that proposal in the log.
+   * Whether the member has caught up since startup. Becomes true when the member's first proposal
+   * is applied, which implies that all earlier entries are applied too.
    */
   isReady = false
   readonly #api: RunningEtcdServer
@@ -266,7 +269,10 @@ class Member implements Server {
     this.#disposed.signal.addEventListener('abort', () => clearInterval(timer))
   }
 
-  /** The leader compares hashes with the other members, and raises a CORRUPT alarm for each that differs. */
+  /**
+   * Runs the leader's corruption check. Raises a CORRUPT alarm for each member with a mismatched KV
+   * hash.
+   */
   async #checkCorruption(requestOptions: ReturnType<typeof toPeerRequestOptions>): Promise<void> {
     const { id, role, membership } = this.node.status()
     if (role !== 'leader') return
@@ -324,7 +330,10 @@ class Member implements Server {
     await this.node[Symbol.asyncDispose]()
   }
 
-  /** Transfers leadership, so that the cluster does not wait for an election timeout (thesis 3.10). */
+  /**
+   * Transfers leadership, so that the cluster does not wait for an election timeout (Raft thesis,
+   * §3.10).
+   */
   async #transferLeadership(): Promise<void> {
     const { role, membership } = this.node.status()
     if (role !== 'leader' || membership.voters.length < 2) return

@@ -52,7 +52,7 @@ function parseWatchdogTimeout({ WATCHDOG_USEC, WATCHDOG_PID }: NodeJS.ProcessEnv
   return isMeant && ms > 0 ? ms : null
 }
 
-/** Linux-specific values, since systemd runs only on Linux. */
+/** Linux socket constants. They need not be portable, because systemd runs only on Linux. */
 const AF_UNIX = 1
 const SOCK_DGRAM = 2
 const SOCK_CLOEXEC = 0o2000000

@@ -14,7 +14,7 @@ export interface MemberState extends AsyncDisposable {
   readonly stateMachine: DurableKvStateMachine
 }
 
-/** The directory is created on first use. */
+/** Opens the key-value store. Its directory is created on first use. */
 export function openState(
   config: Pick<ServerConfig, 'dataDir' | 'fsync'>,
   options: Partial<FileStateFilesOptions> & DurableKvStateMachineOptions = {},

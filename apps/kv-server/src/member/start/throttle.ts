@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks'
 import { setTimeout } from 'node:timers/promises'
 
-/** Background work pauses after this much active event-loop time. */
+/** The time slice for background work, measured in active event-loop time. */
 const SLICE_MS = 4
 /** The pause length at full client load. It scales down linearly with the load. */
 const MAX_PAUSE_MS = 32
@@ -15,7 +15,7 @@ const FULL_LOAD = 0.4
 const WEIGHT = 1 / 4
 
 export interface LoopClock {
-  /** The total time for which the event loop was active and idle, in milliseconds. */
+  /** Returns the event loop's cumulative active and idle times, in milliseconds. */
   readonly times: () => { readonly active: number; readonly idle: number }
   readonly sleep: (ms: number) => Promise<void>
 }

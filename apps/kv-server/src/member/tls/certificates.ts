@@ -37,7 +37,7 @@ export interface Certificates extends Disposable {
 
 export interface CertificatesOptions {
   readonly log: Log
-  /** The polling interval for changed files. Default 1000. */
+  /** The file polling interval in milliseconds. Default: 1000. */
   readonly intervalMs?: number
 }
 

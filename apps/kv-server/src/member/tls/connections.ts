@@ -15,7 +15,7 @@ import {
 import type { Certificates } from './certificates.ts'
 import { NO_CERTIFICATE, nameCertificate, explainVerifyError, whyFailed } from './diagnostics.ts'
 
-/** The certificate of a connection was rejected after the handshake. */
+/** Indicates that the remote certificate was rejected after the TLS handshake. */
 export class CertificateRejectedError extends Error {
   override readonly name = 'ObjectionError'
 }
@@ -76,7 +76,7 @@ function checkPeer(
   return rejection === null ? undefined : new Error(rejection)
 }
 
-/** The reason to reject the certificate of a connection, or null. */
+/** Validates the remote certificate. Returns the rejection reason, or null if it is accepted. */
 function findRejectionReason(socket: TLSSocket, { config, material }: Certificates): string | null {
   const certificate = socket.getPeerX509Certificate()
   // Check for a missing certificate first, because Node reports a resumed TLS 1.3 session as

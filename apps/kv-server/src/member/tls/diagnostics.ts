@@ -1,10 +1,10 @@
-/** Explains rejected certificates and failed handshakes for the operator. */
+/** Builds readable error messages for rejected certificates and failed TLS handshakes. */
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { TlsConfig } from '../config/tls.ts'
 
-/** Identifies a certificate: `CN=etcd-1 (serial number 0A, issued by CN=ca)`. */
+/** Formats a certificate for messages, such as `CN=etcd-1 (serial number 0A, issued by CN=ca)`. */
 export function nameCertificate({ subject, serialNumber, issuer }: X509Certificate): string {
   const oneLine = (name: string): string => name.replaceAll('\n', ', ') || '(no name)'
   return `${oneLine(subject)} (serial number ${serialNumber}, issued by ${oneLine(issuer)})`
@@ -61,7 +61,7 @@ export function certificateWarnings(
   }: { readonly file: string; readonly purposes: readonly (keyof typeof PURPOSES)[] },
 ): readonly string[] {
   const time = checkValidityPeriod(certificate, new Date())
-  // Without extended key usage, a certificate is valid for all purposes.
+  // A certificate without the extended key usage extension is valid for all purposes.
   const allowed = certificate.keyUsage as readonly string[] | undefined
   const missing = purposes.filter((purpose) => allowed?.includes(PURPOSES[purpose]) === false)
   return [

@@ -1,4 +1,4 @@
-/** Generates self-signed certificates, and keeps them in the data directory. */
+/** Generates self-signed certificates and stores them in the data directory. */
 import { X509Certificate } from 'node:crypto'
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'

@@ -141,8 +141,8 @@ function generalName(host: string): GeneralName {
     case 0:
       return new GeneralName({ dNSName: host })
     case 6:
-      // The library misparses `::ffff:1.2.3.4`, so use the URL parser to normalize the address to
-      // hex groups.
+      // The ASN.1 library misparses IPv4-mapped addresses such as `::ffff:1.2.3.4`. Use the URL
+      // parser to convert them to hexadecimal notation.
       return new GeneralName({ iPAddress: new URL(`http://[${host}]`).hostname.slice(1, -1) })
     default:
       return new GeneralName({ iPAddress: host })

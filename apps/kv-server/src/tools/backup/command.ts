@@ -26,7 +26,10 @@ const ABOUT_S3 = `
 S3 credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile or an IAM role.
 Other settings: AWS_REGION, AWS_ENDPOINT_URL, AWS_S3_FORCE_PATH_STYLE.`
 
-/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+/**
+ * Runs `coracle backup` and returns its exit code. Rejects with a {@link UsageError} for invalid
+ * flags.
+ */
 export async function runBackupCommand(words: readonly string[]): Promise<number> {
   const { word: name, rest: args } = splitCommand(words)
   if (name === '' && (args.includes('--help') || args.includes('-h'))) {

@@ -36,7 +36,7 @@ export interface MomentFlags extends SourceFlags {
 }
 
 /**
- * How far in the future `--at` may be, to allow for clock skew. A later time probably has the wrong
+ * The clock skew tolerance for `--at`. A timestamp further in the future probably has the wrong
  * date or time zone.
  */
 const FUTURE_MS = 60_000
@@ -72,7 +72,10 @@ export function toSourceOptions(flags: SourceFlags, bar: ProgressBar): SourceOpt
   return { ...toArchiveOptions(flags), from: flags.from, progress }
 }
 
-/** Throws a UsageError if `--at` is invalid or in the future. */
+/**
+ * Converts the flags to recovery point options. Throws a UsageError if `--at` is invalid or in the
+ * future.
+ */
 export function toMomentOptions(flags: MomentFlags, bar: ProgressBar): MomentOptions {
   const { revision, timeline } = flags
   const at = flags.at === undefined ? undefined : parseTime(flags.at)

@@ -46,8 +46,8 @@ export async function serveProbes(address: ProbeAddress, etcd: EtcdClient): Prom
 }
 
 /**
- * Returns the reason that the agent is not ready, or null. The message omits details, because the
- * endpoint is unauthenticated.
+ * Runs the readiness check. Returns an error message, or null if the backup agent is ready. The
+ * message omits details, because the endpoint is unauthenticated.
  */
 async function findProblem(etcd: EtcdClient): Promise<string | null> {
   const status = parseBackupStatus((await etcd.get(BACKUP_KEYS.status))?.text ?? '')

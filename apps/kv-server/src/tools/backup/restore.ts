@@ -95,7 +95,8 @@ async function toSnapshot(
   bar[Symbol.dispose]()
   reportMoment(state)
   await writeFile(partial, state.snapshot(flags), { mode: 0o600, flush: true })
-  // Check again, because the restore may have taken minutes and rename overwrites its destination.
+  // Check again that the output path does not exist. The restore may have taken minutes, and
+  // `rename` overwrites its destination.
   checkMissing(path)
   await rename(partial, path)
   await syncDirectory(directory)

@@ -21,7 +21,7 @@ import { period } from './period.ts'
 import { type ProbeAddress, probeOption, serveProbes } from './probes.ts'
 import { formatTime } from './time.ts'
 
-/** Durations are in milliseconds. */
+/** The parsed `backup run` flags. Durations are in milliseconds. */
 interface Flags extends ArchiveFlags, ConnectionFlags {
   readonly to: string
   readonly keep?: number

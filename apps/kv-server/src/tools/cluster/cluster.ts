@@ -14,9 +14,9 @@ import {
 
 interface ClusterEvents {
   onLine(member: MemberPlan, line: LogLine): void
-  /** A member exited unexpectedly. It will be restarted. */
+  /** Called when a member exits unexpectedly, before it is restarted. */
   onDied(member: MemberPlan, why: string): void
-  /** A member failed to restart and will not be retried. */
+  /** Called when a member fails to restart. The restart is not retried. */
   onLost(member: MemberPlan, why: string): void
 }
 
@@ -33,7 +33,7 @@ export interface ClusterOptions {
 /** The delay before restarting a crashed member, so that the user can observe the failover. */
 const RESTART_DELAY_MS = 2_000
 
-/** Disposal shuts down all members gracefully. */
+/** A running local cluster. Disposing of it shuts down all members gracefully. */
 export interface LocalCluster extends AsyncDisposable {
   readonly findPid: (member: MemberPlan) => number | null
 }

@@ -29,8 +29,9 @@ interface Options {
 }
 
 /**
- * Resolves with the exit code: 0 after a shutdown, 1 if a member cannot start. Rejects with a
- * {@link UsageError} for invalid flags. `program` is the path of the server entry point.
+ * Runs `coracle cluster`. Returns exit code 0 after a clean shutdown, or 1 if a member cannot
+ * start. Rejects with a {@link UsageError} for invalid flags. `program` is the path of the server
+ * entry point.
  */
 export async function runLocalCluster(
   args: readonly string[],

@@ -8,7 +8,7 @@ export interface Observer extends AsyncDisposable {
   observe(): Promise<readonly Row[]>
 }
 
-/** A healthy member responds within milliseconds over loopback. */
+/** The status request timeout. A healthy local member responds within milliseconds. */
 const TIMEOUT_MS = 1_000
 
 export function observeMembers(

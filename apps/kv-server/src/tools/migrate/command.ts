@@ -24,7 +24,10 @@ const STEPS = ['follow', 'compare', 'switch', 'abort', 'finish'] as const
 
 type Flags = ConvertFlags & AccessFlags & { readonly [Name in (typeof STEPS)[number]]?: boolean }
 
-/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+/**
+ * Runs `coracle migrate` and returns its exit code. Rejects with a {@link UsageError} for invalid
+ * flags.
+ */
 export async function runMigrateCommand(args: readonly string[]): Promise<number> {
   const command = commandLine()
   try {

@@ -1,4 +1,4 @@
-/** Runs a member as a child process, and reads its log. */
+/** Runs a member as a child process and parses its log output. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
@@ -13,7 +13,7 @@ export interface LogLine {
 export interface Exit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
-  /** The message of the fatal error, or null. */
+  /** The fatal error message, or null if there was none. */
   readonly why: string | null
 }
 
@@ -27,13 +27,13 @@ export interface MemberProcess extends AsyncDisposable {
   /** Resolves when the member serves clients. Rejects with a {@link StartError} if it exits first. */
   readonly ready: Promise<void>
   readonly exited: Promise<Exit>
-  /** Requests a graceful shutdown; `exited` resolves after it. */
+  /** Requests a graceful shutdown. Await `exited` to wait for it to complete. */
   stop(): void
   kill(signal: NodeJS.Signals): void
 }
 
 export interface MemberProcessOptions {
-  /** The path of the built main program. */
+  /** The path of the built server entry point. */
   readonly program: string
   readonly flags: readonly string[]
   /** A wrapper command, such as `nice`. Default: none. */
@@ -103,7 +103,7 @@ class Member implements MemberProcess {
   }
 
   stop(): void {
-    // Closes the IPC channel, because SIGTERM on Windows kills a process immediately.
+    // Stop the member by closing the IPC channel, because SIGTERM is not graceful on Windows.
     if (this.#child.connected) this.#child.disconnect()
   }
 

@@ -32,7 +32,10 @@ export interface PlanOptions {
   readonly secure?: Partial<Secure>
 }
 
-/** Members are called infra1, infra2, …, as in etcd's own tutorials. */
+/**
+ * Generates a cluster configuration. Members are named infra1, infra2 and so on, as in etcd's
+ * tutorials.
+ */
 export function planCluster(options: PlanOptions): ClusterPlan {
   const { directory, clientPorts, peerPorts, flags = [], secure = {} } = options
   const members = clientPorts.map((clientPort, i) => {
@@ -52,7 +55,7 @@ export function clientUrlOf(member: MemberPlan): string {
   return `http://${addressOf(member)}`
 }
 
-/** The command line of one member. */
+/** Returns a member's command-line flags. */
 export function flagsOf(plan: ClusterPlan, member: MemberPlan): readonly string[] {
   const { clients = false, peers = false } = plan.secure ?? {}
   const peerUrl = (each: MemberPlan): string =>

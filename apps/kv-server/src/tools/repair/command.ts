@@ -33,7 +33,10 @@ Flags:
 If peer TLS is enabled, also pass the member's --peer-... flags or --config-file.
 `
 
-/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+/**
+ * Runs `coracle repair` and returns its exit code. Rejects with a {@link UsageError} for invalid
+ * flags.
+ */
 export async function runRepairCommand(
   args: readonly string[],
   { commands }: CommandContext,
@@ -72,7 +75,10 @@ export async function runRepairCommand(
   return OK
 }
 
-/** As in etcdctl, `name:password` is split only if no separate password is given. */
+/**
+ * Parses the credential flags. As in etcdctl, `name:password` is split only if no separate password
+ * is given.
+ */
 function parseCredentials({
   user = '',
   password,

@@ -34,7 +34,10 @@ const CONNECT_TIMEOUT_MS = 5_000
  */
 const COPY = '.repair'
 
-/** Repairs the state, keeping the old files until the copy is complete. */
+/**
+ * Replaces the key-value store with a peer's snapshot. The old files are kept until the download
+ * completes.
+ */
 export async function repairState(repair: Repair): Promise<void> {
   const { dataDir } = repair
   await durableDirectory(dataDir)

@@ -51,7 +51,10 @@ export function snapshotArguments(args: readonly string[]): readonly string[] | 
   return [...args.slice(at + 1, at + 2), ...args.slice(0, at), ...args.slice(at + 2)]
 }
 
-/** Resolves with the exit code. Rejects with a {@link UsageError} for invalid flags. */
+/**
+ * Runs `coracle snapshot` and returns its exit code. Rejects with a {@link UsageError} for invalid
+ * flags.
+ */
 export async function runSnapshotCommand(args: readonly string[]): Promise<number> {
   let work: (() => Promise<void>) | null = null
   const command = commandLine((chosen) => {

@@ -1,21 +1,21 @@
 /** Common interface for reading snapshot files and data directories. */
 import type { KvContents } from '@coracle/kv-state-machine'
 
-/** Field names match etcdutl's. */
+/** The output of `snapshot status`. Field names match etcdutl's. */
 export interface SnapshotStatus {
   readonly hash: number
   readonly revision: number
   readonly totalKey: number
   readonly totalSize: number
-  /** The storage version; empty if an etcd before 3.6 wrote the snapshot. */
+  /** The storage version. Empty for snapshots from etcd 3.5 and earlier. */
   readonly version: string
 }
 
 /** An open file or data directory. */
 export interface SnapshotSource extends AsyncDisposable {
   /**
-   * A message for each corruption that was skipped while reading a data directory. Always empty for
-   * a snapshot file, where corruption is an error.
+   * Warnings about corrupted data that was skipped while reading a data directory. Always empty for
+   * a snapshot file, where corruption is fatal.
    */
   readonly damage: readonly string[]
   /**

@@ -24,8 +24,8 @@ import type { Scratch } from './scratch.ts'
 import { stripAdvice, openStoppedLog } from './stopped-log.ts'
 
 /**
- * Opens a data directory, given its path or its `state` or `raft` subdirectory. Rejects if it is in
- * use or unreadable.
+ * Opens a data directory. `path` may also point to the `state` or `raft` subdirectory. Rejects if
+ * the directory is in use or unreadable.
  */
 export async function openDirectory(path: string, scratch: Scratch): Promise<SnapshotSource> {
   const dataDir = findDataDir(resolve(path))

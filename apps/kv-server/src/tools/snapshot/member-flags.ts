@@ -50,11 +50,11 @@ export interface NewMember extends Pick<
   RestoreOptions,
   'dataDir' | 'beginning' | 'storage' | 'migration'
 > {
-  /** Describes the member in messages. */
+  /** A human-readable description of the member. */
   readonly text: string
 }
 
-/** Throws a UsageError if the flags contradict each other. */
+/** Builds the new member's configuration. Throws a UsageError if the flags conflict. */
 export function resolveNewMember(flags: MemberFlags): NewMember {
   const { name, initialCluster, initialAdvertisePeerUrls, storage } = flags
   const beginning = {

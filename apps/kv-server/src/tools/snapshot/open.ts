@@ -16,7 +16,10 @@ export interface SnapshotFile extends SnapshotSource {
   readonly encode: typeof encodeSnapshot
 }
 
-/** Opens a file or data directory for the duration of `use`. Shows progress on a terminal. */
+/**
+ * Opens a snapshot file or data directory, passes it to `use`, and then closes it. Shows progress
+ * on a terminal.
+ */
 export async function withSnapshot<Result>(
   path: string,
   use: (file: SnapshotFile) => Promise<Result>,

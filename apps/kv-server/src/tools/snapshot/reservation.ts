@@ -1,6 +1,6 @@
 /**
- * Locks a data directory against concurrent restores. Without the lock, the cleanup of a failed
- * restore could delete the log that another restore wrote.
+ * Locks a data directory against concurrent restores. Otherwise, a failed restore could delete
+ * another restore's Raft log during cleanup.
  */
 import { rmdir } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'

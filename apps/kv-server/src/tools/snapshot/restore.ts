@@ -59,7 +59,10 @@ type Download = (path: string) => Promise<void>
 
 const MOST_CHECKSUM_BYTES = 32
 
-/** The position of the restored snapshot. The log of every member starts after it. */
+/**
+ * The Raft term and index assigned to a restored snapshot. Every member's log starts at the next
+ * index.
+ */
 const BEGINNING: Position = { term: 1, index: 1 }
 
 /**
@@ -148,7 +151,7 @@ async function checkFree({ dataDir, besides = [] }: Destination): Promise<void> 
 }
 
 /**
- * Writes a member's initial state and resolves with its revision. Must run inside
+ * Writes a member's initial state and returns the restored revision. Must run inside
  * {@link inFreeDirectory}.
  */
 export async function restoreInto(

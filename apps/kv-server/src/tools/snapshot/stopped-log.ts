@@ -1,4 +1,4 @@
-/** Reads a stopped member's log to recover writes acknowledged since the last checkpoint. */
+/** Reads a stopped member's Raft log to recover writes acknowledged since the last checkpoint. */
 import { chmod, constants, copyFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SalvagedLog } from '@coracle/kv-state-machine'
@@ -17,11 +17,11 @@ import type { Scratch } from './scratch.ts'
 const BATCH_BYTES = 1 << 20
 
 export interface StoppedLog extends SalvagedLog, AsyncDisposable {
-  /** The error that prevents the log from loading, or null. */
+  /** The error message if the Raft log failed to load, otherwise null. */
   readonly damage: string | null
 }
 
-/** Opens a copy of the log, because loading the original would modify it. */
+/** Opens a copy of the Raft log, because loading the original would modify it. */
 export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise<StoppedLog> {
   const copy = { dataDir: scratch.makePath('log'), storage: 'file', fsync: false } as const
   const [from, to] = [storageLocation({ dataDir }), storageLocation(copy)]
@@ -57,14 +57,17 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
   }
 }
 
-/** Strips the advice to replace the member, which does not apply to a restore. */
+/**
+ * Removes the member replacement advice from an error message, because it does not apply to a
+ * restore.
+ */
 export function stripAdvice({ message }: Error): string {
   return message.replace(/; replace this member.*/, '')
 }
 
 /**
- * Reads all log entries after a position. Does not stop at the stored commit index, because that
- * index can be stale and later entries may have been acknowledged.
+ * Reads all Raft log entries after a position. The stored commit index is ignored, because it can
+ * be stale and later entries may have been acknowledged.
  */
 async function* entriesAfter(
   { index, term }: Position,

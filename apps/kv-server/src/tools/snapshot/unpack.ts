@@ -1,5 +1,6 @@
 /**
- * Extracts a snapshot from gzip, zip (k3s, RKE) or a pipe. The format is detected from the content.
+ * Extracts a snapshot from a gzip file, a zip file (as written by k3s and RKE) or a pipe. The
+ * format is detected from the content.
  */
 import { on } from 'node:events'
 import { createReadStream, createWriteStream } from 'node:fs'

@@ -5,7 +5,9 @@ const MAX_FIELDS = 100
 const MAX_LENGTH = 200
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g
 
-/** The input must be valid JSON. */
+/**
+ * Splits a JSON document into table cells and truncates long text. The input must be valid JSON.
+ */
 export function toCells(json: string): Cell[] {
   return splitFields(json).map(([field, text]) => [field && shorten(field), shorten(text)])
 }

@@ -1,4 +1,4 @@
-/** Creates a member in the data directory of a stopped etcd. */
+/** Converts a stopped etcd member's data directory to Coracle's format. */
 import { join } from 'node:path'
 import { quoted } from '../../../base/text/quoted.ts'
 import {

@@ -8,7 +8,7 @@ import { restoreSnapshot } from '../../snapshot/restore.ts'
 import type { Access } from '../operator/access.ts'
 import { say } from '../operator/say.ts'
 
-/** Takes a snapshot of a running cluster, and restores it. */
+/** Takes a snapshot of a running cluster and restores it to a new data directory. */
 export async function copyCluster(from: Access, flags: MemberFlags): Promise<void> {
   const { text, migration = 'copied', ...member } = resolveNewMember(flags)
   const { dataDir } = member

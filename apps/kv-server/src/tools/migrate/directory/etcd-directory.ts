@@ -28,7 +28,10 @@ export interface EtcdDirectory {
   readonly hasV2Keys: boolean
 }
 
-/** Rejects with a {@link MigrationError} if there is no database, or if etcd is running. */
+/**
+ * Inspects an etcd data directory. Rejects with a {@link MigrationError} if it has no database or
+ * etcd is still running.
+ */
 export async function inspectDirectory(dataDir: string, walDir?: string): Promise<EtcdDirectory> {
   const path = etcdDatabaseLocation(dataDir)
   if (!existsSync(path)) throw new MigrationError(`${dataDir} contains no etcd data: no ${path}`)
@@ -43,9 +46,9 @@ export async function inspectDirectory(dataDir: string, walDir?: string): Promis
   const hasLog = existsSync(log)
   const isClosed = hasLog && (await isLogClosed(log))
   const entries = hasLog ? await entriesAfter(Math.min(applied, snapshot?.index ?? 0), log) : []
-  // Find WAL entries that were not applied to the database. Before etcd 3.5, a request that changes
-  // no keys does not update the applied index, so it looks unapplied. After a clean shutdown, we
-  // therefore count only unconditional puts.
+  // Find WAL entries that were not applied to the database. Before etcd 3.5, no-op writes do not
+  // advance the applied index, so they look unapplied. To avoid false positives after a clean
+  // shutdown, count only unconditional puts.
   const isMissing = ({ index, type }: Entry): boolean =>
     index > applied && (type === 'put' || (type === 'write' && !isClosed))
   // Count only members that also appear in the Raft state. Before etcd 3.5, a restored database

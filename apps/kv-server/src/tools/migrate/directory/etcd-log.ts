@@ -21,7 +21,7 @@ export interface RaftSnapshot {
   readonly hasV2Keys: boolean
 }
 
-/** Field numbers of walpb, snappb, raftpb and etcdserverpb. */
+/** Protobuf field numbers from etcd's walpb, snappb, raftpb and etcdserverpb packages. */
 const RECORD = { type: 1, data: 3 }
 const ENTRY = { type: 1, index: 3, data: 4 }
 const CONF_CHANGE = { nodeId: 3 }
@@ -40,7 +40,7 @@ const ENTRY_RECORD = 2
 /** Prefix of user keys in the v2 store. */
 const V2_KEYS = '/1/'
 
-/** The entries with an index above `index`. */
+/** Reads the WAL entries after the given Raft index. */
 export async function entriesAfter(index: number, directory: string): Promise<readonly Entry[]> {
   const names = await namesIn(directory, '.wal')
   // A WAL file name ends with the index of its first entry.
@@ -48,7 +48,7 @@ export async function entriesAfter(index: number, directory: string): Promise<re
   const entries: Entry[] = []
   for (const name of names.slice(Math.max(start, 0)))
     for (const entry of entriesIn(await readFile(join(directory, name)))) {
-      // An entry with an existing index replaces the old entry and all entries after it.
+      // If a Raft index appears again, the new entry overwrites the log from that index onwards.
       while ((entries.at(-1)?.index ?? -1) >= entry.index) entries.pop()
       if (entry.index > index) entries.push(entry)
     }
@@ -82,8 +82,8 @@ async function namesIn(directory: string, extension: string): Promise<readonly s
 }
 
 /**
- * Each record starts with an 8-byte length whose most significant byte encodes the padding. The
- * file is preallocated, so a zero length marks the end.
+ * Parses the entries in a WAL file. Each record starts with an 8-byte length field, whose most
+ * significant byte encodes the padding. The file is preallocated, so a zero length marks the end.
  */
 function* entriesIn(file: Uint8Array): Generator<Entry> {
   const view = new DataView(file.buffer, file.byteOffset, file.length)

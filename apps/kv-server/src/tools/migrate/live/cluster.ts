@@ -12,7 +12,7 @@ export interface Cluster extends AsyncDisposable {
   readonly urls: readonly string[]
 }
 
-/** Rejects with a ClientError if no member responds. */
+/** Connects to a cluster. Rejects with a ClientError if no member responds. */
 export async function connect(access: Access): Promise<Cluster> {
   const client = etcdClient({ ...access, metadata: { 'coracle-migration': 'true' } })
   try {

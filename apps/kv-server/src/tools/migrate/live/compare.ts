@@ -67,7 +67,7 @@ const MAX_PAGE_KEYS = 500
 const PAGE_BYTES = 4 << 20
 const PAGE_TIMEOUT_MS = 60_000
 
-/** Compares one page. Resolves with the next page, or null at the end. */
+/** Compares one page of keys. Returns the next page to compare, or null after the last page. */
 async function comparePage(
   { source, target }: Sides,
   page: Page & { readonly revision: number },
@@ -121,7 +121,7 @@ const NUMBERS = ['mod_revision', 'create_revision', 'version', 'lease'] as const
 
 /**
  * Describes the difference between a source key-value pair and its copy, or returns null if they
- * are equal. All smaller keys must already have matched.
+ * are equal. Assumes that all preceding keys matched.
  */
 function describeDifference(
   old: KeyValue | undefined,

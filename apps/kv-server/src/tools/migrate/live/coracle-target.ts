@@ -47,7 +47,7 @@ export function coracleTarget(cluster: Cluster): Target {
         throw error
       })
     },
-    // No-op: the target suspends lease expiry itself.
+    // No-op, because a Coracle target suspends lease expiry during the migration.
     async holdLeases(signal) {
       if (!signal.aborted) await once(signal, 'abort')
       throw signal.reason

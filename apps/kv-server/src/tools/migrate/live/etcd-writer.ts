@@ -1,5 +1,5 @@
 /**
- * Replays source revisions on an etcd target. Requests are pipelined, and transaction comparisons
+ * Replays source revisions on an etcd target. Transactions are pipelined, and guard conditions
  * ensure that they are applied in order.
  */
 import type { Revision } from '@coracle/backup/follow'
@@ -54,23 +54,25 @@ export class EtcdWriter {
     }
   }
 
-  /** Resolves with the number of revisions written, after all requests have settled. */
+  /**
+   * Sends pipelined transactions and waits for all of them to settle. Returns the number of
+   * revisions written.
+   */
   async #send(chain: readonly Init<TxnRequest>[], first: Revision): Promise<number> {
     const calls = chain.map((request) => this.#client.raw.call('etcdserverpb.KV/Txn', request))
     // Wait for all requests to settle. Otherwise, an in-flight request could change the revision
     // after the caller reads it.
     await Promise.allSettled(calls)
-    // Each transaction depends on the previous one, so the successful transactions form a prefix of
-    // the batch. If a transaction got an unexpected revision number, another client has written to
-    // the target.
+    // Each transaction depends on the previous one, so all transactions after a failure also fail.
+    // An unexpected revision number means that another client wrote to the target.
     const written = (await Promise.all(calls)).filter(({ succeeded }) => succeeded)
     for (const [at, { header }] of written.entries()) checkRevision(first.number + at, header)
     return written.length
   }
 
   /**
-   * Replays a revision that has too many events for one operation per key. Deletions are combined
-   * into range deletes or a lease revocation, to stay within etcd's request size limit.
+   * Replays a revision that is too large for a regular transaction. Deletions are combined into
+   * range deletes or a lease revocation, to stay within etcd's request size limit.
    */
   async #sendLarge(revision: Revision): Promise<number> {
     const { events, number } = revision

@@ -42,7 +42,9 @@ export class TargetFollower extends Follower {
     this.#clusters = clusters
   }
 
-  /** Rejects with a {@link MigrationError} if the failure is not retryable. */
+  /**
+   * Runs replication until aborted. Rejects with a {@link MigrationError} on a non-retryable error.
+   */
   override async run(signal: AbortSignal): Promise<never> {
     await fetchFollowingState(this.#clusters.target)
     try {

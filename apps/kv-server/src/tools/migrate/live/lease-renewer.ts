@@ -35,7 +35,10 @@ export class LeaseRenewer {
     }
   }
 
-  /** Renews all leases, most urgent first: etcd lists them in expiry order. */
+  /**
+   * Renews all leases. etcd lists them in expiry order, so the leases closest to expiry are renewed
+   * first.
+   */
   async renewAll(signal: AbortSignal): Promise<void> {
     await this.#renew(await this.#client.leases.list({ signal }), signal)
   }

@@ -1,11 +1,11 @@
-/** Syncs leases that have no attached keys at the end of a migration. */
+/** The final lease sync of a migration, which copies leases without attached keys. */
 import { fetchLeaseIds, fetchTtls, toGrants, without } from '@coracle/backup/follow'
 import type { Clusters } from './target.ts'
 
 /**
- * Runs a final lease sync after the switchover. Only leases without keys are copied, because
- * watches do not report them. A lease with keys was already copied, so if the target no longer has
- * it, it expired or was revoked there.
+ * Runs the final lease sync after the switchover. Copies only leases without keys, which watches do
+ * not report. Leases with keys were already replicated, and must not be recreated if they have
+ * since expired or been revoked on the target.
  *
  * `known` is the set of copied lease IDs. Passing it avoids listing the target's leases, which
  * could slow down client writes.

@@ -43,8 +43,8 @@ export async function migrateLive(clusters: Clusters, options: MigrationOptions)
   const move = status.phase === 'switched' ? null : new LiveMigration(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
-    // An etcd-API target does not record whether a previous run completed the switchover, so send
-    // the request again.
+    // Resend the switchover request, because an etcd target does not record whether a previous run
+    // completed it.
     if (!target.hasPhases) await target.enter('switched', status.state)
     // Print the new endpoints now, because the lease sync below can be slow. Clients cannot write
     // until the operator points them to the new cluster.
@@ -81,12 +81,15 @@ class LiveMigration {
     this.#follower = new TargetFollower(clusters)
   }
 
-  /** The leases that were copied. */
+  /** The IDs of the leases copied to the target. */
   get leases(): ReadonlySet<bigint> {
     return this.#follower.leases
   }
 
-  /** Resolves after switchover with a message describing the write downtime. */
+  /**
+   * Replicates the data and performs the switchover. Returns a message that reports the write
+   * downtime.
+   */
   async run(): Promise<string> {
     const { source, target } = this.#clusters
     using progress = this.#progress
@@ -153,8 +156,8 @@ class LiveMigration {
   }
 
   /**
-   * Resumes an interrupted switchover. Skips the comparison, because it already passed and writes
-   * are still blocked.
+   * Resumes an interrupted switchover. Skips the data comparison, because it passed in the previous
+   * run and writes are still blocked.
    */
   async #resume(signal: AbortSignal): Promise<string> {
     this.#progress.say('completing an interrupted switch: no cluster accepts writes')

@@ -30,8 +30,8 @@ export interface MigrationStatus {
 }
 
 /**
- * Queries both clusters for the migration status. Rejects with a {@link MigrationError} if they are
- * swapped, identical or unrelated.
+ * Queries both clusters for the migration status. Rejects with a {@link MigrationError} if the
+ * source and target are swapped, unrelated or the same cluster.
  */
 export async function fetchMigrationStatus(clusters: Clusters): Promise<MigrationStatus> {
   const { source, target } = clusters

@@ -1,7 +1,7 @@
 /**
- * Warns about a bug in etcd versions before 3.6. After an alarm is raised or cleared, they skip
- * some permission checks and ignore other alarms until restarted. The switchover triggers this bug,
- * because it uses an alarm to block writes.
+ * Warns about a bug in etcd before 3.6: after an alarm is raised or cleared, etcd skips some
+ * permission checks and ignores other alarms until it is restarted. The switchover triggers this
+ * bug, because it uses an alarm to block writes.
  */
 import type { Cluster } from './cluster.ts'
 

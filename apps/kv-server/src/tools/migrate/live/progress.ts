@@ -17,7 +17,7 @@ export class Progress implements Disposable {
     say(text)
   }
 
-  /** Reports a failure that is retried. */
+  /** Prints a retryable error. Repeated messages are rate-limited. */
   problem(text: string): void {
     const at = performance.now()
     if (text === this.#lastProblem.text && at - this.#lastProblem.at < LOG_INTERVAL_MS) return

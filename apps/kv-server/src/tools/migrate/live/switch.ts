@@ -20,8 +20,8 @@ const WHILE_FROZEN =
   'Rerun the command to complete the switch, or add --abort to continue at the old cluster'
 
 /**
- * Advice to print if the request that makes the source read-only timed out. The request may still
- * be applied after the rollback, and etcd offers no way to cancel it.
+ * The advice to print after a timeout while making the source read-only. etcd cannot cancel the
+ * request, so it may still take effect after the rollback.
  */
 const LATE_FREEZE =
   '. The request to stop its writes had no response: if it takes effect after all, add --abort'
@@ -30,7 +30,7 @@ export interface SwitchOptions {
   readonly follower: Pick<TargetFollower, 'reached'>
   /** Whether an earlier attempt left the source read-only. */
   readonly isResumed: boolean
-  /** Aborting rolls back the switchover unless it has already taken effect. */
+  /** Cancels and rolls back the switchover, unless the switchover has already taken effect. */
   readonly signal: AbortSignal
 }
 
@@ -67,7 +67,7 @@ export async function switchOver(
     // Check that no other client has written to an etcd target. A Coracle target performs this
     // check itself as part of the switchover request.
     if (!target.hasPhases) await fetchBothRevisions(clusters)
-    // Set the flag before sending the request, because even a failed request may take effect.
+    // Set `isRequested` before sending, because even a failed request may take effect.
     isRequested = true
     await target.enter('switched', { ...state, revision })
   } catch (cause) {

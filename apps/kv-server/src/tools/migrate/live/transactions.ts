@@ -1,4 +1,4 @@
-/** Converts revisions to etcd transactions with comparisons that enforce their order. */
+/** Converts revisions to etcd transactions, with guard conditions that enforce ordering. */
 import type { Revision } from '@coracle/backup/follow'
 import type { Init } from '@coracle/etcd-protocol'
 import {
@@ -45,7 +45,7 @@ export function buildChain(revisions: readonly Revision[]): readonly Init<TxnReq
 
 /**
  * Builds a transaction for a large revision, nesting the operations to stay within `--max-txn-ops`.
- * The transaction does not check for its predecessor, so it must be sent on its own.
+ * The transaction has no ordering guard, so it must not be pipelined.
  */
 export function buildTransaction(
   revision: Revision,
@@ -75,12 +75,12 @@ export function getKey({ kv }: Event): Uint8Array {
 }
 
 /**
- * Builds a comparison that checks whether a revision was applied, or returns null if that cannot be
- * checked.
+ * Builds a transaction condition that succeeds only if the revision was applied. Returns null if no
+ * such condition exists.
  *
- * For a put, compares the key's mod revision. For a delete, checks that the key is absent. Absence
- * proves nothing if an in-flight transaction also writes the key (`touched`), because the key may
- * not have been created yet.
+ * A put is verified by the key's mod revision, and a delete by the key's absence. Absence is
+ * inconclusive for keys with in-flight writes (`touched`), because they may not have been created
+ * yet.
  */
 function proveApplied(
   { number, events }: Revision,
@@ -93,8 +93,8 @@ function proveApplied(
 }
 
 /**
- * Builds comparisons that fail if the revision was already applied. They prevent a delayed
- * duplicate request from applying it twice.
+ * Builds transaction conditions that fail if the revision was already applied. They make the
+ * transaction idempotent, in case a duplicate request arrives late.
  */
 function proveNotApplied({ number, events }: Revision): readonly Init<Compare>[] {
   const first = events[0] as Event
@@ -102,7 +102,7 @@ function proveNotApplied({ number, events }: Revision): readonly Init<Compare>[]
   return isDeletion(first) ? [isOlder, compareModRevision(first, Result.GREATER, 0)] : [isOlder]
 }
 
-/** An absent key compares as revision 0. */
+/** Builds a comparison on a key's mod revision, which is 0 if the key does not exist. */
 function compareModRevision(
   event: Event,
   result: Compare['result'],
