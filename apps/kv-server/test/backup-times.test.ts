@@ -11,7 +11,7 @@ test.for([
   ['Europe/Berlin', ' 2026-12-24 17:59:00 UTC ', '2026-12-24T17:59Z'],
   ['America/St_Johns', '2026-12-24 17:59', '2026-12-24T21:29Z'],
   ['America/St_Johns', '2026-12-24T17:59:00.123456789+0530', '2026-12-24T12:29:00.123Z'],
-] as const)('in time zone %s, parses "%s" as %s', ([zone, text, instant]) => {
+] as const)('in time zone %s, the timestamp "%s" is parsed as %s', ([zone, text, instant]) => {
   vi.stubEnv('TZ', zone)
   expect(parseTime(text)).toEqual(new Date(instant))
   expect(parseTime(formatTime(new Date(instant)))).toEqual(new Date(instant))
@@ -30,7 +30,7 @@ test.for([
   ['UTC', '01/02/2026 10:00', /must be a time like/],
   ['UTC', '2026-12-24 5:59 PM', /must be a time like/],
   ['UTC', '2026-12-24 17:59 +25', /invalid UTC offset/],
-] as const)('in time zone %s, %s is rejected', ([zone, text, message]) => {
+] as const)('in time zone %s, the timestamp %s is rejected', ([zone, text, message]) => {
   vi.stubEnv('TZ', zone)
   expect(() => parseTime(text)).toThrow(message)
 })

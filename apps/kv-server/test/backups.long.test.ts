@@ -83,7 +83,7 @@ describe('snapshot files', () => {
     expect(await readdir(directory)).toEqual([])
   })
 
-  test('restore preserves a symlinked log directory', async () => {
+  test('restore preserves a symlinked Raft log directory', async () => {
     const disk = join(directory, 'disk')
     await Promise.all([mkdir(disk), mkdir(target)])
     await symlink(disk, join(target, 'raft'))
@@ -112,7 +112,7 @@ describe('a restore in progress', () => {
     }
   }
 
-  test('locks its directory against a second restore', async () => {
+  test('locks the data directory against concurrent restores', async () => {
     const finish = await begin(target)
     const second = restore('backup')
     expect([await finish(PLAIN), await readdir(target)]).toEqual([0, ['raft', 'restored.json']])

@@ -4,7 +4,7 @@ import { expectAllHold, startCluster, type TestMember } from './members.ts'
 
 const MISSED = 50_000
 
-test('a member that missed 50,000 entries catches up with a snapshot', async () => {
+test('a member that is 50,000 entries behind catches up from a snapshot', async () => {
   const flags = ['--unsafe-no-fsync', '--snapshot-count=10000', '--snapshot-catchup-entries=1000']
   await using cluster = await startCluster({ flags })
   const { members } = cluster

@@ -33,7 +33,7 @@ function settingsOf(...args: string[]): Settings {
 const around = { dataDir: '/data', isWanted: true, hosts: ['127.0.0.1'], srvDomain: null }
 
 describe('generated certificates', () => {
-  test('contain the requested fields, and OpenSSL can read them', () => {
+  test('contain the requested fields and are readable by OpenSSL', () => {
     const { certificatePem, keyPem } = issueCertificate({
       organization: 'org',
       commonName: 'name',
@@ -63,10 +63,10 @@ describe('generated certificates', () => {
   })
 })
 
-describe('host names and addresses', () => {
+describe('certificate name checks', () => {
   const any = { allowedCommonNames: [], allowedHostnames: [] }
 
-  test('accepts any of the allowed common names', () => {
+  test('accepts a certificate whose common name is in the allowlist', () => {
     const certificate = issue([], 'a')
     expect(checkAllowedNames(certificate, any)).toBeNull()
     expect(checkAllowedNames(certificate, { ...any, allowedCommonNames: ['b', 'a'] })).toBeNull()
@@ -88,7 +88,7 @@ describe('host names and addresses', () => {
     ).not.toBeNull()
   })
 
-  test('requires the remote address to match a host in the certificate', async () => {
+  test("requires the remote address to match one of the certificate's SANs", async () => {
     const resolver = {
       lookUpAddresses: async (name: string) => (name === 'a.example' ? ['10.0.0.9'] : []),
       lookUpNames: async (address: string) => (address === '10.0.0.8' ? ['x.b.example'] : []),
@@ -123,7 +123,7 @@ describe('certificate validation errors', () => {
     expect(explainVerifyError(undefined, code, files)).toMatch(words)
   })
 
-  test('are logged as startup warnings for the local certificate', async () => {
+  test("are logged as startup warnings if the member's own certificate is invalid", async () => {
     using authority = new Authority()
     const notAfter = new Date('2026-02-03T04:05:06Z')
     const expired = authority.issue({ notAfter })
@@ -164,7 +164,7 @@ test.each([
   ['TLS_AES_128_GCM_SHA256', 'TLS_AES_128_GCM_SHA256'],
   ['TLS_RSA_WITH_RC4_128_SHA', null],
   ['nonsense', null],
-])('maps %s to the OpenSSL name %s', (suite, name) => {
+])('maps the cipher suite %s to the OpenSSL name %s', (suite, name) => {
   expect(openSslName(suite)).toBe(name)
 })
 
@@ -199,7 +199,7 @@ describe('TLS flags', () => {
       ['--peer-auto-tls', '--peer-client-cert-auth'],
       'self-signed certificates, which cannot be verified',
     ],
-  ])('rejects %j', (args, message) => {
+  ])('rejects the invalid TLS flags %j', (args, message) => {
     expect(() => {
       resolveClientTls(settingsOf(...args), around)
       resolvePeerTls(settingsOf(...args), around)

@@ -99,7 +99,7 @@ describe.each(CHAINS)(
       )
     })
 
-    test('the client port validates the chain before and after a reload', async () => {
+    test('the client listener validates the chain before and after a certificate reload', async () => {
       using certificates = await openChain(chain)
       const listen = ['https://127.0.0.1:0']
       await using server = await startServer({ listen, ...clientSecurity(certificates) })
@@ -109,7 +109,7 @@ describe.each(CHAINS)(
     })
 
     test.each([tcpTransport, grpcTransport])(
-      'the peer port validates the chain (transport: %o)',
+      'the peer listener validates the chain (transport: %o)',
       async (open) => {
         using certificates = await openChain(chain)
         const security = peerSecurity(certificates)
@@ -140,7 +140,7 @@ describe.each(CHAINS)(
     )
 
     test.runIf(isInstalled('etcdctl'))(
-      'etcdctl confirms the expected Go validation result',
+      'etcdctl accepts or rejects the chain as expected',
       async () => {
         const isAcceptedByGo = name in ACCEPTED
         const options = { listen: ['https://127.0.0.1:0'], tls: anonymous }

@@ -21,7 +21,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (memberIndex) => {
     (client = new Etcd3({ hosts: `http://${cluster.members[memberIndex]?.address}` }))
   afterEach(() => client.close())
 
-  test('puts, gets, deletes and lists', async () => {
+  test('puts, gets, deletes and lists keys', async () => {
     const space = connect().namespace(`etcd3/${memberIndex}/`)
     await space.put('a').value('1')
     await space.put('b').value(JSON.stringify({ deep: [1, 2] }))

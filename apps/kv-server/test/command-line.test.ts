@@ -75,7 +75,7 @@ test('suggests the closest match for an unknown environment variable', () => {
 })
 
 describe('--help', () => {
-  test('fits on a screen, with a quick start and the essential flags', () => {
+  test('prints a one-screen summary with a quick start and the essential flags', () => {
     const text = helpOf('--help')
     expect(text.split('\n').length).toBeLessThan(35)
     for (const line of [

@@ -91,7 +91,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
     expect(await run('get', 'leased')).toBe('')
   })
 
-  test('watches from a past revision', async () => {
+  test('watches keys from a past revision', async () => {
     const [at] = await followers()
     const put = await run('put', 'seen', '1', '-w', 'json')
     const { revision } = (JSON.parse(put) as { header: { revision: number } }).header
@@ -102,7 +102,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
     await watch.printed('PUT\nseen\n1\nPUT\nseen\n1\nseen\n2\nDELETE\nseen\n2\nseen\n\n')
   })
 
-  test('elects a leader that another client observes', async () => {
+  test('wins an election, and another client observes the result', async () => {
     const [one, two] = await followers()
     await using candidate = running(one, ['elect', 'office', 'me'])
     await candidate.printed('me')
@@ -110,7 +110,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
     await observer.printed('me')
   })
 
-  test('mirrors a prefix', async () => {
+  test('copies a key prefix with make-mirror', async () => {
     const [from, to] = await followers()
     await run('put', 'mirrored/1', 'one')
     const args = ['make-mirror', '--prefix=mirrored/', '--dest-prefix=copy/', to.address]
@@ -127,7 +127,7 @@ describe.runIf(isInstalled('etcdctl'))('etcdctl against a follower', () => {
     expect(mirror.output).not.toContain('rror:')
   })
 
-  test('enforces users and roles on every member', async () => {
+  test('enforces role-based access control on every member', async () => {
     const [{ address: at }] = await followers()
     const run = (...args: string[]): Promise<string> => etcdctl(at, args)
     await run('user', 'add', 'root:root')

@@ -30,7 +30,7 @@ function read(
 }
 
 describe('--config-file', () => {
-  test('accepts etcd keys and uses defaults for empty values', () => {
+  test("accepts etcd's configuration keys and uses defaults for empty values", () => {
     const { config, warnings } = read(`
 # This is the configuration file for the etcd server.
 name: 'infra0'
@@ -119,7 +119,7 @@ discovery-config:
     expect(config.discovery?.endpoints).toHaveLength(2)
   })
 
-  test('accepts nanosecond durations for deprecated keys', () => {
+  test('parses a deprecated duration setting as nanoseconds', () => {
     const text = 'experimental-watch-progress-notify-interval: 5000000000'
     expect(read(text).config.api.limits?.watchProgressIntervalMs).toBe(5_000)
   })
@@ -206,7 +206,7 @@ listen-client-urls: https://127.0.0.1:2379
     expect(warnings).toEqual([])
   })
 
-  test('reports an unsupported encoding with the line number', () => {
+  test('includes the line number in encoding errors', () => {
     expect(() => read(Buffer.from('heartbeat-interval: 50\nname: größer\n', 'latin1'))).toThrow(
       /etcd\.yml cannot be read: invalid UTF-8 in line 2: save the file as UTF-8$/,
     )
@@ -224,7 +224,7 @@ listen-client-urls: https://127.0.0.1:2379
     ['- name', 'must be a mapping of names to values'],
     ['config-file: other.yml', 'is not allowed in a configuration file'],
     ['discovery: https://discovery.etcd.io/x', ':1: discovery is not supported'],
-  ])('rejects %j with the line number', (text, message) => {
+  ])('rejects the invalid file %j and reports the line number', (text, message) => {
     expect(() => read(text)).toThrow(message)
   })
 

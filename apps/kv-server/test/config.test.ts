@@ -79,7 +79,7 @@ describe('flag combinations', () => {
     })
   })
 
-  test('warns about TLS flags without an https URL', () => {
+  test('warns if TLS flags are set but no URL uses HTTPS', () => {
     expect(configOf('--trusted-ca-file=ca', '--client-crl-file=crl').warnings).toEqual([
       'TLS for clients is disabled: no listen URL is https; ignored: --trusted-ca-file, --client-crl-file',
     ])
@@ -125,7 +125,7 @@ describe('flag combinations', () => {
     expect(configOf('--metrics=extensive').api.metricsDetail).toBe('extensive')
   })
 
-  test('a different token yields different cluster and member IDs', () => {
+  test('a different cluster token produces different cluster and member IDs', () => {
     const one = configOf(...INFRA0)
     const other = configOf(...INFRA0, '--initial-cluster-token=etcd-cluster-2')
     expect(other.clusterId).not.toBe(one.clusterId)
@@ -173,7 +173,7 @@ describe('auto-compaction flags', () => {
     ['--auto-compaction-retention=soon'],
     ['--auto-compaction-retention=1ms'],
     ['--auto-compaction-mode=revision', '--auto-compaction-retention=1h'],
-  ])('rejects %s', (...args) => {
+  ])('rejects the invalid setting %s', (...args) => {
     expect(() => configOf(...args)).toThrow(/^--auto-compaction-retention must be /)
   })
 })
@@ -265,7 +265,7 @@ describe('--auth-token', () => {
     )
   })
 
-  test('defaults to simple and accepts the etcd JWT options', () => {
+  test("defaults to simple tokens and accepts etcd's JWT options", () => {
     expect(configOf()).toMatchObject({
       authToken: { type: 'simple' },
       api: { auth: { tokenTtlMs: 300_000, bcryptCost: 10 } },
@@ -297,7 +297,7 @@ describe('--auth-token', () => {
     ['jwt,sign-method=RS256,pub-key=', /with a value, not 'pub-key='/],
     ['jwt,sign-method=RS256,pub-key=k,ttl=now', /ttl/],
     ['jwt,sign-method=RS256,pub-key=k,pub-key=l', /duplicate option/],
-  ])('rejects %s', (text, reason) => {
+  ])('rejects the invalid value %s', (text, reason) => {
     expect(() => configOf(`--auth-token=${text}`)).toThrow(reason)
   })
 

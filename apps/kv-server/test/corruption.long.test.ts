@@ -14,7 +14,7 @@ test('periodic corruption checks raise no alarm if members are consistent', asyn
   expect(await admin.alarms()).toEqual([])
 })
 
-test('--force-new-cluster creates a single-member cluster that others can join', async () => {
+test('--force-new-cluster creates a single-member cluster that new members can join', async () => {
   await using cluster = await startCluster({ size: 3 })
   const [survivor] = cluster.members as [TestMember]
   await survivor.client.put('kept', 'yes')

@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => cluster[Symbol.asyncDispose]())
 
 describe('crash recovery after SIGKILL', () => {
-  test('no acknowledged write is lost when the leader is killed while clients write', async () => {
+  test('no acknowledged write is lost if the leader is killed under write load', async () => {
     const { members } = cluster
     const acknowledged = new Map<string, string>()
     const write = async (i: number): Promise<void> => {
@@ -39,7 +39,7 @@ describe('crash recovery after SIGKILL', () => {
     expect(acknowledged.size).toBe(400)
   })
 
-  test('a cluster recovers its data after all members were killed', async () => {
+  test('the cluster recovers its data after all members are killed', async () => {
     const { members } = cluster
     const acknowledged = new Map<string, string>()
     await concurrently(100, 20, async (i) => {

@@ -31,7 +31,7 @@ async function openTo(path: string): Promise<readonly string[]> {
   return open
 }
 
-test('keeps the log private even if the data directory is accessible to other users', async () => {
+test('restricts Raft log permissions even if the data directory is world-readable', async () => {
   const { cluster, member } = await prepared()
   await using _ = cluster
   const dataDir = join(cluster.directory, 'open')
@@ -62,7 +62,7 @@ test('tolerates small files left in the data directory by container scripts', as
   await member.restart({ flags })
 })
 
-test('a data directory may have any name, and may be a symbolic link', async () => {
+test('supports symlinked data directories and arbitrary directory names', async () => {
   const { cluster, member } = await prepared()
   await using _ = cluster
   const dataDir = join(cluster.directory, "Müllers Daten 数据 'alt'")

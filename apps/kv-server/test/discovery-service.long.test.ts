@@ -241,7 +241,7 @@ describe('v3 discovery', () => {
     expect(initialMembers.map(({ name }) => name)).toEqual(['a'])
   })
 
-  test('retries indefinitely until the member stops', async () => {
+  test('retries discovery until the member is stopped', async () => {
     const [port = 0] = await freePorts(1)
     const waiting = startDiscovery('a', 2380, `127.0.0.1:${port}`)
     const line = await waiting.logged('retry connecting to discovery service')
@@ -351,7 +351,7 @@ describe('a member process', () => {
     expect(await listTexts(member.client, 'still')).toEqual(new Map([['still', 'here']]))
   })
 
-  test('stops on SIGTERM while it waits for the others', async () => {
+  test('exits on SIGTERM while waiting for other members to register', async () => {
     const registry = await startRegistry('2')
     const flags = ['--initial-cluster=', ...at(registry.addresses[0] as string)]
     await using cluster = await createCluster({ size: 1, flags })
@@ -387,7 +387,7 @@ describe('discovery flags', () => {
       "--discovery-endpoints needs URLs of the form http://host:port or unix://path, not 'ftp://a:1'",
     ],
     [at('localhost'), '--discovery-endpoints needs URLs of the form '],
-  ])('reject %j', (args, why) => {
+  ])('are rejected if invalid: %j', (args, why) => {
     expect(() => configOf(args)).toThrow(why)
   })
 

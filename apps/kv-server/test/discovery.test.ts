@@ -189,7 +189,7 @@ describe('--initial-cluster and --initial-advertise-peer-urls', () => {
   const settleNamed = (zone: Zone): Promise<ServerConfig> =>
     discoverInitialCluster(configOf(...NAMED, BY_ADDRESS), { dns: dnsOf(zone), log, signal })
 
-  test('may have a host name in one flag and its address in the other', async () => {
+  test('match if one uses a host name and the other uses its IP address', async () => {
     const { member } = await settleNamed({ addresses: { 'a.example': '10.0.0.1' } })
     expect(member.peerUrls).toEqual(['http://a.example:2380'])
   })
@@ -244,7 +244,7 @@ describe('with a DNS server', () => {
     expect(new Set(server.asked)).toEqual(new Set([SSL, PLAIN]))
   })
 
-  test('rejects on a DNS server failure, but treats missing records as an empty result', async () => {
+  test('fails on a DNS server error, but treats missing records as an empty result', async () => {
     await using server = await startDnsServer({ [SSL]: 'broken', [PLAIN]: [] })
     const resolver = new Resolver({ timeout: 1_000, tries: 1 })
     resolver.setServers([server.address])
@@ -255,7 +255,7 @@ describe('with a DNS server', () => {
   })
 })
 
-test('an initialized member needs no SRV records', async () => {
+test('an initialized member restarts without SRV records', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.client.put('still', 'here')

@@ -14,6 +14,9 @@ test.each([
   expect(parseDuration(text)).toBe(ms)
 })
 
-test.each(['', '5', 'h', '1d', '1h ', '-1h', '1.h.', '1e3s', '1h30'])('rejects %j', (text) => {
-  expect(parseDuration(text)).toBeNull()
-})
+test.each(['', '5', 'h', '1d', '1h ', '-1h', '1.h.', '1e3s', '1h30'])(
+  'rejects the invalid duration %j',
+  (text) => {
+    expect(parseDuration(text)).toBeNull()
+  },
+)

@@ -9,7 +9,7 @@ import { COMMANDS } from '../src/commands.ts'
 
 const ENTRY_POINT = fileURLToPath(new URL('../deploy/image/coracle-entrypoint', import.meta.url))
 
-test('forwards flags and commands, with or without the program name', async () => {
+test('the container entry point forwards its arguments, with or without a leading program name', async () => {
   const bin = await mkdtemp(join(tmpdir(), 'coracle-test-'))
   onTestFinished(() => rm(bin, { recursive: true }))
   await writeFile(join(bin, 'coracle'), '#!/bin/sh\necho "$@"\n', { mode: 0o700 })

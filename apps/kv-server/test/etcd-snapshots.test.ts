@@ -44,7 +44,7 @@ const restore = (dataDir: string, skipHashCheck: boolean): Promise<number> =>
     storage: 'file',
   })
 
-test('reports the same status as etcdctl', async () => {
+test('reports the same snapshot status as etcdctl', async () => {
   expect(await withSnapshot(path, (file) => file.status())).toEqual({
     hash: 2_046_886_362,
     revision: REVISION,

@@ -85,7 +85,7 @@ function atEveryMember(
     expect(keys(await run('get', `${prefix}/get/3`, '--from-key'))).toContain('3')
   })
 
-  test('get reads an old revision until it is compacted', async () => {
+  test('get can read a past revision until that revision is compacted', async () => {
     const revisionOf = async (): Promise<number> => {
       const answer = await run('put', `${prefix}/rev`, 'x', '-w', 'json')
       return (JSON.parse(answer) as { header: { revision: number } }).header.revision

@@ -17,7 +17,7 @@ async function startPeer(id: string, answer: object | null): Promise<Peer> {
   return { id, address: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
 }
 
-test('reports the revision, each hash and the peers that returned no hash', async () => {
+test("the corruption report lists the revision, each member's KV hash and the peers that returned no hash", async () => {
   const peers = await Promise.all([
     startPeer('b', { hash: 7, revision: 1, compactRevision: -1 }),
     startPeer('c', null),

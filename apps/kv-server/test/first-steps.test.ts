@@ -25,7 +25,7 @@ test.each([
     ],
     "https://db:2379 --cacert='/my certs/c.pem' --cert=CLIENT.pem --key=CLIENT-KEY.pem",
   ],
-])('with %j, the quick start suggests --endpoints=%s', (args, flags) => {
+])('with the flags %j, the quick-start hint suggests --endpoints=%s', (args, flags) => {
   const line = parseCommandLine(args, {})
   if (line.type !== 'run') throw new Error(line.type)
   const text = firstSteps(resolveConfig(line.settings))

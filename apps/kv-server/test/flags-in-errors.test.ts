@@ -48,7 +48,7 @@ test.each([
   ['--cipher-suites', 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'],
   ['--auth-token', `jwt,sign-method=RS256,priv-key=${keyFile}`],
   ['--max-request-bytes', '10'],
-])('names %s in the error if its value is invalid', async (flag, value) => {
+])('the error for an invalid %s value mentions the flag', async (flag, value) => {
   expect(await prepare(`${flag}=${value}`).then(() => 'no error', explain)).toContain(flag)
 })
 
@@ -56,19 +56,19 @@ test.each([
   ['EADDRINUSE', 2381, '--listen-metrics-urls'],
   ['EADDRNOTAVAIL', 2380, '--listen-peer-urls'],
   ['EACCES', 2379, '--listen-client-urls'],
-])('the %s error for port %i names the flag %s', (code, port, flag) => {
+])('a listen error (%s) on port %i mentions the flag %s', (code, port, flag) => {
   const config = resolve(['--listen-metrics-urls=http://127.0.0.1:2381'])
   const error = Object.assign(new Error(code), { code, syscall: 'listen', address: '::1', port })
   expect(howToChangePort(error, config)).toContain(flag)
 })
 
-test('does not blame a listen flag for an error from the directory lock', () => {
+test('a directory lock error is not attributed to a listen flag', () => {
   const lock = { code: 'EROFS', syscall: 'listen', address: '/data/raft/lock', port: -1 }
   expect(howToChangePort(Object.assign(new Error('EROFS'), lock), resolve([]))).toBe('')
 })
 
 test.each(['--listen-metrics-urls', '--listen-client-http-urls'])(
-  'names %s in the error for an https URL without a certificate',
+  'the missing certificate error mentions %s if that flag has an HTTPS URL',
   (flag) => {
     expect(() => resolve([`${flag}=https://127.0.0.1:2381`])).toThrow(`provided for ${flag} with`)
   },

@@ -133,7 +133,7 @@ const FLAGS_OF_ETCD: Readonly<Record<string, string>> = {
 describe('every etcd flag', () => {
   const given = Object.entries(FLAGS_OF_ETCD)
 
-  test('is accepted, alone and with all others', () => {
+  test('is accepted individually and in combination with all other flags', () => {
     for (const [name, value] of given) expect(run([`--${name}=${value}`])).toBeDefined()
     const config = configOf(given.map(([name, value]) => `--${name}=${value}`))
     expect(config).toMatchObject({
@@ -142,7 +142,7 @@ describe('every etcd flag', () => {
     })
   })
 
-  test('has an environment variable', () => {
+  test('can be set with an environment variable', () => {
     const env = Object.fromEntries(
       given.map(([name, value]) => [`ETCD_${name.replaceAll('-', '_').toUpperCase()}`, value]),
     )
@@ -180,7 +180,7 @@ describe('deprecated flag names from etcd 3.5 and earlier', () => {
     ])
   })
 
-  test('do not override the current names', () => {
+  test('have lower precedence than the current flag names', () => {
     const config = configOf(['--max-learners=3', '--experimental-max-learners=2'])
     expect(config.api.cluster.maxLearners).toBe(3)
   })
@@ -231,7 +231,7 @@ describe('common etcd configurations work unchanged', () => {
     '--watch-progress-notify-interval=5s',
   ]
 
-  test("kubeadm's static pod", () => {
+  test("accepts the flags from kubeadm's static pod manifest", () => {
     expect(configOf(KUBEADM)).toMatchObject({
       listenClients: [
         { host: '127.0.0.1', port: 2379, isSecure: true },
@@ -248,7 +248,7 @@ describe('common etcd configurations work unchanged', () => {
     })
   })
 
-  test('container image environment variables', () => {
+  test('accepts the environment variables used by container images', () => {
     const env = {
       ETCD_NAME: 'etcd-0',
       ETCD_DATA_DIR: '/bitnami/etcd/data',
@@ -272,7 +272,7 @@ describe('common etcd configurations work unchanged', () => {
     expect(run([], env).warnings).toEqual([])
   })
 
-  test('a systemd unit with legacy ports', () => {
+  test('accepts the settings from a systemd unit with legacy ports', () => {
     const config = configOf([
       '--name',
       'infra0',

@@ -38,7 +38,7 @@ describe("etcd's flags", () => {
       expect(parse(args).settings.name).toBe('m1')
   })
 
-  test('accept a boolean with or without a value', () => {
+  test('accept boolean flags with or without an explicit value', () => {
     expect(parse(['--unsafe-no-fsync']).settings['unsafe-no-fsync']).toBe(true)
     expect(parse(['--unsafe-no-fsync', '--name', 'x']).settings['unsafe-no-fsync']).toBe(true)
     expect(parse(['--pre-vote=false']).settings['pre-vote']).toBe(false)
@@ -58,7 +58,7 @@ describe("etcd's flags", () => {
     ])
   })
 
-  test('override their environment variables, with a warning', () => {
+  test('take precedence over environment variables and log a warning', () => {
     const env = { ETCD_NAME: 'from-env', ETCD_HEARTBEAT_INTERVAL: '50' }
     expect(parse([], env).settings).toMatchObject({ name: 'from-env', 'heartbeat-interval': 50 })
     const { settings, warnings } = parse(['--name', 'from-flag'], env)
@@ -101,7 +101,7 @@ describe('rejects an invalid command line with a one-line error', () => {
     expect(refusal).not.toContain('\n')
   })
 
-  test('the error names an invalid environment variable', () => {
+  test('includes the variable name if an environment variable is invalid', () => {
     expect(errorMessageOf(() => parse([], { ETCD_ELECTION_TIMEOUT: 'x' }))).toBe(
       "ETCD_ELECTION_TIMEOUT: must be a whole number from 5 to 50000, not 'x'",
     )

@@ -30,7 +30,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(root, { recursive: true }))
 
-test('startup syncs every ancestor directory of member.json', async () => {
+test('startup fsyncs every ancestor directory of member.json', async () => {
   const dataDir = join(root, 'link')
   await symlink(config.dataDir, dataDir)
   // Spy on `open` to see which directories are synced. The code opens a directory only to fsync it.

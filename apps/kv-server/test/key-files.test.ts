@@ -71,7 +71,7 @@ test('loads a private key in SEC1 format', async () => {
 })
 
 describe('the error for an invalid file', () => {
-  test('names the PEM type found', async () => {
+  test('includes the PEM block type that was found', async () => {
     const { certFile, keyFile } = files
     await expect(readPair({ certFile: keyFile, keyFile: certFile })).rejects.toThrow(
       `${keyFile} contains no certificate but PRIVATE KEY`,
@@ -84,7 +84,7 @@ describe('the error for an invalid file', () => {
     )
   })
 
-  test('reports an encrypted key', async () => {
+  test('states that the private key is encrypted', async () => {
     const options = { format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' } as const
     const key = createPrivateKey(files.key)
     for (const type of ['pkcs8', 'sec1'] as const) {

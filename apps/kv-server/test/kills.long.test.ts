@@ -23,7 +23,7 @@ const ENOUGH = 5
 
 describe('when a member is killed with SIGKILL', () => {
   test.each(Object.entries(KINDS))(
-    'loses no acknowledged operation and stays consistent (workload: %s)',
+    'the cluster stays consistent and loses no acknowledged operations (workload: %s)',
     async (name, [victim, kind]) => {
       const work = await kind(cluster)
       const load = startLoad(work, name)

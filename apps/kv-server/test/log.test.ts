@@ -10,7 +10,7 @@ function directory(): string {
   return path
 }
 
-test('the log is written to every output, and appended to existing files', async () => {
+test('the logger writes to every output and appends to existing files', async () => {
   const [a, b] = ['a.log', 'b.log'].map((name) => join(directory(), name)) as [string, string]
   for (const msg of ['first', 'second']) {
     const { log, settle, flush } = openLog({ level: 'info', format: 'json', outputs: [a, b, a] })

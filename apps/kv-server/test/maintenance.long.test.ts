@@ -166,7 +166,7 @@ test('exceeding the quota raises a NOSPACE alarm that blocks writes', async () =
   await admin.defragment()
 })
 
-test('only the leader can transfer leadership to a given member', async () => {
+test('a leadership transfer request succeeds on the leader and fails on a follower', async () => {
   const leader = await cluster.leader()
   const other = cluster.members.find((each) => each !== leader) as TestMember
   using atLeader = adminOf(leader.address)
@@ -195,7 +195,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (memberIndex) => {
   })
   afterEach(() => client.close())
 
-  test('holds a lock exclusively', async () => {
+  test('acquires an exclusive lock', async () => {
     const lock = await client.lock(`npm/${memberIndex}`).acquire()
     await expect(client.lock(`npm/${memberIndex}`).acquire()).rejects.toThrow(
       'Failed to acquire a lock',
@@ -204,7 +204,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (memberIndex) => {
     await client.lock(`npm/${memberIndex}`).do(() => Promise.resolve())
   })
 
-  test('elects a leader that other clients observe', async () => {
+  test('wins an election, and other clients observe the result', async () => {
     const election = client.election(`npm/${memberIndex}`, 10)
     const campaign = election.campaign('me')
     await campaign.wait()

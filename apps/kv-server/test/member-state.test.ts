@@ -57,7 +57,7 @@ test('a member reports that it is catching up until its first proposal is applie
   expect((await client.status()).errors).toEqual([])
 })
 
-test('a member stops if its log contains a command from a newer release', async () => {
+test('a member stops if its Raft log contains a command from a newer release', async () => {
   const members = await startMembers(() => false)
   await Promise.all(members.map(({ server }) => server.ready))
   const { node } = members.find(({ server }) => server.node.status().role === 'leader')!.server

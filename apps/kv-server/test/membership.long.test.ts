@@ -126,7 +126,7 @@ function loggedRemoval(member: TestMember): boolean {
 }
 
 describe('membership changes under write load', () => {
-  test('scaling from one to five to three members loses no acknowledged writes', async () => {
+  test('scaling up from one member to five and down to three loses no acknowledged writes', async () => {
     await using cluster = await growing(1)
     const { members } = cluster
     const load = startLoad(members)
@@ -256,7 +256,7 @@ describe('a learner', () => {
 })
 
 describe('the leader and followers return etcd-compatible errors', () => {
-  test('rejects unknown members, invalid URLs and changes that would lose the quorum', async () => {
+  test('rejects unknown members, invalid URLs and changes that would cause quorum loss', async () => {
     await using cluster = await growing(3)
     const { members } = cluster
     const leader = await leaderOf(members)

@@ -82,7 +82,7 @@ function blockUntilReplicated(data: Uint8Array): void {
   throw new Error(`no append with "${Buffer.from(data).toString()}" left before the leader's write`)
 }
 
-test('the leader sends appends to followers before writing to its own disk', async () => {
+test('the leader sends AppendEntries to followers before writing to its own disk', async () => {
   await until(() => FOLLOWERS.every((id) => existsSync(socketOf(id))))
   await using storage = fileStorage({ location: join(directory, 'leader'), fsync: false })
   await using transport = tcpTransport({

@@ -50,7 +50,7 @@ test('limits the number of concurrent hash requests', async () => {
   await until(() => running.every(({ cancelled }) => cancelled))
 })
 
-test('the peer port rejects browsers, and does not reveal the cluster ID to them', async () => {
+test('the peer port rejects browser requests without revealing the cluster ID', async () => {
   const peers = peerServer()
   peers.serve({ clusterId: 'c' } as PeerRouteContext)
   const response = await fetch(`http://127.0.0.1:${await listen(peers)}${STATE_PATH}`, {

@@ -28,7 +28,7 @@ delete process.getuid
 syncBuiltinESMExports()
 `
 
-test('a member serves requests and restarts without directory fsync or file modes', async () => {
+test('a member runs and restarts on a platform without directory fsync or POSIX permissions', async () => {
   await using cluster = await startCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()

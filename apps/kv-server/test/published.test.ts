@@ -9,7 +9,7 @@ test.each([
   ['a no-op', 'no-op', new Uint8Array()],
   ['a migration command', 'command', Buffer.concat(encodeMigrationCommand(REPLAY, 1_024))],
   ['a command of a later release', 'command', Uint8Array.of(255)],
-] as const)('skips %s when scanning the log for member attributes', async (_, type, data) => {
+] as const)('skips %s when scanning the Raft log for member attributes', async (_, type, data) => {
   const request = { id: 'a', name: 'first', clientUrls: ['http://localhost:2379'] }
   const log: Entry[] = [
     { index: 2, term: 2, type, data },

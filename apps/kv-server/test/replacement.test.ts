@@ -20,7 +20,7 @@ function configOf(...flags: string[]): ServerConfig {
   return resolveConfig(line.settings)
 }
 
-test('the error for a corrupted log explains how to replace the member', async () => {
+test('the error for a corrupted Raft log explains how to replace the member', async () => {
   const config = configOf(
     '--name=my member',
     '--initial-advertise-peer-urls=http://10.0.0.1:2380',

@@ -132,7 +132,7 @@ describe('restore with member names and URLs', () => {
     }
   })
 
-  test('the only member of a cluster can be renamed after a restore', async () => {
+  test('the member of a single-member cluster can be renamed after a restore', async () => {
     await using cluster = await planned(1)
     const [member] = cluster.members as [TestMember]
     const url = 'https://127.0.0.1:2380'
@@ -192,7 +192,7 @@ test.each([
   },
 )
 
-test('a member joins a restored cluster', async () => {
+test('a new member can join a restored cluster', async () => {
   await using cluster = await planned(2)
   const [first, second] = cluster.members as [TestMember, TestMember]
   restore(restoredOf(first))
@@ -206,7 +206,7 @@ test('a member joins a restored cluster', async () => {
 })
 
 test.runIf(process.getuid?.() === 0)(
-  'restoring as root assigns the files to the data directory owner',
+  'restoring as root sets the file ownership to match the data directory',
   async () => {
     const dataDir = join(old.directory, 'of-a-service')
     await mkdir(dataDir)
@@ -247,7 +247,7 @@ test('an interrupted restore prevents startup and can be retried', async () => {
   await expectAllHold(cluster.members, 'kept/', DATA)
 })
 
-test('prints the status in etcdutl formats', () => {
+test("`snapshot status` supports etcdutl's output formats", () => {
   const [hash, revision, keys, size] = coracle('snapshot', 'status', file).stdout.trim().split(', ')
   expect(coracle('snapshot', 'status', file, '-w', 'table').stdout.split('\n')[3]).toMatch(
     new RegExp(`^\\| +${hash} \\| +${revision} \\| +${keys} \\| +${size} \\|$`),

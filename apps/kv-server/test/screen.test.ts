@@ -9,8 +9,8 @@ function output(isTTY: boolean): { stream: NodeJS.WriteStream; text: () => strin
   return { stream: stream as unknown as NodeJS.WriteStream, text: () => text }
 }
 
-describe('on a pipe', () => {
-  test('the table is printed once', () => {
+describe('with piped output', () => {
+  test('the status table is printed only once', () => {
     const { stream, text } = output(false)
     const screen = openScreen(stream)
     screen.show(['one'])
@@ -22,7 +22,7 @@ describe('on a pipe', () => {
 })
 
 describe('on a terminal', () => {
-  test('the table is updated in place at the bottom of the output', () => {
+  test('the status table is updated in place at the bottom of the output', () => {
     const { stream, text } = output(true)
     const screen = openScreen(stream)
     screen.show(['a', 'b'])
@@ -49,7 +49,7 @@ test('shows a progress bar for each phase on a terminal, then clears it', () => 
   expect(pipe.text()).toBe('')
 })
 
-test('the table includes unresponsive members', () => {
+test('the status table includes unresponsive members', () => {
   const up: Row = { name: 'infra1', role: 'leader', term: 2, revision: 10, pid: 7, url: 'http://a' }
   const down: Row = {
     name: 'infra2',

@@ -73,7 +73,7 @@ test.each([
   expect(await readFile(path, 'utf8')).toMatch(line)
 })
 
-test('a member logs a warning and keeps serving if notification fails', async () => {
+test('a member logs a warning and keeps serving if it cannot notify systemd', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [{ flags, process: first }] = cluster.members as [TestMember]
   await first[Symbol.asyncDispose]()

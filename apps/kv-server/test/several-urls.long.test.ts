@@ -55,7 +55,7 @@ test('a member listens on every listen URL', async () => {
     expect(JSON.parse(await fetchText(`${each}/health`))).toMatchObject({ health: 'true' })
 })
 
-test('one port serves clients with and without TLS', async () => {
+test('serves TLS and plaintext clients on the same port', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()
@@ -126,7 +126,7 @@ test.each(['tcp', 'grpc'])(
   },
 )
 
-test('updates a member from one peer URL to several and back', async () => {
+test('a member can be updated from a single peer URL to multiple URLs and back', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.ready()

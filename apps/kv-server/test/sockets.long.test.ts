@@ -44,7 +44,7 @@ async function errorMessageOf(member: TestMember, flags: readonly string[]): Pro
   return refused.message
 }
 
-test('Unix sockets serve clients, health checks and peers, and are removed on shutdown', async () => {
+test('a member serves clients, health checks and peers on Unix sockets, and removes the sockets on shutdown', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()
@@ -68,7 +68,7 @@ test('Unix sockets serve clients, health checks and peers, and are removed on sh
   expect([clients, metrics, peers].filter((path) => existsSync(path))).toEqual([])
 })
 
-test('replaces a stale socket but no other kind of file', async () => {
+test('startup replaces a stale Unix socket but never overwrites other files', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()

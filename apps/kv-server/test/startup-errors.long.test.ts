@@ -47,7 +47,7 @@ describe('the command line', () => {
     })
   })
 
-  test('reports the minimum version on an unsupported Node.js', () => {
+  test('prints the minimum required version if Node.js is too old', () => {
     const older = "Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } })"
     const args = ['--import', `data:text/javascript,${older}`, builtProgram('main'), '--version']
     expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({
@@ -69,7 +69,7 @@ describe('the command line', () => {
       ['--election-timeout=100'],
       'coracle: --election-timeout[100ms] should be at least as 5 times as --heartbeat-interval[100ms]\n',
     ],
-  ])('%j fails with a one-line error and exit code 2', (args, line) => {
+  ])('the arguments %j produce a one-line error and exit code 2', (args, line) => {
     expect(run(...args)).toMatchObject({ status: 2, stdout: '', stderr: line })
   })
 })
@@ -93,7 +93,7 @@ async function startOne(): Promise<{ cluster: TestCluster; member: TestMember }>
 }
 
 describe('startup errors', () => {
-  test('reports a client or peer port that is in use', async () => {
+  test('fails if a client or peer port is in use', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
     await member.kill()
@@ -110,7 +110,7 @@ describe('startup errors', () => {
     await member.restart()
   })
 
-  test('reports a data directory that is locked, corrupt or from another cluster', async () => {
+  test('fails if the data directory is locked, is corrupted or belongs to another cluster', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
     const { dataDir } = member.plan
@@ -156,7 +156,7 @@ describe('startup errors', () => {
     expect(await errorMessageOf(member)).toBe(refusal)
   })
 
-  test('reports a log that belongs to another member', async () => {
+  test('fails if the Raft log belongs to another member', async () => {
     const cluster = await startCluster()
     await using _ = cluster
     const [member, other] = cluster.members as [TestMember, TestMember]
@@ -173,7 +173,7 @@ describe('startup errors', () => {
     expect(await errorMessageOf(member)).toContain(`${dataDir}/raft belongs to member ${id}`)
   })
 
-  test('a member that was killed before it created its log starts normally', async () => {
+  test('a member restarts normally if it was killed before creating its Raft log', async () => {
     const cluster = await createCluster({ size: 1 })
     await using _ = cluster
     const [member] = cluster.members as [TestMember]
@@ -198,7 +198,7 @@ describe('startup errors', () => {
     }
   })
 
-  test('reports a truncated log', async () => {
+  test('fails if the Raft log is truncated', async () => {
     const { cluster, member } = await startOne()
     await using _ = cluster
     for (let i = 0; i < 20; i++) await member.client.put(`key/${i}`, 'x'.repeat(1_000))
@@ -211,7 +211,7 @@ describe('startup errors', () => {
 
   // Creating a mount namespace requires root.
   test.runIf(process.platform === 'linux' && process.getuid?.() === 0)(
-    'reports a data directory on a read-only file system',
+    'fails if the data directory is on a read-only file system',
     async () => {
       await using cluster = await startCluster({ size: 1 })
       const [member] = cluster.members as [TestMember]
@@ -225,7 +225,7 @@ describe('startup errors', () => {
     },
   )
 
-  test('reports a data directory that cannot be created', async () => {
+  test('fails if the data directory cannot be created', async () => {
     const cluster = await createCluster({ size: 1 })
     await using _ = cluster
     const [member] = cluster.members as [TestMember]
@@ -244,7 +244,7 @@ describe('startup errors', () => {
     ],
     ['PG_VERSION', 'contains data of PostgreSQL: PG_VERSION; use another directory'],
     ['thesis/chapter-1.tex', 'contains other data: thesis; use another directory'],
-  ])('reports unrelated data in the data directory: %s', async (file, reason) => {
+  ])('fails if the data directory contains unrelated data: %s', async (file, reason) => {
     const cluster = await createCluster({ size: 1 })
     await using _ = cluster
     const [member] = cluster.members as [TestMember]

@@ -32,7 +32,7 @@ test.each([
   },
 )
 
-test('both storage backends reject a missing log', async () => {
+test('both storage backends fail to load if the Raft log is missing', async () => {
   for (const storage of ['file', 'level'] as const) {
     await using lost = await openStorage({ dataDir, storage, fsync: true })
     await expect(lost.load()).rejects.toMatchObject({ code: 'CORRUPT' })

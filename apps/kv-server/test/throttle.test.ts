@@ -17,7 +17,7 @@ test.each([
   { load: 0.05, share: 0.5 },
   { load: 0, share: 0.8 },
 ])(
-  'background work gets a time share of $share at a client load of $load',
+  'throttles background work to a duty cycle of $share when client load is $load',
   async ({ load, share }) => {
     const { times, throttle } = loopUnder(load)
     const workMs = 50_000
@@ -29,7 +29,7 @@ test.each([
   },
 )
 
-test('concurrent transfers pause together', () => {
+test('concurrent background tasks share the same throttling pause', () => {
   const { throttle } = loopUnder(1)
   const rest = throttle()
   expect(rest).toBeInstanceOf(Promise)

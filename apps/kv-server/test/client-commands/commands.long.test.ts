@@ -75,7 +75,7 @@ function failure(code: number, text: string): object {
   return { code, stderr: expect.stringContaining(text) }
 }
 
-test('put, get and del write, read and delete keys', async () => {
+test('the put, get and del commands work on keys', async () => {
   await server.client.put('ab', '1')
   expect(await outputOf('put -- a -1')).toBe('OK\n')
   expect(await outputOf('put --prev-kv a 2')).toBe('OK\na\n-1\n')
@@ -166,7 +166,7 @@ test('authenticates with certificates and passwords', async () => {
   )
 })
 
-test('watch prints each event and runs the given program for it', async () => {
+test('watch prints each event and runs the given program once per event', async () => {
   const { revision } = await server.client.put('a', '1')
   const watch = start(
     `watch a --rev ${revision} --prev-kv --`,
@@ -292,7 +292,7 @@ describe('lock', () => {
     expect(await holder.ended).toMatchObject({ code: 3, stdout: 'runs\nstill held\n' })
   })
 
-  test('reports a missing program', async () => {
+  test('reports an error if the program does not exist', async () => {
     expect(await run('lock /x/a -- nowhere')).toMatchObject(failure(1, 'no such program'))
   })
 })

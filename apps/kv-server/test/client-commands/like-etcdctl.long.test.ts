@@ -68,7 +68,7 @@ async function onBoth(prepare: (server: EmbeddedServer) => Promise<unknown>): Pr
   await Promise.all(servers.map(prepare))
 }
 
-describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
+describe.runIf(isInstalled('etcdctl'))('etcdctl compatibility', () => {
   beforeAll(async () => {
     const start = () => startServer({ listen: ['127.0.0.1:0'], auth: { bcryptCost: 4 } })
     servers = [await start(), await start()]
@@ -77,7 +77,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
   })
   afterAll(() => onBoth((server) => server.close()))
 
-  test('the txn and compaction commands', async () => {
+  test('txn and compaction print the same output as etcdctl', async () => {
     const all = 'put "a \\"b\\xff\\u00e9\\101" "ü  ü"\nput b 1 --prev-kv\ndel c\nget "" --prefix\n'
     await compare([
       { line: 'txn', input: `create("b") = "0"\n\n${all}\nget b\n\n` },
@@ -102,7 +102,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     ])
   })
 
-  test('the lease commands', async () => {
+  test('the lease commands print the same output as etcdctl', async () => {
     await compare([
       'lease list -w json',
       'lease grant 600',
@@ -134,7 +134,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     ])
   })
 
-  test('the endpoint, defrag and move-leader commands', async () => {
+  test('endpoint, defrag and move-leader print the same output as etcdctl', async () => {
     const status =
       /^ADDRESS, ID, 3\.[\d.]+, [\d.]*, [\d.]+ k?B, [\d.]+ k?B, \d+%, [\d.]+ G?B, true, false, \d+, \d+, \d+, , , false\n$/
     await compare([
@@ -171,7 +171,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     ])
   })
 
-  test('the alarm commands', async () => {
+  test('the alarm commands print the same output as etcdctl', async () => {
     const raise = () =>
       onBoth(({ client }) =>
         client.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID: 7, alarm: 1 }),
@@ -193,7 +193,7 @@ describe.runIf(isInstalled('etcdctl'))('output matches etcdctl', () => {
     await compare(['alarm disarm -w json'])
   })
 
-  test('the user, role and auth commands', async () => {
+  test('the user, role and auth commands print the same output as etcdctl', async () => {
     const [root, ann] = ['--user=root:a:b', '--user=ann:two']
     await compare([
       { line: 'auth enable', fails: true },

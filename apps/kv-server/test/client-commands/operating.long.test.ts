@@ -79,7 +79,7 @@ test.each(['endpoint health', 'endpoint status', 'defrag'])(
   },
 )
 
-test('txn compares the lease of a key', async () => {
+test('txn supports lease comparisons', async () => {
   const lease = await server.client.leases.grant(600)
   await server.client.put('leased', '', { lease })
   const input = (id: bigint) => `lease("leased") = "${id.toString(16)}"\n\n\n\n`
@@ -87,7 +87,7 @@ test('txn compares the lease of a key', async () => {
   expect((await run('txn', input(1n))).stdout).toBe('FAILURE\n')
 })
 
-test('lease keep-alive renews until the lease is revoked', async () => {
+test('lease keep-alive runs until the lease is revoked', async () => {
   // Keep the lease alive from the test too, so that it does not expire while the command starts.
   await using lease = await server.client.lease(6)
   const { id } = lease

@@ -70,7 +70,7 @@ for (const target of ['a member', 'etcd'])
       )
     })
 
-    test('shows a conflicting edit and preserves the draft', async () => {
+    test('reports an edit conflict and keeps the unsaved changes', async () => {
       const lease = await etcd.leases.grant(600)
       await etcd.put('shared', 'original', { lease })
       const edit = async (text: string): Promise<Page> => {
@@ -106,7 +106,7 @@ for (const target of ['a member', 'etcd'])
       expect((await etcd.get(binary))?.value).toEqual(Uint8Array.of(0xfe, 13))
     })
 
-    test('restores an earlier version and a deleted prefix', async () => {
+    test('restores an earlier version of a key and a deleted prefix', async () => {
       const old = await etcd.put('app/a', '{"id":9007199254740993}')
       await etcd.put('app/a', '{"id":2}')
       const page = await openToEdit(`${url}#/keys?key=app/a&tab=history`)
@@ -132,7 +132,7 @@ for (const target of ['a member', 'etcd'])
       ])
     })
 
-    test('finds a database and inserts a row with its index entry', async () => {
+    test('discovers a database, inserts a row and updates the table index', async () => {
       const tables = { users: table({ indexes: { byName: { on: ['name'] } } }) }
       await using db = database(etcd, { prefix: 'apps/crm/', tables })
       await db.ready()
@@ -211,7 +211,7 @@ for (const target of ['a member', 'etcd'])
     })
   })
 
-test('restores keys from several deletions in one step', async () => {
+test('restores keys deleted at different revisions in a single action', async () => {
   await using etcd = connect()
   const lines = Array.from({ length: 20 }, (_, i) => `line ${i}`).join('\n')
   for (const key of ['one/a', 'one/b', 'one/c']) await etcd.put(key, lines)
@@ -242,14 +242,17 @@ test('warns before disarming a migration alarm', async () => {
 test.each([
   [502, 'Disconnected from'],
   [403, 'This may be out of date'],
-])('marks data as stale when a proxy returns %i', async (status, text) => {
-  const page = await open(consoleOf())
-  await sees(page, '3 of 3')
-  await page.route('**/api/*', (route) =>
-    route.fulfill({ status, contentType: 'text/html', body: '<h1>' }),
-  )
-  await sees(page, text)
-})
+])(
+  'marks the displayed data as stale when a reverse proxy returns HTTP %i',
+  async (status, text) => {
+    const page = await open(consoleOf())
+    await sees(page, '3 of 3')
+    await page.route('**/api/*', (route) =>
+      route.fulfill({ status, contentType: 'text/html', body: '<h1>' }),
+    )
+    await sees(page, text)
+  },
+)
 
 test('supports keyboard-only navigation to a key', async () => {
   await using etcd = connect()

@@ -217,7 +217,7 @@ test('finds databases at any depth, except inside other databases', async () => 
   expect(await callApi('enclosingDatabase', { key: 'found/b/row' })).toBe(null)
 })
 
-test('prefix delete and restore do not discard concurrent writes', async () => {
+test('deleting or restoring a prefix does not discard concurrent writes', async () => {
   await etcd.put('d/1', 'old')
   const shown = await callApi('previewDelete', { prefix: 'd/' })
   const { revision } = await etcd.put('d/2', 'old')
@@ -266,7 +266,7 @@ test('lists leases and locks', async () => {
   expect((await callApi('locks', {})).locks).toHaveLength(40)
 })
 
-test('a backup link is single-use and reports the content length', async () => {
+test('a backup download URL is single-use, and its response includes Content-Length', async () => {
   const link = urlOf(0) + (await callApi('backup', {})).url
   const response = await fetch(link)
   const { byteLength } = await response.arrayBuffer()
@@ -299,7 +299,7 @@ test('the activity report includes clients of other members', async () => {
   ])
 })
 
-test('coracle du lists the largest children and aggregates the rest', async () => {
+test('coracle du lists the largest child prefixes and aggregates the rest', async () => {
   for (const key of ['du/a/1', 'du/a/1', 'du/a/2', 'du/b'])
     await etcd.put(key, Buffer.alloc(100 << 10))
   const args = ['du', 'du/', '--limit=1', `--endpoints=${cluster.members[0]!.address}`]

@@ -118,7 +118,7 @@ test.each([
   },
 )
 
-test('lists jobs by state, and retries and discards them', async () => {
+test('lists jobs by state, and supports retrying and discarding jobs', async () => {
   const page = await openToEdit(`${url}#/queues?name=webhooks`)
   await sees(page, '1–50 of 63')
   await sees(page, 'since it was due')

@@ -31,7 +31,7 @@ test.each([
   { count: 300, bytes: MIB, largestPage: 16 },
   { count: 5_000, bytes: 10, largestPage: 1_000 },
 ])(
-  'reads at most $largestPage keys per page if values are $bytes bytes',
+  'limits the page size to $largestPage keys for $bytes-byte values',
   async ({ count, bytes, largestPage }) => {
     const { etcd, pages, revisions } = etcdWith(count, new Uint8Array(bytes))
     const { total } = await usage({ prefix: 'k/', mayReadValues: true }, { etcd, options: {} })

@@ -72,13 +72,13 @@ describe.runIf(hasTools)('operations guides', () => {
     await own.run(connect)
   })
 
-  test('the deployment guide creates a user who is restricted to a prefix', async () => {
+  test('the documented deployment steps create a user restricted to a key prefix', async () => {
     await own.run(addUsers)
     expect(await own.run(putAsApp)).toBe('OK\n')
     await expect(own.run(putAsApp?.replace('app/', 'other/'))).rejects.toThrow('permission denied')
   })
 
-  test('the deployment guide renews certificates without a restart', async () => {
+  test('the documented certificate renewal works without a restart', async () => {
     const served = (host: number): Promise<string> =>
       own.run(`openssl s_client -connect 10.0.0.${host}:2379 -cert root.crt -key root.key |
         openssl x509 | cmp - ${'abc'[host - 1]}/server.crt`)
@@ -99,7 +99,7 @@ systemctl restart coracle
       expect(metrics).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `)
   })
 
-  test('the disk guide compacts the history and repairs a member', async () => {
+  test('the documented compaction and member repair steps work', async () => {
     const [usage, makeRoom, repair, compare] = blocksOf('operate/disk')
     expect(await own.run(usage)).toContain('app/')
     expect(await own.run(makeRoom)).toContain('compacted revision 2')
@@ -110,14 +110,14 @@ systemctl restart coracle
     expect(await own.run(compare)).toMatch(/, (\d+)\b.*\n.*, \1\b.*\n.*, \1\b/)
   })
 
-  test('the upgrade guide preserves the data', async () => {
+  test('the documented upgrade procedure preserves the data', async () => {
     const [prepare, restart] = blocksOf('operate/upgrade')
     await own.run(prepare)
     await c.run(restart)
     expect(await greetingAt(3)).toBe('hello\n')
   })
 
-  test('the Kubernetes guide raises the storage quota', async () => {
+  test('the steps in the Kubernetes guide increase the storage quota', async () => {
     const [configure, usage] = blocksOf('operate/kubernetes').slice(-2)
     await c.run(configure)
     const metrics = await (await fetch(own.here('http://10.0.0.3:2381/metrics'))).text()
@@ -125,14 +125,14 @@ systemctl restart coracle
     expect(await own.run(`coracle put /registry/pods/a b\n${usage}`)).toContain('/registry/pods/')
   })
 
-  test('the member replacement guide replaces a failed voter', async () => {
+  test('the documented member replacement procedure replaces a failed voter', async () => {
     await c.kill()
     await repeat(remove)
     await addC()
     expect((await own.run('coracle member list')).match(/, started, .*, false$/gm)).toHaveLength(3)
   })
 
-  test('the quorum loss guide rebuilds the cluster from one member', async () => {
+  test('the documented quorum loss procedure rebuilds the cluster from one member', async () => {
     await Promise.all([b.kill(), c.kill()])
     await own.run(save)
     await a.run(blocksOf('operate/lost-quorum')[0])
@@ -142,7 +142,7 @@ systemctl restart coracle
     expect(await greetingAt(3)).toBe('again\n')
   })
 
-  test('the backup guide restores the cluster from a snapshot', async () => {
+  test('the documented restore procedure recovers the cluster from a snapshot', async () => {
     await onEach(stop)
     for (const [, member] of members) await copy('backup.db', member)
     await onEach(restore)
@@ -150,7 +150,7 @@ systemctl restart coracle
     expect(await own.run('coracle get any -w fields')).toMatch(/"Revision" : 10{8}\d/)
   })
 
-  test('the recovery guide rebuilds the cluster from a corrupted data directory', async () => {
+  test('the documented recovery procedure rebuilds the cluster from a corrupted data directory', async () => {
     const [examine, salvage] = blocksOf('operate/recovery')
     await onEach(stop)
     await a.run('rm /var/lib/coracle/data/state/index-*')

@@ -107,7 +107,7 @@ test('replicates compactions and lease removals before switchover', async () => 
   expect(await writable()).toEqual(['old'])
 })
 
-test('copies a lease without keys that was granted just before switchover', async () => {
+test('copies a lease that was granted just before switchover and has no attached keys', async () => {
   await move({
     async enter(phase, from) {
       if (phase === 'following') await old.client.leases.grant(600)
@@ -117,7 +117,7 @@ test('copies a lease without keys that was granted just before switchover', asyn
   expect(await contentOf(next.client)).toEqual(await contentOf(old.client))
 })
 
-test('rerunning the command does not recreate a lease removed on the target', async () => {
+test('rerunning the migration does not recreate a lease removed on the target', async () => {
   const lease = await old.client.leases.grant(600)
   await old.client.put('lock', '', { lease })
   await move()
@@ -163,7 +163,7 @@ describe('impact on client latency', () => {
     expect(invocationCallOrder[0]).toBeLessThan(listedAt)
   })
 
-  test('splits the renewal of many leases across several log entries', async () => {
+  test('splits a bulk lease renewal across several Raft log entries', async () => {
     await move()
     const granted = Array.from({ length: 3_000 }, (_, i) => ({ id: BigInt(i + 1), ttl: 600 }))
     await clusters.target.apply({ granted }, signal)
@@ -262,13 +262,13 @@ describe('migration preflight checks', () => {
   })
 })
 
-test('the comparison error warns that clients may already use the new cluster', async () => {
+test('a failed data comparison warns that clients may already be using the target cluster', async () => {
   await move()
   await next.client.compact((await next.client.put('key', 'new')).revision)
   await expect(compareKeys(clusters, signal)).rejects.toThrow('Unless clients have moved')
 })
 
-test('the comparison reports the first key that differs', async () => {
+test('the data comparison reports the first mismatched key', async () => {
   await next.client.put('key', 'another history')
   for (const { client } of [old, next]) {
     await client.delete('key')
