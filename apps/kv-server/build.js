@@ -1,6 +1,6 @@
 /**
  * Bundles the server directly from workspace sources, so that a fresh clone builds in one step.
- * Third-party packages are bundled too, except for the `dependencies` in package.json.
+ * Third-party packages are bundled too, except for the runtime dependencies in package.json.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
