@@ -11,7 +11,7 @@ import { createCluster, TestMember } from './members.ts'
 
 const url = (port: number | undefined): string => `http://127.0.0.1:${port}`
 
-/** Returns two URLs in stored order, which is also the order in which peers try them. */
+/** Returns two URLs in the order in which peers will try them. */
 async function twoUrls(): Promise<readonly [string, string]> {
   const [first = '', second = ''] = (await freePorts(2)).map(url).toSorted()
   return [first, second]
@@ -55,7 +55,7 @@ test('a member listens on every listen URL', async () => {
     expect(JSON.parse(await fetchText(`${each}/health`))).toMatchObject({ health: 'true' })
 })
 
-test('one port serves clients with and without TLS', async () => {
+test('serves TLS and plaintext clients on the same port', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.kill()
@@ -126,7 +126,7 @@ test.each(['tcp', 'grpc'])(
   },
 )
 
-test('updates a member from one peer URL to several and back', async () => {
+test('a member can be updated from a single peer URL to multiple URLs and back', async () => {
   await using cluster = await createCluster({ size: 1 })
   const [member] = cluster.members as [TestMember]
   await member.ready()
