@@ -42,8 +42,8 @@ export class CallbackRunner {
       return result
     for (const feature of context.shared.features) await declareFeature(context.buffer, feature)
     await this.#followIndexes(context)
-    // Check again for unawaited operations. The first check misses code that had no read in flight
-    // at that moment.
+    // Check once more for operations that the callback forgot to await. They may have started while
+    // the indexes were being updated.
     await context.drain()
     return result
   }
@@ -59,8 +59,8 @@ export class CallbackRunner {
   }
 
   /**
-   * Updates index entries in a top-level transaction. A nested transaction only checks unique
-   * constraints.
+   * Updates the indexes for the rows that the transaction wrote. For a nested transaction, only
+   * unique constraints are checked, because the top-level transaction writes the index entries.
    */
   async #followIndexes({ buffer, shared: { tables }, isNested }: Context): Promise<void> {
     const catalog = await readCatalog(buffer)
@@ -94,8 +94,9 @@ export class CallbackRunner {
 }
 
 /**
- * Runs the callback at most once per idempotency key. The result is stored like a row, so
- * concurrent transactions with the same key conflict.
+ * Makes a transaction idempotent. Its result is stored under the idempotency key, and later calls
+ * with that key return the stored result. Concurrent calls conflict on the key, so only one
+ * commits.
  */
 export function idempotent(idempotencyKey: string, run: Run): Run {
   checkType('idempotencyKey', idempotencyKey, 'string')
@@ -113,8 +114,8 @@ export function idempotent(idempotencyKey: string, run: Run): Run {
 }
 
 /**
- * Fences a transaction with a lock. The lock key joins the read set, so the commit fails if the
- * lock is lost.
+ * Makes a transaction conditional on holding a lock (fencing). The lock's key is added to the read
+ * set, so the commit fails if the lock is lost.
  */
 export function fenced(held: Condition, run: Run): Run {
   const { key, createRevision, is = '=' } = { createRevision: 0, ...held }

@@ -32,9 +32,13 @@ type Payloads<Tables extends Definitions> = {
 type TableName<Tables extends Definitions> = Exclude<keyof Tables & string, keyof Payloads<Tables>>
 
 /**
- * An open database. Methods can reject with the callback's error, a {@link TablesError}, the
- * client's error if the cluster rejects a request, the abort reason, or a TypeError or RangeError
- * for invalid arguments.
+ * An open database. Its methods can reject with:
+ *
+ * - the error thrown by your callback;
+ * - a {@link TablesError};
+ * - a `ClientError`, if the cluster rejects a request;
+ * - the signal's reason, if the call is aborted;
+ * - a TypeError or RangeError, if an argument is invalid.
  */
 export interface OpenDatabase<Tables extends Definitions = Definitions> extends Calls<
   Tables,
@@ -43,13 +47,14 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
 > {
   /**
    * Runs a callback for each row of a table or index (`table.index`), in order, and returns the row
-   * count. Rows are processed in batched transactions, sized automatically from server limits,
-   * latency and conflicts. The callback may run more than once per row, but its writes commit once.
+   * count. Rows are processed in batches, with one transaction per batch. The batch size adapts to
+   * server limits, latency and conflicts. The callback may be retried, but its writes commit only
+   * once.
    *
-   * The scan is not atomic: if it fails, earlier batches stay committed. Rows inserted or moved
-   * behind the cursor are skipped, and no key is visited twice. The scan retries during outages and
-   * rejects with `CLOSED` if the database closes. It cannot be started inside a transaction or
-   * query.
+   * The scan is not atomic: if it fails, earlier batches stay committed. It does not see rows that
+   * are inserted or moved into the range already scanned, and it never visits a row twice. The scan
+   * retries during outages and rejects with `CLOSED` if the database closes. It cannot be started
+   * inside a transaction or query.
    *
    * @example
    * await db.each('tickets', { prefix: [tenant] }, ({ tickets }, { key }) => tickets.delete(key))
@@ -60,12 +65,13 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
     body: (tables: TransactionTables<Tables>, row: WalkEntry<Tables, Name>) => unknown,
   ): Promise<number>
   /**
-   * Verifies an index (`table.index`) against its table without blocking transactions.
-   * Inconsistencies arise only from writes by external tools.
+   * Checks that an index (`table.index`) is consistent with its table, without blocking
+   * transactions. An index can become inconsistent only if an external tool writes to the database.
    *
-   * A repair rejects with `UNIQUE_VIOLATION` if it finds duplicates; fix one of the rows and retry.
-   * Also rejects with `UNREADABLE` for a corrupt row, `INDEX_NOT_READY` during backfill, or a
-   * RangeError if the index does not exist.
+   * Rejects with `UNREADABLE` if a row is corrupt, `INDEX_NOT_READY` if the index is still being
+   * built, or a RangeError if the index does not exist. With the `repair` option, also rejects with
+   * `UNIQUE_VIOLATION` if two rows violate a unique index. In that case, fix one of the rows and
+   * retry.
    */
   checkIndex(name: string, options?: CheckIndexOptions): Promise<IndexReport>
   /**
@@ -94,9 +100,9 @@ export interface OpenDatabase<Tables extends Definitions = Definitions> extends 
     options?: ImportOptions,
   ): Promise<number>
   /**
-   * Returns this instance's call, worker and queue metrics in Prometheus text format. Needs no
-   * quorum, takes at most two seconds and never rejects. Metrics that cannot be read from the
-   * cluster are omitted.
+   * Returns metrics for transactions, queries, workers and queues in Prometheus text format.
+   * Metrics that cannot be read from the cluster are omitted. The method works without a quorum,
+   * takes at most two seconds and never rejects.
    */
   metrics(this: void): Promise<string>
 }
@@ -174,9 +180,9 @@ interface Calls<Tables extends Definitions, Writable, Readable>
    */
   close(options: CloseOptions): Promise<void>
   /**
-   * Stops live queries and workers, and waits for job handlers and in-flight calls. New calls
-   * reject with `CLOSED`, as do in-flight calls if the cluster is unresponsive for three seconds.
-   * Does not close the client. Idempotent.
+   * Closes the database, but not the client. Stops live queries and workers, then waits for running
+   * job handlers and in-flight calls. New calls reject with `CLOSED`. In-flight calls also reject
+   * with `CLOSED` if the cluster is unresponsive for three seconds. Safe to call more than once.
    */
   close(): Promise<void>
 }
@@ -187,8 +193,8 @@ interface Calls<Tables extends Definitions, Writable, Readable>
  *
  * @example
  * ```ts
- * const db = database(etcd, { prefix: 'shop/', strict: true, tables: { seats: table<{ buyer: string
- * }>() } })
+ * const tables = { seats: table<{ buyer: string }>() }
+ * const db = database(etcd, { prefix: 'shop/', strict: true, tables })
  * await db.transaction(async ({ seats }) => {
  *   if (await seats.get('A1')) throw new Error('the seat is taken')
  *   seats.put('A1', { buyer: 'ada' })

@@ -1,6 +1,7 @@
 /**
- * Row and job edits for tools that lack the table definitions. Edits are ordinary transactions that
- * maintain the indexes listed in the catalog. Schemas are not stored, so they are not enforced.
+ * Lets admin tools edit rows and jobs without the application's table definitions. Each edit is a
+ * normal transaction and keeps the indexes up to date. Rows are not validated against a schema,
+ * because schemas exist only in application code.
  */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { isTablesError, TablesError } from './base/errors.ts'
@@ -39,9 +40,9 @@ export class ConflictError extends Error {
 const TIMEOUT_MS = 10_000
 
 /**
- * Writes or deletes a row. In addition to transaction errors, rejects with a {@link ConflictError},
- * or with INCOMPATIBLE if an index cannot be maintained. The JSON is minified rather than
- * re-serialised, to preserve numeric precision.
+ * Writes or deletes a row in a transaction. Rejects with a {@link ConflictError} if the row's
+ * revision has changed, or with INCOMPATIBLE if one of its indexes cannot be updated. The JSON is
+ * stored as given, without whitespace, so large numbers keep their precision.
  */
 export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit): Promise<void> {
   const { table: name, key, value, modRevision } = edit
@@ -77,8 +78,8 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
 }
 
 /**
- * Applies each change in its own transaction and returns the number that took effect. Errors are
- * the same as for `writeRow`. Corrupt jobs can be discarded, but are skipped on retry.
+ * Retries, discards or cancels jobs, each in its own transaction. Returns the number of jobs
+ * changed. A request to retry a corrupt job is ignored. Rejects with the same errors as `writeRow`.
  */
 export async function changeJobs(
   etcd: EtcdClient,
@@ -105,8 +106,8 @@ export async function changeJobs(
 }
 
 function open(etcd: EtcdClient, prefix: string, tables: Definitions): OpenDatabase {
-  // `onError` can be ignored. Here it would report only outages, and the caller sees those as
-  // rejected calls.
+  // Ignore background errors. Only outages would be reported here, and an outage also fails the
+  // edit itself.
   return database(etcd, { prefix, tables, timeoutMs: TIMEOUT_MS, onError() {} })
 }
 

@@ -1,6 +1,6 @@
 /**
- * Callback argument types. The release 0.3 types must not change, because users implement them in
- * mocks.
+ * The types of the argument passed to transaction and query callbacks. `Transaction` and `View`
+ * must not change, because users implement them in mocks.
  */
 import type { Definitions } from './options.ts'
 import type {
@@ -19,9 +19,9 @@ import type {
 } from './tables/definition.ts'
 
 /**
- * A phantom type that carries the table definition for type inference. Generic functions written
- * against the 0.3 types need it to accept the newer types. The member is protected, so `keyof` and
- * mocks are unaffected.
+ * A phantom type from which TypeScript can infer the table definitions. It lets a generic function
+ * that takes `Transaction<T>` infer `T` from a `TransactionTables<T>` argument. The property is
+ * protected, so it does not affect `keyof` or mocks.
  */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- needed for type inference
 export declare class MadeFrom<Definition> {

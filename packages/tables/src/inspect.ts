@@ -1,5 +1,5 @@
 /**
- * Database inspection for the console. Works from stored data alone, without the application's
+ * Database inspection API for the web console. It does not need the application's table
  * definitions.
  *
  * @internal

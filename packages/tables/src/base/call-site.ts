@@ -1,6 +1,6 @@
 /**
- * Captures the caller's stack trace for errors raised in background loops, whose own stacks are not
- * useful.
+ * Records the stack trace of the application code that made a call. The trace is attached to errors
+ * thrown by background tasks, which would otherwise show only library internals.
  */
 import { ClientError } from '@coracle/etcd-client'
 import { TablesError } from './errors.ts'
@@ -15,8 +15,8 @@ export class CallSite {
   }
 
   /**
-   * Returns a copy of the error with this stack. Copying is needed because many calls can share one
-   * error.
+   * Returns a copy of the error with the recorded stack trace. The original is not modified,
+   * because several calls may fail with the same error object.
    */
   claim(error: unknown): unknown {
     if (!(error instanceof TablesError || error instanceof ClientError)) return error
@@ -28,7 +28,7 @@ export class CallSite {
     return copy
   }
 
-  /** Appends this stack to a TablesError or ClientError. */
+  /** Appends the recorded stack trace to a TablesError or ClientError. */
   extend(error: unknown): unknown {
     if (error instanceof TablesError || error instanceof ClientError)
       Reflect.set(error, 'stack', `${error.stack}${this.#frames}`)
@@ -40,15 +40,17 @@ export class CallSite {
   }
 }
 
-/** A function that users call directly. */
+/** A public API function, such as `db.transaction`. */
 export type EntryPoint = (...args: never[]) => unknown
 
-/** The stack frame that called the running entry point, as `at name (file:line:column)`. */
+/**
+ * Returns the stack frame of the code that called `entryPoint`, as `at name (file:line:column)`.
+ */
 export function findCaller(entryPoint: EntryPoint): string {
   const { stackTraceLimit } = Error
   const trace: { stack?: unknown } = {}
-  // Capture only one frame, because a full stack costs more than the nested transaction itself. Use
-  // Reflect.set, because the limit is read-only with frozen intrinsics.
+  // Capture only one frame, because full stack traces are expensive. Unlike an assignment,
+  // `Reflect.set` does not throw under `--frozen-intrinsics`.
   Reflect.set(Error, 'stackTraceLimit', 1)
   Error.captureStackTrace(trace, entryPoint)
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)

@@ -51,8 +51,8 @@ export class TablesError extends Error {
 }
 
 /**
- * Creates an `OUTCOME_UNKNOWN` error. Reading the data back does not reveal the outcome, because
- * the commit may still be in flight.
+ * Creates an `OUTCOME_UNKNOWN` error, for a commit that was sent but not acknowledged. The commit
+ * may still be in flight, so a later read cannot prove that it failed.
  */
 export function unknownOutcome(cause: unknown): TablesError {
   const message =
@@ -86,7 +86,8 @@ export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
 }
 
 /**
- * Matches on the message, because etcd uses the same code for errors that need different handling.
+ * Whether a client error's message matches the pattern. The status code is not always enough,
+ * because etcd uses one code for several different errors.
  */
 export function hasMessage(error: unknown, pattern: RegExp): boolean {
   return error instanceof ClientError && pattern.test(error.message)
@@ -105,7 +106,10 @@ export function isOutage(error: unknown): boolean {
   )
 }
 
-/** Whether a retry may succeed. OUT_OF_RANGE indicates a compacted or future revision. */
+/**
+ * Whether the error is retryable. This includes OUT_OF_RANGE, which the server returns for a read
+ * at a compacted or future revision.
+ */
 export function isTransient(error: unknown): boolean {
   return (
     isOutage(error) ||

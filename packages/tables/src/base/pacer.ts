@@ -1,12 +1,13 @@
 /**
- * Time-slices long operations so that they do not block the event loop. Requests to an embedded
- * member involve no I/O, so without explicit yields the member would miss heartbeats.
+ * Splits long operations into time slices so that they do not block the event loop. An embedded
+ * cluster member shares the event loop and would otherwise miss heartbeats. Awaiting a request to
+ * that member does not yield, because no I/O is involved.
  */
 import type { Clock } from '@coracle/etcd-client/carrier'
 
 /**
- * Time slice length. Several slices can run in one event-loop iteration and must total well under
- * 50 ms.
+ * How long a task may run before yielding to the event loop. This is well below the 50 ms target
+ * for event-loop lag, because several tasks may run in one iteration.
  */
 const SLICE_MS = 4
 const FEW_KEYS = 250
@@ -56,7 +57,7 @@ export class Pacer {
     return results
   }
 
-  /** Like `map`, for cheap per-key work. Small inputs are processed synchronously. */
+  /** Like `map`, but processes short arrays synchronously. Use it only if `convert` is cheap. */
   mapKeys<Item, Result>(
     items: readonly Item[],
     convert: (item: Item, at: number) => Result,

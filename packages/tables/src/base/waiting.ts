@@ -2,7 +2,10 @@
 import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from './errors.ts'
 
-/** Retry delay. It only needs to prevent a busy loop, because the client has its own backoff. */
+/**
+ * Delay between retries. A short, fixed delay is enough, because the client applies its own
+ * backoff.
+ */
 export const RETRY_MS = 50
 const CLOCK_POLL_MS = 60_000
 
@@ -65,8 +68,8 @@ export function whenAborted(signal: AbortSignal): Promise<void> {
 }
 
 /**
- * Aborts when any source signal aborts, or on disposal. Replaces `AbortSignal.any`, which leaks
- * memory on Node 20.
+ * An AbortController that aborts when any of the given signals aborts, or when it is disposed. Used
+ * instead of `AbortSignal.any`, which leaks memory on Node 20.
  */
 export class Scope extends AbortController implements Disposable {
   readonly #releases: readonly (() => void)[]

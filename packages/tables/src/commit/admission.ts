@@ -2,8 +2,9 @@
  * Admission control. Rejects transactions that are unlikely to meet their deadline, so that an
  * overloaded process does not waste work on calls that will time out.
  *
- * Batches grow with load, so capacity can be measured only while a backlog remains after each
- * round. No call is rejected otherwise.
+ * Wait times are estimated from the maximum throughput. Because batches grow with load, that
+ * maximum can be measured only when the process is saturated. Until then, all transactions are
+ * admitted.
  */
 import type { Clock } from '@coracle/etcd-client/carrier'
 
@@ -17,13 +18,13 @@ const MAX_SAMPLES = 24
 /** Accept a call only if its estimated wait is within this fraction of its remaining timeout. */
 const USABLE_SHARE = 0.75
 /**
- * A queued call is evicted only if its estimated wait exceeds its remaining time by this factor,
- * because early estimates are pessimistic.
+ * A queued call is rejected when its estimated wait exceeds this multiple of its remaining timeout.
+ * The margin allows for early estimates being too high.
  */
 const EVICTION_FACTOR = 2
 /**
- * Load shedding starts only after the overload has lasted this fraction of a call's timeout.
- * Throughput measured at the start of a burst is misleadingly low.
+ * How long an overload must last before calls are rejected, as a fraction of the call's timeout.
+ * The delay is needed because throughput is underestimated at the start of a burst.
  */
 const EVIDENCE_SHARE = 0.1
 
@@ -40,14 +41,14 @@ export class AdmissionControl {
     this.#clock = clock
   }
 
-  /** Whether `calls` transactions are expected to complete within the time budget. */
+  /** Whether the given number of transactions is expected to complete within the time budget. */
   admits(calls: number, budget: Budget): boolean {
     return this.#fits(calls, budget, USABLE_SHARE)
   }
 
   /**
-   * Whether a queued call should stay queued. More lenient than `admits`, because waiting uses no
-   * processing capacity.
+   * Whether a queued call still has a chance of meeting its deadline. The threshold is more lenient
+   * than in `admits`, because keeping a call in the queue costs nothing.
    */
   keeps(calls: number, budget: Budget): boolean {
     return this.#fits(calls, budget, EVICTION_FACTOR)
@@ -71,7 +72,7 @@ export class AdmissionControl {
   }
 
   /**
-   * Resets the estimate. Called when idle or during an outage, when samples would be meaningless.
+   * Resets the throughput estimate. Called when the process is idle or the cluster is unavailable.
    */
   forget(): void {
     this.#saturatedSince = null

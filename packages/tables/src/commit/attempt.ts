@@ -10,11 +10,11 @@ export type Writes = ReadonlyMap<string, string | undefined>
 export type Found = [key: string, value: string]
 
 export interface Scan {
-  /** The subrange that the result depends on. */
+  /** The key range that was actually read. A limit can make it smaller than the requested range. */
   readonly range: Range
-  /** The snapshot's keys in that range, in ascending order. */
+  /** The key-value pairs that the snapshot contains in `range`, in ascending order. */
   readonly stored: readonly Stored[]
-  /** Set for count queries, which fetch no keys and leave `stored` empty. */
+  /** Present if the range was only counted. In that case, `stored` is empty. */
   readonly count?: Count
 }
 
@@ -27,7 +27,10 @@ interface Count {
 
 export type AttemptCallback = (attempt: Attempt) => unknown
 
-/** Outcomes that invalidate the attempt, regardless of the callback's result. */
+/**
+ * The outcome of an attempt that cannot be used. The callback's return value or exception is
+ * discarded.
+ */
 export type Invalidated =
   /** A read failed. */
   | { readonly type: 'failed'; readonly error: unknown }
@@ -39,7 +42,10 @@ export type Outcome =
   | { readonly type: 'threw'; readonly error: unknown }
   | Invalidated
 
-/** Thrown when a scan finds a non-UTF-8 key, which a commit could not validate. */
+/**
+ * Thrown when a range read finds a key that is not valid UTF-8. Conflict detection does not support
+ * such keys.
+ */
 export class BinaryKeyError extends TablesError {
   readonly stored: Stored
 
@@ -51,14 +57,18 @@ export class BinaryKeyError extends TablesError {
 
 const NO_WRITES: Writes = new Map()
 
-/** Reads from the snapshot, overlaid with the writes of earlier transactions in the same batch. */
+/**
+ * One execution of a transaction or query callback. It reads from a snapshot, and also sees the
+ * uncommitted writes of earlier transactions in the same batch.
+ */
 export class Attempt {
   readonly store: Store
-  /** The write set. Cleared unless the callback returns normally. */
+  /** The write set. It is cleared if the attempt fails. */
   readonly writes: Map<string, string | undefined> = new Map()
   /**
-   * Wall-clock time for expiry checks. It must be read before the snapshot is taken. Otherwise a
-   * row that is renewed just after the snapshot could appear expired.
+   * The wall-clock time used to decide whether rows have expired. It must be captured before the
+   * snapshot is taken. With a later time, a row could appear expired even though its expiry was
+   * extended just after the snapshot.
    */
   readonly date: number
   #validUntil = Infinity
@@ -89,7 +99,7 @@ export class Attempt {
     return this.#snapshot
   }
 
-  /** The read set, with the values seen before this attempt's own writes. */
+  /** The read set: each key that was read, and its value at the start of the attempt. */
   get reads(): Writes {
     return this.#reads
   }
@@ -117,12 +127,18 @@ export class Attempt {
     return Promise.allSettled([this.#call])
   }
 
-  /** An error that prevents the commit. It can be set at any time after the callback returns. */
+  /**
+   * An error that must fail the transaction even though its callback succeeded, such as a write
+   * made after the callback returned.
+   */
   get refusal(): Error | null {
     return this.#outcome?.type === 'returned' ? this.#refusal : null
   }
 
-  /** False if the attempt wrote nothing and read only committed data. */
+  /**
+   * Whether the attempt must be part of a commit. This is the case if it wrote data, or may have
+   * read uncommitted writes from its batch.
+   */
   get needsCommit(): boolean {
     return this.writes.size > 0 || this.#earlier.size > 0
   }
@@ -145,16 +161,17 @@ export class Attempt {
   }
 
   /**
-   * Retries the call when `until` resolves, or fails it if `until` rejects. `cause` is reported if
-   * the call times out.
+   * Discards this attempt and retries the call once the `until` promise resolves. If the promise
+   * rejects, the call fails. If the call times out first, `cause` becomes the cause of the timeout
+   * error.
    */
   postpone(until: Promise<unknown>, cause?: unknown): void {
     this.#invalidated ??= { type: 'postponed', until, cause }
   }
 
   /**
-   * Returns true if `date` had passed when the attempt started. Otherwise, records that the
-   * attempt's result becomes stale at `date`.
+   * Whether an expiry time is in the past, as of the start of the attempt. A future expiry time is
+   * recorded in `validUntil`, because the attempt's result becomes stale at that time.
    */
   hasPassed(date: number): boolean {
     if (date > this.date) this.#validUntil = Math.min(this.#validUntil, date)
@@ -194,14 +211,14 @@ export class Attempt {
   }
 
   /**
-   * Scans a range, overlaid with the uncommitted writes in `own`. Rejects with a
-   * {@link BinaryKeyError} on a non-UTF-8 key.
+   * Reads a key range, including the transaction's uncommitted writes (`own`). Rejects with a
+   * {@link BinaryKeyError} if a key is not valid UTF-8.
    */
   async scan(range: Range, options: ScanOptions, own: Writes = NO_WRITES): Promise<Found[]> {
     const { limit, reverse } = options
     if (limit === 0 || compareKeys(range.from, range.to) >= 0) return []
     const written = this.#findWritten(range, own)
-    // Fetch extra keys, because each uncommitted write may delete a stored key.
+    // Fetch more keys than the limit, because uncommitted deletes may remove some from the result.
     const stored = await this.#read(
       this.#snapshot.scan(range, { limit: limit + written.size, reverse }),
     )
@@ -217,7 +234,7 @@ export class Attempt {
     return found
   }
 
-  /** Counts the keys in a range, taking the uncommitted writes in `own` into account. */
+  /** Counts the keys in a range, including the transaction's uncommitted writes (`own`). */
   async count(range: Range, own: Writes = NO_WRITES): Promise<number> {
     if (compareKeys(range.from, range.to) >= 0) return 0
     const writes = this.#findWritten(range, own)
@@ -228,8 +245,8 @@ export class Attempt {
   }
 
   /**
-   * Fetches up to `limit` keys from each counted range, so that the commit can validate them
-   * individually.
+   * Replaces each count query in the read set with a range read of up to `limit` keys. The commit
+   * can then check each key for conflicts.
    */
   async listCounted(limit: number): Promise<void> {
     this.#scans = await Promise.all(
@@ -271,9 +288,7 @@ export class Attempt {
     return true
   }
 
-  /**
-   * Releases the snapshot, so that a long-lived attempt does not retain rows cached by other calls.
-   */
+  /** Drops the reference to the snapshot so that its row cache can be garbage-collected. */
   leaveSnapshot(): void {
     this.#snapshot = new Snapshot(this.store)
   }
@@ -351,8 +366,8 @@ async function countOthers(
 }
 
 /**
- * Compares catalogs explicitly, because expiry checks use the catalog without adding it to the read
- * set.
+ * Whether the catalog changed between two snapshots. This needs a separate check, because the
+ * expiry logic reads the catalog without adding it to the read set.
  */
 function haveOtherCatalogs({ layout }: Store, ...snapshots: [Snapshot, Snapshot]): boolean {
   const [a, b] = snapshots.map((each) => each.peek(layout.catalog))

@@ -20,14 +20,14 @@ export class Backlog {
   }
 
   /**
-   * Dequeues the newest calls first in the next round. Aborts suggest that callers are timing out,
-   * so the oldest calls are likely to be aborted too.
+   * Switches to LIFO order for the next batch after a caller aborts. An abort usually means that
+   * the caller timed out, so other old calls will probably be aborted soon too.
    */
   noteAbort(): void {
     this.#prefersNewest = true
   }
 
-  /** Dequeues up to `count` calls, dropping any that fail `isWanted`. */
+  /** Dequeues up to `count` calls. Calls for which `isWanted` returns false are discarded. */
   take(count: number, isWanted: (call: Call) => boolean): Call[] {
     const taken: Call[] = []
     const takeFrom = (calls: Call[], fromEnd: boolean): void => {
@@ -43,7 +43,10 @@ export class Backlog {
     return taken
   }
 
-  /** Drops calls from the tail of the queue until a call passes `isWanted`. */
+  /**
+   * Removes calls from the tail of the queue, stopping at the first for which `isWanted` returns
+   * true.
+   */
   trim(isWanted: (call: Call) => boolean): void {
     this.#fresh.length = this.#fresh.findLastIndex(isWanted) + 1
   }

@@ -1,4 +1,7 @@
-/** Group commit: combines attempts into one `txn`, with comparisons that validate their reads. */
+/**
+ * Group commit. Combines several transactions into one etcd `txn` request, which succeeds only if
+ * the data they read is unchanged.
+ */
 import type { Condition } from '@coracle/etcd-client'
 import { assert } from '../base/assert.ts'
 import type { Attempt } from './attempt.ts'
@@ -7,8 +10,8 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * Ranges up to this size are validated key by key, which avoids false conflicts with unrelated
- * deletions.
+ * If a range read returns at most this many keys, the commit checks each key for conflicts. A
+ * larger range read conflicts with any delete in the same table or index.
  */
 const MAX_COMPARED_KEYS = 16
 /** Every commit needs one extra comparison and one extra put to record its sequence number. */
@@ -21,7 +24,7 @@ const SHARED: Sizes = { maxTxnOps: 2_000, maxRequestBytes: 2 << 20 }
 
 export class Batch {
   readonly writes: Map<string, string | undefined> = new Map()
-  /** Comparisons, indexed by key or by range bounds. */
+  /** The conditions (etcd compares) that must hold for the batch to commit, by key or key range. */
   readonly conditions: Map<string, Condition> = new Map()
   /**
    * The deletion markers that this batch checks. A deletion marker is a key that is updated on
@@ -36,8 +39,8 @@ export class Batch {
   #bytes: number
 
   /**
-   * Pass `mayPut: false` when the storage quota is exceeded. The batch then avoids the bookkeeping
-   * puts that normally accompany deletes.
+   * Pass `mayPut: false` to build a batch that contains only deletes, with no metadata updates. The
+   * server rejects all puts while its storage quota is exceeded.
    */
   constructor(
     store: Store,
@@ -50,7 +53,9 @@ export class Batch {
     this.#bytes = measureOverhead(store)
   }
 
-  /** Whether the attempt's reads are unaffected by the writes already in the batch. */
+  /**
+   * Returns false if the batch already contains a write that conflicts with the attempt's reads.
+   */
   agreesWith(attempt: Attempt): boolean {
     for (const [key, value] of attempt.reads)
       if (this.writes.has(key) && this.writes.get(key) !== value) return false
@@ -60,8 +65,8 @@ export class Batch {
   }
 
   /**
-   * Adds the attempt and returns null. If it does not fit, returns a description of the exceeded
-   * limit.
+   * Tries to add a transaction attempt to the batch. Returns null on success, or a message that
+   * says which size limit would be exceeded.
    */
   async add(attempt: Attempt): Promise<string | null> {
     assert(attempt.snapshot === this.#snapshot, 'all attempts in a batch must share a snapshot')
@@ -111,7 +116,10 @@ export class Batch {
     }
   }
 
-  /** Returns the additional comparisons needed to validate the attempt. */
+  /**
+   * Returns the conditions that verify the attempt's reads at commit time. Conditions already in
+   * the batch are omitted.
+   */
   #listConditions(attempt: Attempt, maxComparedKeys: number): Map<string, Condition> {
     const conditions = new Map<string, Condition>()
     const require = (id: string, condition: Condition): void => {
@@ -121,11 +129,13 @@ export class Batch {
       require(key, { key, modRevision: this.#snapshot.peek(key)?.modRevision ?? 0 })
     const unwritten = { is: '<', modRevision: this.#snapshot.revision + 1 } as const
 
-    // Keys written earlier in the batch were not read from the snapshot and need no comparison.
+    // Require every key that was read to be unchanged. Skip keys that this batch writes, because
+    // their values did not come from the snapshot.
     for (const key of attempt.reads.keys()) if (!this.writes.has(key)) requireSame(key)
     for (const { range, stored, count } of attempt.scans) {
       require(`${range.from}\n${range.to}`, { key: range, ...unwritten })
-      // Range comparisons check only existing keys, so deletions must be detected separately.
+      // An etcd range comparison detects inserts and updates, but not deletes. Check for deletes
+      // separately.
       const marker = this.#store.layout.deletionMarker(range.from)
       if (count !== undefined || stored.length > maxComparedKeys) {
         require(marker, { key: marker, ...unwritten })

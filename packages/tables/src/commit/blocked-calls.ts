@@ -1,6 +1,6 @@
 /**
- * Tracks blocked calls. Attaches only one handler per promise, because handlers cannot be removed
- * and would leak.
+ * Tracks calls that are waiting for a promise. All calls waiting for the same promise share one
+ * `then` handler. A handler per call would leak memory, because promise handlers cannot be removed.
  */
 import type { Call } from './call.ts'
 
@@ -15,7 +15,10 @@ export class BlockedCalls {
     this.#halt = halt
   }
 
-  /** Calls `resume` when the promise resolves, or fails the call if it rejects. */
+  /**
+   * Blocks a call on a promise. Invokes `resume` if the promise resolves, and fails the call if the
+   * promise rejects.
+   */
   add(call: Call, until: Promise<unknown>, resume: () => void): void {
     const waiters = this.#byPromise.get(until) ?? this.#listen(until)
     if (call.isSettled) return

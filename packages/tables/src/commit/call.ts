@@ -24,11 +24,11 @@ export interface Deadline {
  * The states of a call.
  *
  * - `new`: just created.
- * - `queued`: waiting in the backlog.
- * - `running`: the callback is running, or its attempt is being validated.
- * - `held`: blocked on a reservation, an index or a retry delay.
- * - `batched`: in a batch that is not in flight.
- * - `sent`: in a commit whose outcome is not yet known.
+ * - `queued`: waiting to run.
+ * - `running`: the callback is running, or its reads are being validated.
+ * - `held`: waiting for an advisory lock, an index build or a retry delay.
+ * - `batched`: added to a batch that is waiting to be sent.
+ * - `sent`: waiting for the response to the commit request.
  * - `settled`: resolved or rejected. Reachable from any state, because the caller can abort.
  */
 export type CallState = 'new' | 'queued' | 'running' | 'held' | 'batched' | 'sent' | 'settled'
@@ -44,12 +44,15 @@ const SUCCESSORS: Record<CallState, readonly CallState[]> = {
 }
 
 /**
- * How a call ended. `served`: the caller received the callback's result or exception. `aborted`:
- * the caller cancelled the call.
+ * How a call completed.
+ *
+ * - `served`: the caller received the callback's return value or exception.
+ * - `aborted`: the caller cancelled the call.
+ * - `failed`: any other error, such as a timeout.
  */
 export type Completion = 'served' | 'aborted' | 'failed'
 
-/** Extra time to wait for the outcome if a call times out during its commit. */
+/** Grace period that extends a call's timeout if its commit is already in progress. */
 const GRACE_MS = 1_000
 
 export interface CallDeps extends Deadline {
@@ -59,7 +62,7 @@ export interface CallDeps extends Deadline {
   readonly onSettled: (call: Call, completion: Completion) => void
 }
 
-/** The state machine for a call. Other components request transitions through `enter`. */
+/** Tracks the state of one `transaction` or `read` call across all of its retries. */
 export class Call {
   readonly promise: Promise<unknown>
   readonly timeoutMs: number
@@ -108,14 +111,17 @@ export class Call {
     return this.timeoutMs - this.ageMs
   }
 
-  /** The latest attempt, or null if it is still running or was invalidated. */
+  /**
+   * The result of the latest callback execution. Null if the callback is still running or the
+   * result was discarded.
+   */
   get attempt(): Attempt | null {
     return this.#attempt
   }
 
   /**
-   * Transitions to `next`, or returns false if the call already settled. `cause` is saved for the
-   * timeout error.
+   * Changes the call's state. Returns false if the call has already settled. If the call later
+   * times out, `cause` becomes the cause of the timeout error.
    */
   enter(next: Exclude<CallState, 'new' | 'settled'>, cause?: unknown): boolean {
     this.#lastFailure = cause ?? this.#lastFailure

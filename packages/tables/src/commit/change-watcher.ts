@@ -1,9 +1,10 @@
 /**
- * Detects changes to an attempt's read set. Listeners share one watch per keyspace.
+ * Notifies live queries when the data they read changes. Queries on the same table or index share
+ * one etcd watch.
  *
- * Revisions are not comparable across a cluster restore, which may look like an ordinary
- * disconnect. Watches are therefore never resumed, and reads that predate a watch are revalidated
- * by value.
+ * A disconnected watch is not resumed from its last revision, because the cluster may have been
+ * restored from a backup with different revisions. Instead, a new watch is opened and the data is
+ * read again to check for changes.
  */
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from '../base/errors.ts'
@@ -16,7 +17,7 @@ import type { Store } from './store.ts'
 interface Feed {
   readonly scope: Scope
   readonly listeners: Set<Listener>
-  /** The time the watch was established, or Infinity until then. */
+  /** When the server confirmed the watch. Infinity while the watch is still being created. */
   since: number
   /** The last revision delivered to listeners. */
   revision: number
@@ -25,15 +26,20 @@ interface Feed {
 interface Listener {
   readonly attempt: Attempt
   readonly feeds: readonly Feed[]
-  /** The attempt already reflects all changes up to this revision. */
+  /**
+   * Watch events up to this revision are ignored, because the query has already seen those changes.
+   */
   readonly revision: number
-  /** Resolves with false if changes may have been missed. */
+  /**
+   * Resolves to true when the data changes, or to false if the watch closes and events may have
+   * been lost.
+   */
   readonly changed: Deferred<boolean>
 }
 
 type Moment = Pick<Snapshot, 'begunAt' | 'revision'>
 
-/** How long to keep an idle watch open, so that a re-running query can reuse it. */
+/** How long an unused watch stays open. This lets a live query reuse the watch after it re-runs. */
 const LINGER_MS = 1_000
 
 export class ChangeWatcher {
@@ -90,7 +96,10 @@ export class ChangeWatcher {
     }
   }
 
-  /** Revalidates the read set once all watches are established, to catch earlier changes. */
+  /**
+   * Reads the query's data again to detect changes made before the listener was registered. Does
+   * nothing until all of the listener's watches are established.
+   */
   #maybeCompare({ attempt, feeds, changed }: Listener): void {
     if (feeds.some(({ since }) => since === Infinity)) return
     attempt

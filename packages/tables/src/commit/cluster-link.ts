@@ -14,15 +14,17 @@ import type { Clock, TracedOptions } from '@coracle/etcd-client/carrier'
 import { isOutage } from '../base/errors.ts'
 
 /**
- * Disables retries for requests that depend on earlier reads. A retry during an outage could leave
- * the outcome unknown. It could also reach a cluster restored from backup, where the earlier
- * revisions are meaningless.
+ * Call options that disable the client's automatic retries. Retrying a commit during an outage
+ * could leave its outcome unknown. A retry could also reach a cluster that was restored from a
+ * backup, where the revisions in the request are no longer valid.
  */
 export const FAIL_FAST: CallOptions = { retry: false, waitForReady: false }
 /** Options for best-effort lease revocation. The lease expires anyway. */
 export const CLEAN_UP: CallOptions = { timeoutMs: 1_000 }
 
-/** Minimum outage duration to report. Long enough to ignore leader elections. */
+/**
+ * Outages shorter than this are not reported, so that a normal leader election causes no warning.
+ */
 const OUTAGE_MS = 3_000
 const CHECK_MS = 250
 
@@ -40,17 +42,17 @@ interface Outage {
 }
 
 export class ClusterLink {
-  /** Revision of this process's latest commit. Updated by the commit paths. */
+  /** The revision of the latest commit made by this process. */
   lastCommit = 0
   readonly #deps: ClusterLinkDeps
-  /** The current outage. Cleared by any response. */
+  /** The current outage, if any. Reset to null as soon as the cluster responds. */
   #outage: Outage | null = null
   #responses = 0
   #failures = 0
   #inFlight = 0
   /**
-   * Time spent waiting for any response. Counted in timer ticks, so that process pauses are
-   * excluded.
+   * How long the cluster has been unresponsive. A periodic timer increments this value, so time
+   * during which this process was paused is not counted.
    */
   #silentMs = 0
   #stopChecking = (): void => {}
@@ -86,8 +88,8 @@ export class ClusterLink {
   }
 
   /**
-   * Tracks an embedded member's wait for a quorum, so that outages are detected. Resolves to true
-   * if the other members responded.
+   * Awaits an embedded member's quorum check and counts it as an in-flight request for outage
+   * detection. Resolves to true if a quorum responded.
    */
   async follow(wait: Promise<boolean>): Promise<boolean> {
     if (this.#inFlight++ === 0) this.#checkSilence()
@@ -126,7 +128,7 @@ export class ClusterLink {
 
   #checkSilence(): void {
     this.#stopChecking = this.#deps.clock.after(CHECK_MS, () => {
-      // The database may be closed while an embedded member is still waiting for a quorum.
+      // Stop the timer once the database is closed, even if a quorum check is still pending.
       if (this.#deps.closed.aborted) return
       this.#silentMs += CHECK_MS
       if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)

@@ -22,8 +22,9 @@ export class Committer {
   }
 
   /**
-   * Commits a batch. Settles its calls if the commit succeeds or the outcome is unknown. Otherwise
-   * nothing is written and the calls remain batched. Rejects if the request failed.
+   * Commits a batch of transactions. On success, or if the outcome is unknown, their calls are
+   * settled. On a conflict, nothing is written and the caller must retry them. Rejects if the
+   * request fails.
    */
   async commit(batch: Batch, members: readonly Call[]): Promise<void> {
     try {
@@ -38,8 +39,8 @@ export class Committer {
     } catch (error) {
       const alone = members.length === 1 ? members[0]?.attempt : null
       if (!isFull(error) || !alone || !onlyDeletes(alone)) throw error
-      // A local snapshot may be stale, and a delete-only commit does not always validate its reads.
-      // Return, so that the transaction is retried on a linearizable snapshot.
+      // Do not commit from a local snapshot, which may be stale. `commitDeletions` does not always
+      // detect stale reads. Returning here retries the transaction on a linearizable snapshot.
       if (alone.snapshot.isLocal) return
       await this.#send(members, (signal) => commitDeletions(this.#store, alone, signal))
     }
@@ -51,7 +52,7 @@ export class Committer {
       this.#commit.stop.abort()
   }
 
-  /** Must be called only after all calls have settled. */
+  /** Closes the session. All calls must have settled first. */
   close(): Promise<void> {
     return this.#session.close()
   }

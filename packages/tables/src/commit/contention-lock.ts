@@ -1,7 +1,8 @@
 /**
- * Provides fairness between processes under contention. With plain retries, the process closest to
- * the leader wins almost every conflict. A process with repeated conflicts therefore requests a
- * lock, and other processes queue behind it. The lock is advisory: every commit is still validated.
+ * A distributed lock that prevents starvation when processes compete for the same rows. With
+ * optimistic retries alone, the process closest to the leader would almost always commit first. A
+ * process that keeps conflicting therefore acquires this lock, and the other processes wait for it.
+ * The lock is advisory: commits are still checked for conflicts.
  */
 import { type Coordination, coordination, LockLostError } from '@coracle/coordination'
 import { TablesLayout } from '@coracle/etcd-protocol'
@@ -11,21 +12,26 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * The contention score at which the lock is requested. Each conflict adds 1 to the score, and each
- * successful commit subtracts RELIEF.
+ * A process requests the lock when its contention score reaches this threshold. The score rises by
+ * 1 on each conflict and falls by `RELIEF` on each successful commit.
  */
 const MAX_PRESSURE = 2
 const RELIEF = 0.25
 /**
- * Commits per lock acquisition. Counting commits instead of time gives high-latency processes an
- * equal share.
+ * A process releases the lock after this many commits. A time limit alone would be unfair to
+ * processes with high network latency.
  */
 const COMMITS_PER_HOLD = 4
 /** Maximum time to wait for or hold the lock. */
 const MAX_LOCK_MS = 1_000
-/** Lease TTL in seconds. Limits how long a crashed process stays in the queue. */
+/**
+ * TTL of the lock's lease, in seconds. It limits how long a crashed process can block other
+ * processes.
+ */
 const TTL = 3
-/** How long to skip locking if there was no contention the last time the lock was held. */
+/**
+ * After holding the lock without seeing any contention, a process ignores the lock for this long.
+ */
 const BYPASS_MS = 250
 
 interface LockHold {
@@ -43,14 +49,14 @@ export class ContentionLock {
 
   constructor(store: Store) {
     this.#store = store
-    // Ignore release errors. The lease will expire, which delays other processes only once.
+    // Ignore errors when releasing the lock. The lock is freed anyway when its lease expires.
     const options = { prefix: store.layout.locks, ttl: TTL, onError() {} }
     this.#lock = coordination(store.etcd, options).lock
   }
 
   /**
-   * Whether this process must queue for the lock before committing. If so, schedules a lock
-   * request.
+   * Returns true if another process holds the lock and this process must postpone its commit. The
+   * next call to `maybeAcquire` then requests the lock.
    */
   mustYield(snapshot: Snapshot): boolean {
     if (

@@ -14,7 +14,8 @@ import type { ClusterLink } from './cluster-link.ts'
 import { type Stored, toMissing } from './stored.ts'
 
 /**
- * Key-value pairs to read before yielding. This takes about 20 ms, including processing by callers.
+ * Maximum number of key-value pairs to read before yielding to the event loop. Reading and
+ * processing this many takes about 20 ms.
  */
 const BUDGET = 4_000
 const PAIRS_PER_READ = 8
@@ -45,8 +46,9 @@ export class DirectReader {
   }
 
   /**
-   * Returns the embedded member's revision, provided that the member is up to date or has reached
-   * the given revision. Otherwise returns null.
+   * Returns the embedded member's current revision, or null if its data may be too stale. The data
+   * is fresh enough if the member is known to be up to date or has reached the given minimum
+   * revision.
    */
   findRevision(atLeast: number): number | null {
     const member = findLocalMember(this.#etcd)
@@ -61,7 +63,7 @@ export class DirectReader {
   async catchUp(): Promise<number | null> {
     const member = this.isOpen ? findLocalMember(this.#etcd) : null
     if (member === null || !(await this.#link.follow(member.catchUp()))) return null
-    // Reset the budget, because catching up yielded to the event loop.
+    // The `await` above yielded to the event loop, so reset the count of synchronous reads.
     this.#spent = 0
     return member.revision
   }

@@ -1,7 +1,7 @@
 /**
- * Delete-only commits for a database that has reached its quota. The server then rejects any `txn`
- * that contains a put, so these commits omit the usual puts to the session key and deletion
- * markers.
+ * Lets transactions delete rows when the storage quota is exceeded. In that state, the server
+ * rejects any `txn` that contains a put. These commits therefore skip the metadata updates that a
+ * normal commit makes.
  */
 import { ClientError } from '@coracle/etcd-client'
 import { tooLarge, unknownOutcome } from '../base/errors.ts'
@@ -15,9 +15,9 @@ export function onlyDeletes({ writes }: Attempt): boolean {
 }
 
 /**
- * Commits a delete-only transaction. Unlike `Session.commit`, this cannot determine the outcome if
- * the response is lost. The commit checks the revision of a deleted key, so a duplicated request is
- * applied only once.
+ * Commits a transaction that only deletes keys. If the response is lost, the outcome is unknown,
+ * because no sequence number is recorded. The request is conditional on the revision of one of the
+ * keys, so it cannot be applied twice.
  */
 export async function commitDeletions(
   store: Store,
@@ -50,16 +50,17 @@ export async function commitDeletions(
     store.link.lastCommit = revision
     return true
   }
-  // If the key has been deleted since the snapshot, the outcome is unknown. A duplicate of this
-  // request may have deleted the key.
+  // The comparison failed. If the key was deleted in the meantime, a duplicate of this request may
+  // have succeeded, so report the outcome as unknown.
   const createRevision = results[0]?.[0]?.createRevision ?? Infinity
   if (createRevision > snapshot.revision) throw unknownOutcome(undefined)
   return false
 }
 
 /**
- * Recreates missing deletion markers (the keys used to detect deletes within a range). Markers are
- * removed while the database is full, and a commit that checks a missing marker fails.
+ * Recreates any missing deletion markers, so that the batch can commit when retried. A deletion
+ * marker is a key that is updated on every delete from a table. While the storage quota is
+ * exceeded, markers cannot be updated and are deleted instead.
  */
 export async function restoreMarkers({ link }: Store, { markers }: Batch): Promise<void> {
   for (const key of markers)

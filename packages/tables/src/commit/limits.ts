@@ -1,6 +1,6 @@
 /**
- * Commit size limits. Coracle servers report their limits. For etcd, they come from the options or
- * etcd's defaults.
+ * Size limits for commit requests. The limits are fetched from the server if it is Coracle. etcd
+ * does not expose its limits, so its defaults are assumed unless the `limits` option is set.
  */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import type { Clock } from '@coracle/etcd-client/carrier'
@@ -24,7 +24,7 @@ export interface LimitsDeps {
   readonly etcd: EtcdClient
   readonly clock: Clock
   readonly closed: AbortSignal
-  /** Performs a read that waits until the cluster is available. */
+  /** Sends a read request that blocks until the cluster is available. */
   readonly probe: () => Promise<unknown>
 }
 
@@ -48,22 +48,28 @@ export class Limits {
   }
 
   /**
-   * Refreshes the limits if they are stale. Returns a promise only for the first fetch, because
-   * size checks must wait until the server's limits are known.
+   * Refreshes the cached limits in the background if they are stale. If the limits have never been
+   * fetched, returns a promise that the caller must await.
    */
   keepFresh(): Promise<void> | null {
     const fetching = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
     return this.#fetchedAt === -Infinity ? fetching : null
   }
 
-  /** Fetches the limits, or returns null if they were fetched within `maxAgeMs`. Never rejects. */
+  /**
+   * Fetches the server's limits. Returns null without fetching if the cached limits are newer than
+   * `maxAgeMs`. Never rejects.
+   */
   refresh(maxAgeMs: number): Promise<void> | null {
     if (this.#fetching === null && this.#deps.clock.now() - this.#fetchedAt > maxAgeMs)
       this.#fetching = this.#load().finally(() => (this.#fetching = null))
     return this.#fetching
   }
 
-  /** At startup, waits for the cluster instead of falling back to etcd's lower limits. */
+  /**
+   * Loads the server's limits. If the cluster is unavailable at startup, waits and tries again,
+   * because the fallback limits (etcd's defaults) may be too low.
+   */
   async #load(): Promise<void> {
     await this.#fetch()
     if (this.#hasFailed && this.#fetchedAt === -Infinity) {

@@ -1,6 +1,6 @@
 /**
- * Shares reservations between processes. A reservation is an advisory lock on the key ranges that a
- * slow transaction read. It is stored in a key with a lease.
+ * Stores reservations in the cluster so that other processes can see them. A reservation is an
+ * advisory lock on the key ranges that a slow transaction read.
  */
 import { isTransient } from '../base/errors.ts'
 import { deferred, Scope, whenAborted } from '../base/waiting.ts'
@@ -9,11 +9,11 @@ import type { Attempt } from './attempt.ts'
 import type { Snapshot, Stored } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** Lease TTL in seconds. Limits how long a crashed process holds a reservation. */
+/** Lease TTL in seconds. If the process crashes, its advisory locks expire after this time. */
 const TTL = 3
 
 export class PublishedReservation {
-  /** Resolves when the reservation is published or publishing fails. */
+  /** Resolves when the request that stores the reservation completes, even if it fails. */
   readonly isVisible: Promise<void>
   readonly #scope: Scope
   #revision = Infinity
@@ -30,8 +30,8 @@ export class PublishedReservation {
   }
 
   /**
-   * The reservation key's revision. Transactions wait only for older reservations, which prevents
-   * deadlock.
+   * The revision at which the reservation was stored. To prevent deadlock, a transaction waits only
+   * for reservations with a lower revision than its own.
    */
   get revision(): number {
     return this.#revision
@@ -61,8 +61,8 @@ export class PublishedReservations {
   readonly #parsed = new WeakMap<Stored, readonly Range[]>()
 
   /**
-   * Whether any of the keys is in a range that a slow transaction reserved before the given
-   * revision.
+   * Whether a slow transaction holds an advisory lock on any of the keys. Only locks created before
+   * the given revision are considered.
    */
   cover({ reservations }: Snapshot, keys: readonly string[], before: number): boolean {
     const earlier = reservations.filter(({ createRevision }) => createRevision < before)
@@ -77,7 +77,10 @@ export class PublishedReservations {
   }
 }
 
-/** Uses binary search, because reservations and transactions can both contain thousands of keys. */
+/**
+ * Whether the range contains any of the sorted keys. Uses binary search, because there can be
+ * thousands of keys.
+ */
 function containsAny(range: Range, sorted: readonly string[]): boolean {
   let first = 0
   for (let end = sorted.length; first < end;) {
@@ -89,8 +92,8 @@ function containsAny(range: Range, sorted: readonly string[]): boolean {
 }
 
 /**
- * Ignores malformed or unleased reservations left by external tools. An unleased reservation would
- * never expire.
+ * Parses the key ranges of a stored advisory lock. Returns no ranges if the value is malformed. A
+ * lock without a lease is also ignored, because it would never expire.
  */
 function parseRanges({ value = '', hasLease }: Stored): readonly Range[] {
   if (!hasLease) return []

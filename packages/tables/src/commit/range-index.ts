@@ -8,7 +8,7 @@ interface Node<Member> extends Range {
   readonly priority: number
   left: Tree<Member>
   right: Tree<Member>
-  /** The maximum `to` in this subtree. */
+  /** The largest upper bound of any range in this subtree. */
   furthest: string
 }
 
@@ -20,8 +20,8 @@ export class RangeIndex<Member> {
   #serial = 0
 
   /**
-   * Adds a member that is not already present. Returns a removal function, to be called at most
-   * once.
+   * Registers a new subscriber for the given keys and ranges. Returns an unsubscribe function,
+   * which must not be called twice.
    */
   add(member: Member, keys: readonly string[], ranges: readonly Range[]): () => void {
     for (const key of keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(member))
@@ -42,7 +42,7 @@ export class RangeIndex<Member> {
     }
   }
 
-  /** Returns the members whose keys or ranges contain `key`. */
+  /** Returns the subscribers whose keys or ranges contain `key`. */
   find(key: string): Set<Member> {
     const found = new Set(this.#byKey.get(key))
     const visit = (node: Tree<Member>): void => {
@@ -84,8 +84,8 @@ function link<Member>(node: Node<Member>, left: Tree<Member>, right: Tree<Member
 }
 
 /**
- * Derives a deterministic pseudo-random priority, which keeps the tree balanced and runs
- * reproducible.
+ * Hashes a node's serial number to get its treap priority. A hash balances the tree like a random
+ * number would, but is deterministic.
  */
 function scramble(serial: number): number {
   const mixed = Math.imul(serial, 0x9e3779b1)

@@ -1,10 +1,10 @@
 /**
  * Prevents fast transactions from starving slow transactions. After a conflict, a slow transaction
- * reserves its read set, and conflicting writers wait for it to finish. Reservations are advisory:
- * every commit is still validated.
+ * takes a reservation, which is an advisory lock on the keys it read. Transactions that write those
+ * keys wait until the slow transaction finishes. Commits are still checked for conflicts.
  *
- * A reservation starts out local to the process, which needs no request. A second conflict probably
- * involves another process, so the reservation is then published.
+ * At first, the reservation is kept in memory and affects only this process. If the transaction
+ * conflicts again, the reservation is stored in the cluster so that other processes respect it too.
  */
 import { busy } from '../base/errors.ts'
 import { type Deferred, deferred } from '../base/waiting.ts'
@@ -16,8 +16,8 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * How often to poll other processes' reservations (advisory locks on key ranges). Also how long to
- * wait after publishing a reservation.
+ * Polling interval while waiting for another process to release an advisory lock. A transaction
+ * also waits this long between storing its own lock and retrying.
  */
 const POLL_MS = 20
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
@@ -27,7 +27,7 @@ interface Reservation {
   readonly ended: Deferred<void>
   /** The attempt that conflicted. */
   lost: Attempt
-  /** Whether the callback has been retried since the keys it read were reserved. */
+  /** Whether the transaction has been retried since it took this reservation. */
   hasRun: boolean
   publication: PublishedReservation | null
 }
@@ -38,13 +38,14 @@ export class Reservations {
   readonly #slow = new WeakSet<Attempt>()
   readonly #own = new Map<Call, Reservation>()
   /**
-   * Queue positions. Calls wait only for earlier reservations, which prevents deadlock. Blocked
-   * writers also get a position, so that a stream of slow transactions cannot starve them.
+   * Each call's position in the wait queue. To prevent deadlock, a call waits only for calls ahead
+   * of it. Fast transactions also join the queue when blocked, so that slow transactions cannot
+   * starve them.
    */
   readonly #places = new WeakMap<Call, number>()
   /**
-   * Separate admission control, because slow transactions can pile up on one row while the main
-   * backlog is empty.
+   * Admission control for calls waiting on a locked row. The scheduler cannot detect this kind of
+   * overload, because these calls are not in its queue.
    */
   readonly #admission: AdmissionControl
   #nextPlace = 0
@@ -63,15 +64,15 @@ export class Reservations {
   }
 
   /**
-   * If a slow transaction has reserved keys that this call writes, returns a promise to await
-   * before committing. Otherwise returns null.
+   * Checks whether a slow transaction has locked any key that this call writes. Returns a promise
+   * to await before trying again, or null if the call can commit now.
    */
   findWait(call: Call, snapshot: Snapshot): Promise<void> | null {
     if (this.#own.size + snapshot.reservations.length === 0) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]
     const publication = this.#own.get(call)?.publication
-    // A reservation stored in the cluster is ordered by its revision, so the in-process queue does
-    // not apply.
+    // Skip the in-process wait queue if this call's lock is stored in the cluster. Stored locks are
+    // granted in revision order instead.
     const ahead = publication ? [] : this.#listAhead(call, keys)
     if (ahead.length > 0) {
       if (!this.#admission.admits(ahead.length + 1, call)) return Promise.reject(busy(TOO_LATE))
@@ -124,7 +125,9 @@ export class Reservations {
     return own
   }
 
-  /** Lists the earlier reservations that cover any of the keys. */
+  /**
+   * Returns the reservations that are ahead of this call in the queue and include any of the keys.
+   */
   #listAhead(call: Call, keys: readonly string[]): Reservation[] {
     const place = this.#places.get(call) ?? Infinity
     return [...this.#own.values()].filter(

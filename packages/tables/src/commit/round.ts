@@ -1,4 +1,7 @@
-/** A commit round: runs queued transactions on a shared snapshot and builds a batch from them. */
+/**
+ * One round of group commit. Runs the queued transactions on a shared snapshot and collects their
+ * writes into a batch.
+ */
 import { assert } from '../base/assert.ts'
 import { tooLarge } from '../base/errors.ts'
 import { deferred } from '../base/waiting.ts'
@@ -15,7 +18,10 @@ import type { Reservations } from './reservations.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** Scheduler callbacks for calls that do not join the batch. */
+/**
+ * The scheduler methods that a commit round uses, mainly to reschedule transactions that it cannot
+ * commit.
+ */
 export interface Host {
   /** Returns a linearizable snapshot. */
   takeSnapshot(): Snapshot
@@ -28,32 +34,32 @@ export interface Host {
 }
 
 /**
- * Minimum interval of the timer that limits how long a commit round waits for callbacks. The
- * interval is also at least one round trip. Counting ticks instead of elapsed time keeps event-loop
- * lag from making callbacks look slow.
+ * Minimum length of a timer tick. A tick also lasts at least one network round trip. The timeout
+ * for transaction callbacks is measured in ticks, so that event-loop lag does not count against it.
  */
 const MIN_TICK_MS = 5
 /**
- * Minimum and maximum number of timer ticks to wait for callbacks. The wait is shorter when more
- * transactions are ready to commit.
+ * Bounds on how long a commit waits for unfinished callbacks, in timer ticks. The more transactions
+ * are ready to commit, the shorter the wait.
  */
 const MIN_TICKS = 4
 const MAX_TICKS = 24
 /**
- * Time limit for re-running conflicting callbacks, as a multiple of the time their first runs took.
- * With a fixed limit, most of the time would go to discarded first runs when many transactions
- * write one row.
+ * Transactions that conflict within a batch are retried one at a time. These retries may take this
+ * many times as long as the initial concurrent run. A fixed time limit would allow too few retries
+ * per batch when many transactions write the same row.
  */
 const RERUNS_FACTOR = 2
 const MIN_RERUNS_MS = 20
 const LIMITS_AGE_MS = 1_000
 
 /**
- * Runs all callbacks concurrently so that their reads are batched, then adds them to the commit
- * batch in order. A callback that conflicts with an earlier write in the batch is re-run on top of
- * that write.
+ * Builds one commit batch. All transaction callbacks run concurrently, so that their reads can
+ * share requests. The transactions are then added to the batch in order. If a transaction read a
+ * key that the batch modifies, its callback runs again and sees the new value.
  *
- * A callback that outlasts the round's wait is marked as slow and commits in a later round.
+ * A transaction whose callback does not finish in time is marked as slow and commits in a later
+ * batch.
  */
 export class Round {
   readonly snapshot: Snapshot
@@ -63,11 +69,13 @@ export class Round {
   readonly #store: Store
   readonly #host: Host
   readonly #reservations: Reservations
-  /** Calls whose callbacks the round is waiting for. */
+  /** Calls whose callbacks are still running. */
   readonly #running = new Set<Call>()
-  /** Calls with a completed attempt that is valid for this snapshot. */
+  /** Calls whose callbacks have finished and that are waiting to be added to the batch. */
   readonly #ready = new Set<Call>()
-  /** A linearizable snapshot for validating read-only attempts that ran on a local snapshot. */
+  /**
+   * A linearizable snapshot, used to verify that read-only transactions did not read stale data.
+   */
   #confirmation: Snapshot | null = null
   #isFull = false
   #tickMs = MIN_TICK_MS
@@ -109,8 +117,8 @@ export class Round {
       }
     }
     assert(this.#ready.size + this.#running.size === 0, 'a round must dispatch every call')
-    // Yield to the event loop before committing, to detect writes from code that the callback did
-    // not await.
+    // Yield to the event loop before committing. If a callback is missing an `await`, its late
+    // writes can then be detected in time to fail the transaction.
     if (this.members.length > 0) await clock.nextTurn()
   }
 
@@ -129,7 +137,8 @@ export class Round {
   }
 
   /**
-   * Reuses an earlier round's attempt if its reads are still valid. Otherwise re-runs the callback.
+   * Retries a transaction. The previous result is reused if the data it read is unchanged.
+   * Otherwise the callback runs again.
    */
   async #move(call: Call, attempt: Attempt): Promise<void> {
     let isCurrent: boolean
@@ -176,8 +185,8 @@ export class Round {
   }
 
   /**
-   * Checks a read-only transaction's reads against a linearizable snapshot. The local snapshot may
-   * have been stale, and there is no commit to detect that.
+   * Verifies that a read-only transaction did not read stale data, by repeating its reads on a
+   * linearizable snapshot. Transactions that write get this check as part of their commit.
    */
   async #confirm(call: Call, attempt: Attempt): Promise<void> {
     try {
@@ -193,8 +202,8 @@ export class Round {
   }
 
   /**
-   * Returns true if the call can join the batch. A call blocked by a reservation is returned to the
-   * scheduler.
+   * Returns true if the transaction is ready to be added to the batch. If it writes keys that a
+   * slow transaction has locked, it is rescheduled instead.
    */
   #takeReady(call: Call): boolean {
     if (!this.#ready.delete(call) || call.isSettled) return false
@@ -215,7 +224,10 @@ export class Round {
     else if (!this.#maybeAwaitLimits(call)) call.fail(tooLarge(`it needs ${excess}`))
   }
 
-  /** Refreshes the server limits and retries before rejecting a call as too large. */
+  /**
+   * Schedules a retry of an oversized transaction after refreshing the server's limits, which may
+   * have been raised. Returns false if the cached limits are already up to date.
+   */
   #maybeAwaitLimits(call: Call): boolean {
     const refreshed = this.#store.limits.refresh(call.ageMs + LIMITS_AGE_MS)
     if (refreshed !== null) this.#host.hold(call, refreshed)
@@ -223,8 +235,8 @@ export class Round {
   }
 
   /**
-   * Waits until the callbacks finish, block on something other than a read, or exhaust the tick
-   * budget.
+   * Waits for the running callbacks to finish. Gives up on timeout, or when all remaining callbacks
+   * are waiting for something other than a database read.
    */
   async #awaitCallbacks(): Promise<void> {
     if (this.#running.size === 0) return
@@ -241,14 +253,18 @@ export class Round {
     stopTicking()
     const hasSlowCallbacks = this.#running.size > 0
     this.#running.clear()
-    // Take the validation snapshot now. A slow callback may be awaiting a separate transaction that
-    // changes rows the callback read. A later snapshot would show a conflict, and retrying the
-    // callback would run that transaction twice.
+    // Take the snapshot for validating reads before this batch commits. An unfinished callback may
+    // have started a transaction in this batch and be waiting for it. With a later snapshot, that
+    // transaction's writes would count as a conflict. The callback would then be retried and would
+    // start the transaction a second time.
     if (hasSlowCallbacks && this.snapshot.isLocal)
       await Promise.allSettled([this.#takeConfirmation().open()])
   }
 
-  /** Calls `onLast` when the tick budget is exhausted. Returns a cancel function. */
+  /**
+   * Starts the timeout for unfinished callbacks, and calls `onTimeout` when it expires. Returns a
+   * function that cancels the timeout.
+   */
   #countTicks(onLast: () => void): () => void {
     let used = 0
     const tick = (): void => {

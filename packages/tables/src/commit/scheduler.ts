@@ -1,4 +1,6 @@
-/** Schedules transactions and reads. At most one commit round is active at a time. */
+/**
+ * Schedules transactions and queries. Transactions are committed in batches, one batch at a time.
+ */
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { InvariantError } from '../base/assert.ts'
 import { CallSite } from '../base/call-site.ts'
@@ -50,12 +52,13 @@ export class Scheduler implements Host {
   /** Whether a request has failed since the latest round began. */
   #hasFailed = false
   /**
-   * The latest linearizable and local snapshots. Held weakly, because they cache every row read.
+   * The most recent snapshots, keyed by `isLocal`. Weak references allow their row caches to be
+   * garbage-collected.
    */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
   /**
-   * The pending snapshot for concurrent queries. Resolves once the embedded member has caught up
-   * with the leader.
+   * Resolves to a snapshot once the embedded member has caught up with the leader. Concurrent
+   * queries share this promise.
    */
   #catchingUp: Promise<Snapshot> | null = null
 
@@ -87,7 +90,7 @@ export class Scheduler implements Host {
     return call.promise
   }
 
-  /** Runs a read-only callback, independently of commit rounds. */
+  /** Runs a read-only query. Queries do not wait in the transaction queue. */
   read(body: AttemptCallback, options: CallOptions): Promise<unknown> {
     const call = this.#accept(this.#queries, body, options)
     const query = (): void => this.#query(call, options.isLocal ?? false)
@@ -97,8 +100,8 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Returns a snapshot, which is linearizable unless `isLocal` is set. Concurrent callers share it
-   * until its first read.
+   * Returns a snapshot, which is linearizable unless `isLocal` is set. The previous snapshot is
+   * reused if nothing has been read from it yet.
    */
   takeSnapshot(isLocal = false): Snapshot {
     const shared = this.#snapshots.get(isLocal)?.deref()
@@ -108,7 +111,7 @@ export class Scheduler implements Host {
     return snapshot
   }
 
-  /** Must be called only after all calls have settled. */
+  /** Closes the session. All calls must have settled first. */
   close(): Promise<void> {
     return this.#committer.close()
   }
@@ -124,7 +127,8 @@ export class Scheduler implements Host {
 
   recover(call: Call, outcome: Invalidated): void {
     if (outcome.type === 'postponed') {
-      // Release the reservation, because the awaited operation may need to write the reserved keys.
+      // Release the call's advisory lock to avoid a deadlock. The operation that the call is
+      // waiting for may need to write the locked keys.
       this.#reservations.release(call, { isServed: false })
       this.#holdThen(call, outcome.until, () => this.requeue(call), outcome.cause)
     } else if (isTransient(outcome.error)) {
@@ -187,8 +191,8 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Returns a snapshot for a query. An embedded member catches up first, so that the query's reads
-   * are synchronous.
+   * Returns a snapshot for a query. With an embedded member, first waits for the member to catch up
+   * with the leader, so that the query can read synchronously.
    */
   #takeForQuery(isLocal: boolean): Snapshot | Promise<Snapshot> {
     const store = this.#store
@@ -196,7 +200,7 @@ export class Scheduler implements Host {
     if (!directReader.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
     if (isLocal || directReader.findRevision(Infinity) !== null)
       return new Snapshot(store, { isLocal })
-    // Concurrent queries share one catch-up and one snapshot.
+    // Concurrent queries share one snapshot, so the leader is contacted only once.
     return (this.#catchingUp ??= Promise.resolve().then(async () => {
       this.#catchingUp = null
       const latest = await directReader.catchUp()
@@ -232,8 +236,8 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Dequeues calls for a round. Sheds calls at both ends of the backlog that would miss their
-   * deadlines.
+   * Dequeues the transactions for the next batch. Transactions at the head or tail of the queue are
+   * rejected with BUSY if they would miss their deadlines.
    */
   #takeCalls(): Call[] {
     const keep = (call: Call, isInTime: boolean): boolean => {
@@ -270,9 +274,10 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Whether the transactions may read from a possibly stale local snapshot. That is safe because
-   * the commit validates all reads. Returns false for retries, and during an outage, when a
-   * commit's outcome would be unknown.
+   * Whether the transactions may run on a local snapshot, which can be stale. This is safe because
+   * stale reads make the commit fail. Retries always use a linearizable snapshot. So do
+   * transactions during an outage, which then block on the read instead of sending a commit with an
+   * unknown outcome.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
     const { directReader, link } = this.#store

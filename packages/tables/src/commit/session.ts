@@ -1,4 +1,4 @@
-/** Sends commits, and recovers the outcome when a response is lost. */
+/** Sends commit requests. If a response is lost, determines whether the commit was applied. */
 import {
   ClientError,
   Code,
@@ -19,8 +19,8 @@ import type { Store } from './store.ts'
  */
 const SESSION_TTL = 600
 /**
- * How long one lease is reused for idempotency records, and for how many records. The server
- * deletes the records when the lease expires.
+ * Idempotency records share a lease, and the server deletes them when it expires. A new lease is
+ * granted after this many seconds, or after `RESULTS_PER_LEASE` records.
  */
 const RESULT_LEASE_SECONDS = 60
 const RESULTS_PER_LEASE = 1_000
@@ -35,9 +35,10 @@ interface SessionKey {
 }
 
 /**
- * Each commit does a compare-and-swap on a per-process session key, writing its sequence number.
- * Reading the key shows whether a commit was applied, and overwriting it fences off an in-flight
- * commit.
+ * Provides exactly-once commits. Each process has a session key, and every commit writes its
+ * sequence number to that key with a compare-and-swap. If a response is lost, the key's value shows
+ * whether the commit was applied. Overwriting the key prevents a delayed commit from being applied
+ * later.
  */
 export class Session {
   readonly #store: Store
@@ -65,9 +66,9 @@ export class Session {
   }
 
   /**
-   * Commits a prepared batch. Returns false if it did not and will not commit. Rejects with
-   * OUTCOME_UNKNOWN if the signal aborts before the outcome is known, or with the client's error if
-   * the request was not applied.
+   * Commits a batch. Call `prepare` first. Returns true on success, or false if the commit
+   * definitely failed and can be retried. Throws the client's error if the request was rejected.
+   * Throws OUTCOME_UNKNOWN if the signal aborts before the outcome is known.
    */
   async commit(batch: Batch, signal: AbortSignal): Promise<boolean> {
     const own = this.#own
@@ -89,8 +90,8 @@ export class Session {
         rest: () => this.#store.pacer.yield(),
       })
       if (succeeded) this.#store.link.lastCommit = own.modRevision = revision
-      // The comparison also fails if a proxy sent the request twice, so check whether the first
-      // copy committed.
+      // A failed comparison does not always mean a conflict. A proxy may have sent the request
+      // twice, so check whether the first request committed.
       return succeeded || this.#adopt(own, results[0]?.[0])
     } catch (error) {
       if (error instanceof ClientError && error.outcome === 'not-applied') {
@@ -118,8 +119,9 @@ export class Session {
   async #resolve(own: SessionKey, failure: unknown, signal: AbortSignal): Promise<boolean> {
     const { link, clock } = this.#store
     const { key, lease, modRevision } = own
-    // If the commit failed with a quota error, only read the session key. The commit is no longer
-    // in flight, so it needs no fencing write, and a full database would reject the write anyway.
+    // Normally the session key is overwritten, so that a delayed commit cannot be applied later.
+    // After a quota error, the key is only read: the server has already processed the commit, and
+    // would reject the write.
     const wasFull = isFull(failure)
     const get = { get: key }
     const fence = {
@@ -146,7 +148,10 @@ export class Session {
     return isCommitted
   }
 
-  /** Syncs with the stored session key. Returns true if the latest commit was applied. */
+  /**
+   * Updates the cached revision of the session key. Returns true if the key's value shows that the
+   * latest commit was applied.
+   */
   #adopt(own: SessionKey, pair: Pair | undefined): boolean {
     own.modRevision = pair?.modRevision ?? 0
     if (pair?.text !== String(own.commits)) return false

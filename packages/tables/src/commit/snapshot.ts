@@ -21,7 +21,7 @@ interface Request extends Deferred<void> {
   bytes: number
 }
 
-/** Number of extra reads in the first request, for the catalog and for advisory lock state. */
+/** Number of operations to reserve in a request for reading the catalog and the advisory locks. */
 const OWN_GETS = 3
 /**
  * Maximum key length for synchronous reads. Longer keys use the asynchronous path, which enforces
@@ -31,10 +31,10 @@ const SHORT_KEY = 2_000
 const LOADED = Promise.resolve()
 
 /**
- * The first read pins the revision. Unless the snapshot is local, that read is linearizable, so
- * read-only transactions need no validation.
+ * A consistent view of the database. The first read determines the revision, and all later reads
+ * use the same revision. The first read is linearizable unless `isLocal` is set.
  *
- * Concurrent key reads are batched, and identical scans are deduplicated.
+ * Concurrent key reads are batched, and identical range reads are deduplicated.
  */
 export class Snapshot {
   /** The snapshot revision, or 0 until the first read completes. */
@@ -62,7 +62,10 @@ export class Snapshot {
     this.isLocal = options.isLocal ?? false
   }
 
-  /** Whether the first read has started. Later calls need a new snapshot to remain linearizable. */
+  /**
+   * Whether the first read has started. After that, new queries must not share this snapshot,
+   * because they could miss recent writes.
+   */
   get hasBegun(): boolean {
     return this.#first !== null
   }
@@ -138,14 +141,15 @@ export class Snapshot {
   #request(key: string): Promise<void> {
     const requested = this.#requested.get(key)
     if (requested !== undefined) return requested
-    // Reject an oversized key here, because a server error would fail every call in the request.
+    // Reject an oversized key before sending it. Reads are batched, so a server error would also
+    // fail unrelated calls.
     const [bytes, maxBytes] = [Buffer.byteLength(key), Math.floor(this.#store.maxRequestBytes / 2)]
     if (bytes > maxBytes) {
       const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
       return Promise.reject(new TablesError('TOO_LARGE', message))
     }
-    // Stay within etcd's default limit, because the request may reach a member with a lower limit
-    // than the cached value.
+    // Never exceed etcd's default operation limit, because cluster members may be configured with
+    // different limits.
     const maxKeys = Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - OWN_GETS
     let request = this.#unsent.at(-1)
     if (
@@ -165,8 +169,8 @@ export class Snapshot {
   }
 
   /**
-   * Sends one request per event-loop iteration, because an embedded member processes it
-   * synchronously.
+   * Sends the queued requests, one per event-loop iteration. An embedded member handles requests
+   * synchronously, so sending them all at once would block the event loop.
    */
   async #sendRequests(): Promise<void> {
     do {

@@ -15,11 +15,14 @@ export interface SnapshotOptions {
   /** Reads from a single member, and may miss recent commits by other processes. */
   readonly isLocal?: boolean
   /**
-   * A revision that includes every write completed before the call. A member at this revision can
-   * serve linearizable reads without contacting a quorum.
+   * A revision known to include all writes acknowledged before the query started. A member that has
+   * reached this revision can serve the query without contacting a quorum.
    */
   readonly latest?: number
-  /** Whether to also load the advisory locks that a commit must respect. */
+  /**
+   * Whether the snapshot is for transactions. If so, the first read also fetches the advisory
+   * locks.
+   */
   readonly isForCommit?: boolean
 }
 
@@ -31,13 +34,16 @@ export interface InitialRead {
   readonly hasLockQueue: boolean
 }
 
-/** The unread part of a range. Bounds may be binary, because a page can end on a non-UTF-8 key. */
+/**
+ * The part of a range that remains to be read. A bound is a byte array if the previous page ended
+ * with a key that is not valid UTF-8.
+ */
 type Rest = { readonly from: string | Uint8Array; readonly to: string | Uint8Array }
 type At = { readonly revision: number; readonly serializable: boolean }
 
 /**
- * Pages are kept small because decoding is synchronous. The first page is used to estimate the row
- * size.
+ * Number of rows in the first page of a range read. Later pages are sized from the average row
+ * size. Pages are small because decoding them blocks the event loop.
  */
 export const FIRST_PAGE_ROWS = 250
 const MAX_PAGE_ROWS = 1_000
@@ -70,7 +76,7 @@ export class Source {
     return directReader.isSpent ? null : directReader.get(keys, revision)
   }
 
-  /** Chooses the revision, and reads the first keys. */
+  /** Performs the snapshot's first read, which determines its revision. */
   async begin(keys: readonly string[]): Promise<InitialRead> {
     const { directReader, link } = this.#store
     const { isLocal = false } = this.#options
@@ -120,7 +126,7 @@ export class Source {
     return count
   }
 
-  /** Returns the minimum acceptable revision. */
+  /** Returns the oldest revision that is fresh enough for this snapshot. */
   #findLeast(): number {
     const { isLocal, latest = Infinity } = this.#options
     return isLocal ? this.#store.link.lastCommit : latest
@@ -155,7 +161,7 @@ export class Source {
     }
   }
 
-  /** Returns the key ranges of the reservations and the contention lock queue. */
+  /** Returns the key ranges in which advisory locks are stored. */
   #listContentionRanges(): { readonly range: Range; readonly limit: number }[] {
     const { reservations, locks } = this.#store.layout
     return [
@@ -182,8 +188,8 @@ export class Source {
   }
 
   /**
-   * Reads at a fixed revision from any member. Falls back to a linearizable read if the member
-   * lags, as after a failover.
+   * Reads at the given revision with a serializable request. If the member has not reached that
+   * revision yet, for example after a failover, retries with a linearizable request.
    */
   async #requestAt<Answer>(
     revision: number,
@@ -201,7 +207,10 @@ export class Source {
     }
   }
 
-  /** Local reads bypass outage tracking, because they succeed even without a leader. */
+  /**
+   * Sends a read request. Local reads are excluded from outage detection, because they succeed even
+   * when the cluster has no leader.
+   */
   #request<Answer>(
     serializable: boolean,
     send: (etcd: EtcdClient, options: CallOptions) => Promise<Answer>,

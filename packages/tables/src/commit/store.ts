@@ -20,10 +20,11 @@ export interface Settings {
 }
 
 export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
-  /** The source of `maxTxnOps` and `maxRequestBytes`, which can change on refresh. */
+  /** Fetches and caches the server's `maxTxnOps` and `maxRequestBytes` limits. */
   readonly limits: Limits
   /**
-   * The raw client, for locks and cleanup. Requests that a call waits on must go through `link`.
+   * The underlying client, used for locks and cleanup. Transactions and queries must use `link`
+   * instead, so that outages are detected.
    */
   readonly etcd: EtcdClient
   readonly link: ClusterLink
@@ -34,15 +35,18 @@ export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
   readonly tasks: Tasks
   /** Aborts when the database stops. Pending calls reject with the abort reason. */
   readonly closed: AbortSignal
-  /** Aborts `closed`. Any reason other than a CLOSED error indicates a bug and is reported. */
+  /**
+   * Stops the database by aborting the `closed` signal. A reason other than a CLOSED error
+   * indicates a bug and is reported to `onError`.
+   */
   readonly halt: (reason: unknown) => void
-  /** Reports an event and its cause to `onError`. */
+  /** Passes an error with the given message and cause to `onError`. */
   readonly report: (what: string, cause?: unknown) => void
   /** Reports a programming error to `onError`, once per distinct message. */
   readonly warn: (what: string) => void
   /**
-   * Handles suspicious but possibly valid input. Throws a TypeError in strict mode, and warns
-   * otherwise. Messages are retained for deduplication, so they must not contain keys or values.
+   * Reports input that is probably a mistake: throws a TypeError in strict mode, and warns once
+   * otherwise. Every distinct message stays in memory, so do not include row keys or values.
    */
   readonly rejectOrWarn: (message: string) => void
 }

@@ -28,7 +28,7 @@ export function toStored(key: string, pair: Pair | undefined): Stored {
   return { key, value, createRevision, modRevision, version, hasLease: pair.lease !== 0n }
 }
 
-/** Converts a range result, whose key may be binary. */
+/** Converts a key-value pair from a range read. The key may be invalid UTF-8. */
 export function toFound(pair: Pair): Stored {
   if (isUtf8(pair.key)) return toStored(toKeyText(pair.key), pair)
   return { ...toStored(toText(pair.key), pair), keyBytes: pair.key }

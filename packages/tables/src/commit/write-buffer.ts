@@ -1,6 +1,6 @@
 /**
- * A transaction's write buffer, with read-your-writes semantics. A nested transaction layers its
- * buffer over its parent's.
+ * Buffers a transaction's writes and makes them visible to its own reads. A nested transaction has
+ * a separate buffer, and also sees the writes in its parent's buffer.
  */
 import { assert } from '../base/assert.ts'
 import { contains, type Range } from '../format/keys.ts'
@@ -8,10 +8,13 @@ import type { Attempt, Found, Writes } from './attempt.ts'
 import type { ScanOptions } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** Whether a write would have changed the result of a read. */
+/** A predicate that returns true if a write conflicts with an earlier read. */
 type Dependency = (key: string, value: string | undefined) => boolean
 
-/** A nested transaction's read set, used to detect concurrent writes to its parent. */
+/**
+ * The read set of a nested transaction. It is used to detect conflicts with writes that the parent
+ * transaction makes concurrently.
+ */
 interface Nesting {
   readonly parent: WriteBuffer
   /** Length of the parent's write log when the nested transaction began. */
@@ -28,7 +31,8 @@ export class WriteBuffer {
   readonly #log: string[] = []
   readonly #nesting: Nesting | null
   /**
-   * Each key's latest position in the write log. Maintained only once a nested transaction exists.
+   * Maps each key to the position of its latest write in the log. Null until the first nested
+   * transaction starts.
    */
   #positions: Map<string, number> | null = null
 
@@ -48,7 +52,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Number of writes so far. Null for a nested buffer, whose contents also depend on its parent.
+   * Number of writes so far, used for cache invalidation. Null in a nested transaction, where the
+   * count would miss the parent's writes.
    */
   get writeCount(): number | null {
     return this.#nesting === null ? this.#log.length : null
@@ -66,8 +71,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Registers a conflict check. The nested transaction becomes stale if its parent makes a write
-   * that matches the predicate.
+   * Registers a predicate for conflict detection. If the parent transaction makes a write that
+   * matches the predicate, this nested transaction has a conflict.
    */
   dependOn(isHit: Dependency): void {
     this.#nesting?.others.push(isHit)
@@ -75,14 +80,15 @@ export class WriteBuffer {
   }
 
   /**
-   * Returns all writes, including the parent's. Callers must register their reads with `dependOn`.
+   * Returns all buffered writes, including those of parent transactions. This does not update the
+   * read set, so callers must also call `dependOn`.
    */
   listWrites(): Writes {
     if (this.#nesting === null) return this.#own
     return new Map([...this.#nesting.parent.listWrites(), ...this.#own])
   }
 
-  /** Returns the current values of the keys written after the first `count` writes. */
+  /** Returns the writes made since `writeCount` had the given value. */
   listWritesSince(count: number): Writes {
     return new Map(this.#log.slice(count).map((key) => [key, this.#own.get(key)]))
   }

@@ -7,8 +7,9 @@ import { isUtf8 } from 'node:buffer'
 const decoder = new TextDecoder()
 
 /**
- * Decodes UTF-8, falling back to lossless escapes such as `\x80`. The escapes are invalid JSON, so
- * corrupt values fail to parse instead of being silently altered.
+ * Decodes bytes as UTF-8. If they are not valid UTF-8, non-ASCII bytes are escaped, as in `\x80`.
+ * JSON does not allow this escape, so a corrupt value causes a parse error instead of being
+ * silently altered.
  */
 export function toText(bytes: Uint8Array): string {
   if (isUtf8(bytes)) return decoder.decode(bytes)

@@ -1,9 +1,10 @@
 /**
- * The catalog stores index definitions, so that every process maintains them even without a
- * declaration.
+ * The catalog is the key that stores the database's index definitions. Every process reads it and
+ * updates all indexes, including those that its own code does not declare.
  *
- * It also stores the format version, which every call checks to lock out incompatible releases. The
- * version stays at 1 until the database uses a feature that release 0.3 would corrupt.
+ * The catalog also stores the format version. Every call checks the version and fails if it is
+ * unsupported. The version stays at 1 until the database uses a feature that is incompatible with
+ * release 0.3.
  */
 import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { busy, TablesError } from '../base/errors.ts'
@@ -24,7 +25,9 @@ export interface StoredIndex extends DeclaredIndex {
 
 export interface Catalog {
   readonly indexes: readonly StoredIndex[]
-  /** Features in use, other than indexes, that require storage format version 2. */
+  /**
+   * The enabled features that require storage format version 2. Index features are not listed here.
+   */
   readonly features: readonly string[]
 }
 

@@ -1,8 +1,9 @@
 /**
- * Detects expiry times that appear to use the wrong unit, such as seconds. Such rows are kept,
- * because deleting them by mistake would be irreversible.
+ * Detects expiry times that appear to be in the wrong unit, such as seconds instead of
+ * milliseconds. Rows with such times never expire, to avoid accidental data loss.
  *
- * The checks use the parsed time, so they also catch `new Date(seconds).toISOString()`.
+ * Date strings are parsed before they are checked, so `new Date(seconds).toISOString()` is detected
+ * too.
  */
 import { encodeParts, narrow, prefixRange, type Range, tupleRange } from './keys.ts'
 
@@ -20,16 +21,18 @@ export interface ExpiryRules {
  * seconds are smaller than this.
  */
 const EARLIEST = 3e11
-/** Values that look like timestamps in seconds, from 2001 onwards. */
+/**
+ * Values in this range are probably Unix timestamps in seconds. The lower bound is a date in 2001.
+ */
 const SECONDS: Period = [1e9, EARLIEST]
 /**
- * Values that look like durations or like timestamps in seconds. Excludes 0, 1 and negative values,
- * which mean "already expired".
+ * Values in this range are probably durations or Unix timestamps in seconds. The range starts at 2,
+ * because applications use 0, 1 and negative values to mean "already expired".
  */
 const SECONDS_OR_DURATIONS: Period = [2, EARLIEST]
 /**
- * Times after the year 9999. These are probably microseconds or nanoseconds, but could mean
- * "never".
+ * Timestamps after the year 9999. They are probably in microseconds or nanoseconds, although an
+ * application might use one to mean "never expires".
  */
 const FAR_FUTURE: Period = [3e14, Infinity]
 
@@ -37,7 +40,10 @@ export function isPlausible(time: number, rules: ExpiryRules): boolean {
   return !listImplausible(rules).some(([from, to]) => from <= time && time < to)
 }
 
-/** The ranges of an expiry index that hold implausible times, in ascending order. */
+/**
+ * Returns the key ranges of an expiry index whose timestamps appear to be in the wrong unit, in
+ * ascending order.
+ */
 export function listImplausibleRanges(space: string, rules: ExpiryRules): Range[] {
   return listImplausible(rules).map(([from, to]) => ({
     from: space + encodeParts([from]),
@@ -46,8 +52,8 @@ export function listImplausibleRanges(space: string, rules: ExpiryRules): Range[
 }
 
 /**
- * Returns the expiry index ranges that contain expired rows: real timestamps first, then sentinels
- * such as 0.
+ * Returns the key ranges of an expiry index that contain expired rows. The first range covers
+ * normal timestamps. The second covers values such as 0 that mean "already expired".
  */
 export function listDueRanges(space: string, rules: ExpiryRules): [Range, ...Range[]] {
   const past = { from: space, to: tupleRange(space + encodeParts([rules.date])).to }

@@ -1,6 +1,6 @@
 /**
- * Extracts indexed values from rows. Field definitions are persisted in the catalog as data, so
- * that any process can maintain an index without declaring it.
+ * Extracts the values to index from a row. Indexed fields are described by JSON rather than by
+ * functions, so that the definitions can be stored and shared by all processes.
  */
 import { isPlainObject } from './json.ts'
 import type { Scalar } from './keys.ts'
@@ -13,19 +13,25 @@ export type StoredField = string | StoredPath
 
 interface StoredPath {
   readonly path: readonly string[]
-  /** Indexes every element of the arrays along the path. Allowed on at most one field per index. */
+  /**
+   * Creates one index entry per array element (a multi-valued index). Only one field of an index
+   * may set this option.
+   */
   readonly each?: true
   readonly lowerCase?: true
   /** Indexes the value as a timestamp, in milliseconds since the Unix epoch. */
   readonly time?: true
 }
 
-/** Requires a UTC offset, so that parsing does not depend on the local time zone. */
+/**
+ * Matches an ISO 8601 timestamp. The UTC offset is required, so that parsing does not depend on the
+ * local time zone.
+ */
 const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/
 
 /**
- * Returns the field's indexable value, or undefined if there is none. With `each`, returns an array
- * of distinct values.
+ * Returns the value to index for a row's field, or undefined if the field is missing or cannot be
+ * indexed. For a multi-valued field, returns an array of distinct values.
  */
 export function readField(
   row: Record<string, unknown>,
@@ -45,7 +51,10 @@ export function readField(
   return field.each ? [...new Set(indexed)] : indexed[0]
 }
 
-/** Normalises a value for the index. Applied to both row values and lookup values. */
+/**
+ * Converts a string to lower case if the index field is case-insensitive. Used for both writes and
+ * lookups.
+ */
 export function toIndexed(field: StoredField | undefined, value: Scalar): Scalar {
   const isFolded = typeof field === 'object' && field.lowerCase && typeof value === 'string'
   return isFolded ? value.toLowerCase() : value

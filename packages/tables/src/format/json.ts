@@ -4,8 +4,8 @@ import { TablesError } from '../base/errors.ts'
 const MAX_DEPTH = 100
 
 /**
- * Throws a TypeError with the path of any value that would not round-trip. As exceptions, undefined
- * properties are omitted and -0 becomes 0.
+ * Serialises a value as JSON. Throws a TypeError if JSON cannot represent the value exactly. Two
+ * lossy conversions are allowed: undefined properties are omitted, and -0 becomes 0.
  */
 export function formatJson(subject: string, value: unknown): string {
   const flaw = findFlaw(value, 0)
@@ -27,7 +27,10 @@ export function formatPath(path: readonly PropertyKey[]): string {
   return path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${String(step)}`)).join('')
 }
 
-/** Avoids comparing with `Object.prototype`, because Jest creates objects in multiple realms. */
+/**
+ * Whether the value is a plain object. Also works for objects from another realm, such as a Jest
+ * sandbox, which have a different `Object.prototype`.
+ */
 export function isPlainObject(value: unknown): value is Record<string, unknown> {
   if (typeof value !== 'object' || value === null) return false
   const prototype: unknown = Object.getPrototypeOf(value)

@@ -1,8 +1,9 @@
 /**
  * A human-readable, order-preserving key encoding. This is part of the storage format.
  *
- * Tuple components are joined with a space, which sorts before every encoded character. In strings,
- * characters up to `%` are percent-encoded, which reserves `!` for booleans and `#` for numbers.
+ * Tuple components are separated by a space, which sorts before every encoded character. Booleans
+ * start with `!` and numbers start with `#`. To avoid ambiguity, characters from U+0000 to U+0025
+ * (`%`) are percent-encoded in strings.
  */
 
 /**
@@ -80,8 +81,9 @@ function decodePart(text: string): string | number {
 }
 
 /**
- * Encodes a number with a leading letter that gives its integer digit count (`a` = 1, `b` = 2), as
- * in `a7` and `b42.5`. Each leading `z` adds 25 to the count.
+ * Encodes a non-negative number so that string order matches numeric order. A letter prefix gives
+ * the number of integer digits (`a` = 1, `b` = 2), so 7 becomes `a7` and 42.5 becomes `b42.5`. For
+ * longer numbers, each leading `z` stands for 25 more digits.
  */
 function encodeMagnitude(number: number): string {
   if (Number.isSafeInteger(number)) {
@@ -101,8 +103,8 @@ function decodeMagnitude(text: string): number {
 }
 
 /**
- * Complements digits and letters so that negative numbers sort correctly. The function is its own
- * inverse.
+ * Reverses the sort order of an encoded number by swapping 0 with 9, `a` with `z`, and so on. Used
+ * to encode and decode negative numbers.
  */
 function mirror(text: string): string {
   return text.replace(/[\da-z]/g, (char) =>
@@ -110,14 +112,20 @@ function mirror(text: string): string {
   )
 }
 
-/** Compares in UTF-8 byte order, like the server. JavaScript's `<` differs above U+FFFF. */
+/**
+ * Compares keys in UTF-8 byte order, as the server does. JavaScript's `<` operator gives a
+ * different order for characters above U+FFFF.
+ */
 export function compareKeys(a: string, b: string): number {
   let at = 0
   while (at < a.length && a.charCodeAt(at) === b.charCodeAt(at)) at++
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1)
 }
 
-/** Whether the first differing components of two encoded keys have different types. */
+/**
+ * Finds the first component in which two encoded keys differ, and returns true if its types differ
+ * too, as in `['a', 1]` and `['a', 'x']`.
+ */
 export function differInType(a: string, b: string): boolean {
   const [ours, theirs] = [a.split(SEPARATOR), b.split(SEPARATOR)]
   const at = ours.findIndex((part, position) => part !== theirs[position])
@@ -133,7 +141,10 @@ export function prefixRange(prefix: string): Range {
   return { from: prefix, to: prefix + LAST }
 }
 
-/** Returns the range containing a key and all tuples that have it as a prefix. */
+/**
+ * Returns the key range that covers a tuple prefix. For example, the range for `'a'` includes `'a'`
+ * and `['a', 1]`, but not `'ab'`.
+ */
 export function tupleRange(key: string): Range {
   return { from: key, to: key + SEPARATOR + LAST }
 }
