@@ -1,4 +1,4 @@
-/** The untyped database implementation, which wires the components together. */
+/** Implements the `OpenDatabase` interface. The table types are added by `database()`. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { captureContext, detached, interruptible } from '@coracle/etcd-client/carrier'
 import { CallSite } from './base/call-site.ts'
@@ -107,8 +107,8 @@ export class DatabaseImpl {
     const parent = findParent(this.#store, 'query', options, this.read)
     if (!this.#store.directReader.isOpen)
       return await this.#call('query', run, options, { parent, isLocal })
-    // Capture the stack only on failure, because capturing costs as much as an embedded read. The
-    // async stack still includes the awaiting callers.
+    // Capture the stack trace only if the read fails, because capturing it takes as long as a read
+    // from an embedded member. V8's async stack traces still show the caller.
     try {
       return await this.#call('query', run, options, { parent, isLocal, site: NO_SITE })
     } catch (error) {
@@ -119,7 +119,8 @@ export class DatabaseImpl {
   watch(query: UserCallback, options: Stoppable = {}): AsyncIterable<unknown> {
     checkType('query', query, 'function')
     this.#checkStoppable(options)
-    // Capture the async context, because a generator resumes in the context of the `next()` caller.
+    // Run the query in the async context of the `watch` call. By default, a generator runs in the
+    // context of the code that iterates over it.
     const inContext = captureContext()
     const run: AttemptCallback = async (attempt) => {
       const context = new Context('query', attempt)
@@ -197,8 +198,8 @@ export class DatabaseImpl {
   }
 
   /**
-   * The default parameter keeps `close.length` at 0, so frameworks do not treat it as a
-   * callback-style hook.
+   * Closes the database. The parameter has a default value so that `close.length` is 0. Otherwise
+   * some frameworks would expect this function to call a `done` callback.
    */
   close(options: CloseOptions = {}): Promise<void> {
     return this.#shutdown.close(options)
@@ -212,7 +213,7 @@ export class DatabaseImpl {
     return this.#call('transaction', run, {}, { parent, isAdmitted: true })
   }
 
-  /** Runs a call, either nested in its parent or at the top level. */
+  /** Runs a transaction or query. If `parent` is given, it runs as a nested call. */
   #call(
     kind: Kind,
     run: Run,
@@ -245,7 +246,8 @@ export class DatabaseImpl {
   }
 
   /**
-   * Runs a multi-transaction bulk operation. Closing the database stops it between transactions.
+   * Runs a bulk operation that consists of several transactions. If the database is closed, the
+   * operation stops before its next transaction.
    */
   async #runBulk<Result>(
     call: string,
@@ -298,7 +300,7 @@ export class DatabaseImpl {
     }
   }
 
-  /** Waits for a write or a row expiry, either of which can change the query result. */
+  /** Waits until data that the query read is modified or expires. */
   async #awaitChange(attempt: Attempt, signal: AbortSignal): Promise<void> {
     if (attempt.validUntil === Infinity) return await this.#changes.wait(attempt, signal)
     using scope = new Scope(signal)
@@ -327,7 +329,7 @@ export class DatabaseImpl {
   }
 }
 
-/** Attaches the current call stack to the promise's rejection error. */
+/** If the promise rejects, gives its error the caller's stack trace. */
 function withSite(work: Promise<void>): Promise<void> {
   const site = new CallSite()
   return work.catch((error: unknown) => {

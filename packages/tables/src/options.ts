@@ -21,23 +21,24 @@ export interface DatabaseOptions<Tables extends Definitions = Definitions> {
   readonly prefix: string
   readonly tables: Tables
   /**
-   * Throws a TypeError for ambiguous calls that could lose data, such as an undefined `each` bound,
-   * or a nested call without `within` or `nested: false`. Recommended. Defaults to false, in which
-   * case these calls run and `onError` receives a warning.
+   * Enables strict mode (recommended). In strict mode, likely mistakes that could lose data throw a
+   * TypeError. Examples are passing `to: undefined` to `each`, or starting a transaction inside
+   * another without `within` or `nested: false`. By default, these mistakes only send a warning to
+   * `onError`.
    */
   readonly strict?: boolean
   /**
-   * Timeout for a transaction or read, including retries, in milliseconds or Infinity. An in-flight
-   * commit gets one extra second. Under overload, transactions that would time out are rejected
-   * immediately with `BUSY`. Default 30,000.
+   * Timeout for a transaction or read, including retries, in milliseconds. Use Infinity for no
+   * timeout. The timeout is extended by one second if a commit is in flight. Under overload,
+   * transactions that would time out are rejected immediately with `BUSY`. Default 30,000.
    */
   readonly timeoutMs?: number
   /** Minimum retention time for idempotency keys, in seconds. Default 86,400 (one day). */
   readonly idempotencyTtl?: number
   /**
-   * Commit size limits, which must be at least 16 operations and 16 KiB. On Coracle, the default is
-   * the lowest limit of any member. etcd does not report its limits, so the default there is 128
-   * operations and 1.5 MiB.
+   * The server's request size limits. The minimum values are 16 operations and 16 KiB. With
+   * Coracle, the limits are detected automatically, using the lowest values in the cluster. With
+   * etcd, they default to 128 operations and 1.5 MiB.
    */
   readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
   /**
@@ -58,24 +59,27 @@ export interface ReadOptions extends NestingOptions {
 
 export interface QueryOptions extends ReadOptions {
   /**
-   * The read consistency level. `linearizable`, the default, observes every commit acknowledged
-   * before the read began. `local` reads a consistent snapshot from one member and needs no quorum.
-   * It observes this instance's commits, but may miss other processes' commits while the member is
-   * partitioned.
+   * The read consistency level.
+   *
+   * - `linearizable` (default): the query sees every transaction that completed before it began.
+   * - `local`: the query reads a consistent snapshot from one member, without a quorum. It sees all
+   *   commits made through this database object. It may miss other processes' commits, for example
+   *   during a network partition.
    */
   readonly consistency?: 'linearizable' | 'local' | undefined
 }
 
 export interface TransactionOptions extends ReadOptions {
   /**
-   * Fences the transaction with the `held` condition of a `@coracle/coordination` lock or election
-   * in the same cluster and namespace. If the lock is no longer held, the transaction writes
-   * nothing and rejects with a `LockLostError`.
+   * Commits the transaction only if a lock is still held (fencing). Pass the `held` property of a
+   * `@coracle/coordination` lock or election from the same cluster and namespace. If the lock was
+   * lost, the transaction writes nothing and rejects with a `LockLostError`.
    */
   readonly held?: Condition | undefined
   /**
-   * If any process already committed a transaction with this key, returns the stored result without
-   * running the callback. The result must be JSON-serialisable or undefined. Errors are not stored.
+   * Makes the transaction idempotent. If a transaction with the same key has already committed, its
+   * stored result is returned and the callback does not run. The result must be JSON-serialisable
+   * or undefined. Errors are not stored.
    */
   readonly idempotencyKey?: string | undefined
 }

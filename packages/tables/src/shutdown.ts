@@ -50,7 +50,10 @@ export class Shutdown {
     this.#calls.add(call)
   }
 
-  /** Ignores unexpected arguments, because `close` is often used directly as an event listener. */
+  /**
+   * Closes the database. Unknown options are ignored, so that `process.on('SIGTERM', db.close)`
+   * works.
+   */
   async close(options: CloseOptions | undefined): Promise<void> {
     const { timeoutMs = Infinity, signal } = options ?? {}
     checkLimit('timeoutMs', timeoutMs, 0)

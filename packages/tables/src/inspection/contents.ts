@@ -1,8 +1,8 @@
 /**
- * Discovers a database's tables and queues.
+ * Discovers a database's tables and queues by scanning its keys.
  *
- * The catalog lists only indexes, so names are derived from keys. Queues are recognised by their
- * auxiliary keyspaces, or by the format of their first entry.
+ * The catalog does not list them, because it stores only index definitions. A name is treated as a
+ * queue if it has queue metadata (such as `mail.dead/`) or if its first value looks like a job.
  */
 import type { TablesLayout } from '@coracle/etcd-protocol'
 import { toKeyText, toText } from '../format/bytes.ts'
@@ -60,7 +60,10 @@ interface QueueSummary {
   readonly dead: number
 }
 
-/** The first key and key count of each keyspace, by keyspace name. */
+/**
+ * Maps the name of each keyspace (such as a table or an index) to its first key and its number of
+ * keys.
+ */
 type Spaces = ReadonlyMap<string, { readonly firstKey: string; readonly count: number }>
 
 const MAX_SPACES = 500
@@ -72,8 +75,8 @@ const UNMARKED =
   'no database metadata was found at this prefix, so an edit could bypass the indexes of another database'
 
 /**
- * Detects a database by its system keys. May return false for a database that has no indexes or
- * deletions and has been idle for several minutes.
+ * Whether the prefix contains database metadata. False negatives are possible: a database has no
+ * metadata if it has no indexes, no row was ever deleted, and it has been idle for several minutes.
  */
 export async function isDatabase(reader: Reader): Promise<boolean> {
   const { catalog, sessions, deletionMarkers } = reader.layout
@@ -83,15 +86,15 @@ export async function isDatabase(reader: Reader): Promise<boolean> {
 }
 
 /**
- * Lists all tables and queues, or just the one named by `only`. Propagates errors from
- * `parseCatalog`.
+ * Lists the database's tables and queues. Pass a name as `only` to get a single table or queue.
+ * Rejects if the catalog cannot be parsed.
  */
 export async function fetchContents(reader: Reader, only?: string): Promise<Contents> {
   const { prefix } = reader.layout
   const catalog = await fetchCatalog(reader)
   const { spaces, isComplete } = await fetchSpaces(
     reader,
-    // Names begin with a letter.
+    // Table and queue names begin with a letter, so scan from `A` to just after `z`.
     only === undefined
       ? { from: `${prefix}A`, to: `${prefix}{` }
       : { from: `${prefix}${only}.`, to: toEnd(reader.layout, only) },
@@ -119,7 +122,8 @@ export async function fetchCatalog(reader: Reader): Promise<Catalog> {
 }
 
 /**
- * Describes a catalog feature that this release does not support, or returns null if there is none.
+ * Returns an error message if the catalog uses a feature that this release does not support, or
+ * null otherwise.
  */
 export function findUnknown({ features, indexes }: Catalog): string | null {
   const options = indexes.flatMap((index) => [
@@ -216,12 +220,15 @@ async function countFilled(reader: Reader, index: StoredIndex): Promise<number> 
   return reader.count({ from: layout.space(index.table), to: successor(layout.prefix + last.text) })
 }
 
-/** Lists a table's index keyspaces or a queue's auxiliary keyspaces. */
+/** Lists the keyspaces that belong to a table or queue, such as `users.byMail` or `mail.dead`. */
 function listBeside(spaces: Spaces, name: string): string[] {
   return [...spaces.keys()].filter((space) => space.startsWith(`${name}.`))
 }
 
-/** Returns a keyspace's exclusive upper bound. `0` is the byte after `/`. */
+/**
+ * Returns the exclusive end of a keyspace's key range. For `users/`, this is `users0`, because `0`
+ * follows `/` in ASCII.
+ */
 function toEnd({ prefix }: TablesLayout, space: string): string {
   return `${prefix}${space}0`
 }

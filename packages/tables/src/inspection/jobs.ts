@@ -55,8 +55,8 @@ export function countByState(
 }
 
 /**
- * Returns the earliest due time of any waiting job. The result is approximate if there are too many
- * groups.
+ * Returns the due time of the oldest waiting job. At most `MAX_GROUPS` job groups are examined, and
+ * `isExact` is false if there are more.
  */
 export async function fetchOldest(
   reader: Reader,
@@ -80,7 +80,10 @@ export async function fetchOldest(
   return dueAt === Infinity ? null : { dueAt, isExact: key === undefined }
 }
 
-/** Returns the next page of dead-letter job ids, excluding jobs added after `revision`. */
+/**
+ * Returns a page of job ids from the dead-letter queue. Jobs that were added after `revision` are
+ * omitted.
+ */
 export async function fetchDeadIds(
   reader: Reader,
   { queue, after, revision }: Omit<JobQuery, 'state'> & { readonly revision: number },
@@ -95,7 +98,10 @@ export async function fetchDeadIds(
   return { ids, next: pairs.length < count ? (pairs.at(-1) as Pair).key : null }
 }
 
-/** Returns job keys for one page, plus at least one extra key if more pages follow. */
+/**
+ * Returns the job keys for one page. If there is a next page, the result has more than `PAGE_ROWS`
+ * keys.
+ */
 async function findKeys(
   reader: Reader,
   layout: QueueLayout,

@@ -6,7 +6,7 @@ import { TablesLayout } from '@coracle/etcd-protocol'
 import type { CallOptions, EtcdClient, Pair, RangeOptions } from '@coracle/etcd-client'
 import { Clock } from '@coracle/etcd-client/carrier'
 
-/** Bounds may be binary, because a page can end on a non-UTF-8 key. */
+/** A key range. The bounds can be byte arrays, to support keys that are not valid UTF-8. */
 export interface ByteRange {
   readonly from: string | Uint8Array
   readonly to: string | Uint8Array
@@ -40,7 +40,10 @@ export class Reader {
     this.#options = options
   }
 
-  /** Returns the first pairs in the range and the total key count. */
+  /**
+   * Reads a range. Returns up to `limit` key-value pairs, and the total number of keys in the
+   * range.
+   */
   async range(
     keys: ByteRange | string,
     how: Pick<RangeOptions, 'limit' | 'keysOnly' | 'countOnly' | 'order'> = {},
@@ -52,8 +55,8 @@ export class Reader {
   }
 
   /**
-   * Returns the first key and the total count. Reads at the latest revision, where counting is
-   * cheap.
+   * Returns the first key in a range and the number of keys. Always reads the latest revision,
+   * because counting is slower at older revisions.
    */
   async peek(keys: ByteRange | string): Promise<{ key: Uint8Array | undefined; count: number }> {
     const how = { limit: 1, keysOnly: true, serializable: true }
@@ -69,7 +72,10 @@ export class Reader {
     return (await this.range(key)).pairs[0]
   }
 
-  /** Fetches keys in order until the page size limit is reached. */
+  /**
+   * Fetches the values of the keys, in order. Stops early once their total size reaches
+   * `PAGE_BYTES`.
+   */
   async getSome(keys: readonly (string | Uint8Array)[]): Promise<(Pair | undefined)[]> {
     const at = { revision: this.revision, serializable: true }
     const pairs: (Pair | undefined)[] = []
@@ -85,7 +91,7 @@ export class Reader {
   }
 }
 
-/** Returns the part of the range after the cursor, clamped to the original bounds. */
+/** Returns the part of the range that follows the pagination cursor. */
 export function toRest(range: ByteRange, { after, reverse }: Paging): ByteRange {
   if (after === undefined) return range
   if (reverse) return Buffer.from(range.to).compare(after) > 0 ? { ...range, to: after } : range

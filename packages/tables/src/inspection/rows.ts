@@ -24,7 +24,10 @@ import { maybeParse, PAGE_ROWS, type Paging, type Reader, toRest } from './reade
 export interface RowQuery extends Paging {
   readonly table: string
   readonly index?: string | undefined
-  /** Leading key components or index values, as entered by the user. */
+  /**
+   * The search terms entered by the user. They are matched against the leading components of the
+   * primary key or index.
+   */
   readonly values: readonly string[]
 }
 
@@ -32,7 +35,7 @@ export interface RowPage {
   readonly rows: readonly StoredRow[]
   /** Total count across all pages. */
   readonly count: number
-  /** True if the last value had no exact match and was used as a string prefix. */
+  /** True if the last search term had no exact match, so a prefix search was used instead. */
   readonly isByBeginning: boolean
   readonly next: Uint8Array | null
 }
@@ -83,8 +86,8 @@ export async function fetchRows(reader: Reader, query: RowQuery): Promise<RowPag
 }
 
 /**
- * Resolves user input to a key range. Without a schema, `42` could be a number or a string, so both
- * are tried.
+ * Converts the user's search terms to a key range. The field types are unknown, so a term such as
+ * `42` is tried first as a number and then as a string.
  */
 async function select(
   reader: Reader,
@@ -116,7 +119,10 @@ function listReadings(typed: string, field: StoredField | undefined): Scalar[] {
   return isScalar ? [value as Scalar, typed] : [typed]
 }
 
-/** Returns the row key that an index entry points to, or the entry's own key if it is corrupt. */
+/**
+ * Returns the key of the row that an index entry refers to. If the entry is corrupt, returns the
+ * key of the entry instead.
+ */
 function locateOwner(space: string, entry: Pair): Uint8Array {
   try {
     return Buffer.from(space + encodeKey(parseOwner('', entry.text)))

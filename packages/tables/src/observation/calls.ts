@@ -11,9 +11,10 @@ import { type Run, runOutermost } from '../tables/nesting.ts'
 import { Durations, toSamples } from './exposition.ts'
 
 /**
- * The context object published on the `coracle.tables` tracing channel
- * (`node:diagnostics_channel`). All events for a call share one object. `start` fires in the
- * caller's async context, and all fields are final at `asyncEnd`. Nested calls emit no events.
+ * Describes a transaction or query to subscribers of the `coracle.tables` tracing channel (see
+ * `node:diagnostics_channel`). The same object is passed to every event of a call, and is complete
+ * by the `asyncEnd` event. The `start` event fires in the caller's async context. Nested calls are
+ * not traced.
  */
 export interface TracedCall {
   readonly call: 'transaction' | 'read'
@@ -147,7 +148,7 @@ export class CallMeter {
       return run(context)
     }
     return (attempt) => {
-      // Retries caused by an outage or an index backfill are not conflicts.
+      // Count the retry as a conflict, unless it was caused by an outage or an index build.
       if (previous?.isInvalidated === false) {
         trace.conflicts++
         this.#conflicts++

@@ -10,7 +10,10 @@ import { listDueRanges } from '../format/expiry-times.ts'
 import { decodeKey } from '../format/keys.ts'
 import type { Reader } from '../inspection/reader.ts'
 
-/** Never rejects. The value is NaN if the member does not respond. */
+/**
+ * Returns the expiry lag metric for each table. The value is NaN if the server does not respond.
+ * Never rejects.
+ */
 export async function describeExpiry(
   store: Store,
   reader: Reader,

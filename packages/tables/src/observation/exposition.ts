@@ -6,7 +6,10 @@ import {
   type Sample,
 } from '@coracle/etcd-protocol/metrics'
 
-/** Creates one sample per entry, using the entry's name as the value of `label`. */
+/**
+ * Converts a record to metric samples. For example, the label `state` and the record
+ * `{ waiting: 3 }` produce `{state="waiting"} 3`.
+ */
 export function toSamples(
   labels: Labels,
   label: string,
@@ -29,7 +32,7 @@ export function formatTableMetrics(families: readonly Family[], shared: Labels):
   )
 }
 
-/** Histogram buckets, ranging from embedded read latency to the default timeout. */
+/** Upper bounds of the latency histogram's buckets. The largest equals the default call timeout. */
 const BOUNDS_MS = [0.1, 0.25, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000, 30_000]
 
 /** A latency histogram. */

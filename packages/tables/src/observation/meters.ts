@@ -10,13 +10,19 @@ import { describeExpiry } from './expiry.ts'
 import { formatTableMetrics } from './exposition.ts'
 import { describeQueues } from './queues.ts'
 
-/** Well below the default scrape timeout of Prometheus, which is ten seconds. */
+/**
+ * Timeout for collecting metrics. It must be well below Prometheus's default scrape timeout of ten
+ * seconds.
+ */
 const TIMEOUT_MS = 2_000
 
 export class Meters {
   readonly calls: Readonly<Record<Kind, CallMeter>>
   readonly #store: Store
-  /** Counters are initialised to zero so that Prometheus observes their first increment. */
+  /**
+   * Job attempt counters, by queue name. They are created at startup, because Prometheus misses the
+   * first increment of a counter that it has not seen at zero.
+   */
   readonly #attempts = new Map<string, AttemptCounts>()
   readonly #expiringTables: string[] = []
 
@@ -31,7 +37,7 @@ export class Meters {
       else if (definition.expiresAt !== undefined) this.#expiringTables.push(name)
   }
 
-  /** The queue must be declared in this database. */
+  /** Returns the job attempt counters of a declared queue. */
   findAttempts(queue: string): AttemptCounts {
     return this.#attempts.get(queue) as AttemptCounts
   }

@@ -12,7 +12,10 @@ interface QueueState {
   readonly overdueMs: number
 }
 
-/** Never rejects, so that local counters remain available during an outage. */
+/**
+ * Collects the queue metrics. If the cluster is unavailable, omits the job counts instead of
+ * rejecting.
+ */
 export async function describeQueues(
   openReader: () => Reader,
   attempts: ReadonlyMap<string, AttemptCounts>,

@@ -1,22 +1,26 @@
 /**
- * Finds runnable ungrouped jobs, including jobs whose worker crashed.
+ * Finds runnable jobs that do not belong to a group, including jobs whose worker crashed.
  *
- * Running jobs stay at the head of the queue. To skip them, the scan starts after the most recently
- * claimed job (the `front` cursor). A job before the cursor can still be unclaimed if it committed
- * late or its worker crashed. The scan detects that case by comparing the number of jobs before the
- * cursor with the number of claims.
+ * Jobs stay in the queue while they run. To avoid reading them repeatedly, workers scan from a
+ * shared cursor (`front`), which points to the most recently claimed job. There can still be
+ * unclaimed jobs before the cursor, for example after a worker crash. Workers detect them by
+ * comparing the number of jobs before the cursor with the number of claims.
  */
 import { narrow, prefixRange, type Range, successor } from '../format/keys.ts'
 import { skipPast } from '../tables/listing.ts'
 import type { Candidate, JobScan } from './job-scan.ts'
 
 /**
- * If at most this many jobs before the cursor are unclaimed, search backwards from the cursor.
- * Otherwise scan from the head of the queue, so that the oldest jobs run first.
+ * Threshold for choosing how to find unclaimed jobs that the cursor has already passed. Up to this
+ * many are found by searching backwards from the cursor. If there are more, the queue is scanned
+ * from the start, so that the oldest run first.
  */
 const MAX_STRAGGLERS = 16
 
-/** Scans from the `front` cursor, which must already be loaded in the snapshot. */
+/**
+ * Searches for runnable jobs, starting at the queue's cursor. The caller must load the cursor key
+ * first.
+ */
 export async function searchFromFront(scan: JobScan): Promise<void> {
   const { attempt, layout } = scan
   const front = layout.jobs + (attempt.peek(layout.front) ?? '')
@@ -35,8 +39,8 @@ export async function searchFromFront(scan: JobScan): Promise<void> {
 }
 
 /**
- * Scans the queue from the beginning. Also finds jobs that this worker has claimed but is not
- * running.
+ * Searches for runnable jobs from the start of the queue. This also recovers jobs that this worker
+ * claimed but never started.
  */
 export async function sweep(scan: JobScan): Promise<void> {
   const all = { limit: Infinity, reverse: false }
@@ -48,7 +52,10 @@ async function offerFromBeginning(scan: JobScan): Promise<void> {
   for (const each of (await findDue(scan, scan.layout.claimable)).due) scan.offer(each)
 }
 
-/** Returns the first claimable jobs in the range, and the number of claimed jobs skipped. */
+/**
+ * Finds due, unclaimed jobs in the range, up to the worker's capacity. Also returns how many
+ * running jobs were skipped.
+ */
 async function findDue(
   scan: JobScan,
   range: Range,
@@ -66,7 +73,8 @@ async function findDue(
 }
 
 /**
- * Finds the last `count` unclaimed jobs in the range, and returns the due jobs in ascending order.
+ * Searches the range backwards for `count` unclaimed jobs. Returns those that are due, oldest
+ * first.
  */
 async function findStragglers(scan: JobScan, range: Range, count: number): Promise<Candidate[]> {
   const free: Candidate[] = []
@@ -76,7 +84,8 @@ async function findStragglers(scan: JobScan, range: Range, count: number): Promi
 }
 
 /**
- * Yields each job, or null if it is already running. The page size starts at `limit` and doubles.
+ * Iterates over the jobs in a range, yielding null in place of each running job. The first request
+ * reads `limit` jobs, and each later request reads twice as many as the last.
  */
 async function* readJobs(
   scan: JobScan,
@@ -90,12 +99,12 @@ async function* readJobs(
     for (const each of page) {
       const claim = attempt.snapshot.peek(layout.claim(each.job.id))
       const isOwn = claim?.value === scan.worker && !scan.isRunning(each.job.id)
-      // The key's version shows how many times the job was claimed without a recorded outcome.
-      // Every claim writes the key, and recording an outcome deletes it. For an ungrouped job, the
-      // first write is the enqueue.
+      // Count the job's unfinished attempts. Each attempt increments the key's version when it
+      // starts, and deletes the key when it ends. For a job without a group, subtract the initial
+      // write that enqueued it.
       const claims = each.stored.version - (each.job.group === undefined ? 1 : 0)
-      // Ignore a claim that has no lease (for example, after the keys were copied), because it
-      // would never expire.
+      // A job counts as running only if its claim key has a lease. A claim without a lease, such as
+      // one copied from another cluster, would block the job indefinitely.
       if (claim?.hasLease && !isOwn) yield null
       else yield { ...each, isOwn, isSuspect: claims > (isOwn ? 1 : 0) }
     }

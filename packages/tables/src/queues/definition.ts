@@ -54,8 +54,8 @@ export interface ReadonlyQueue<Payload = unknown> {
 /** Read-write access to a queue within a transaction. */
 export interface Queue<Payload = unknown, Input = Payload> extends ReadonlyQueue<Payload> {
   /**
-   * Enqueues a job on commit and returns its id. The job becomes due after `delayMs`, measured on
-   * the local clock. Throws the same errors as a table's `put`.
+   * Adds a job and returns its id. The job is enqueued when the transaction commits, and can run
+   * once `delayMs` has elapsed on this process's clock. Throws the same errors as a table's `put`.
    */
   add(payload: Input, options?: { readonly delayMs?: number }): string
   /**
@@ -93,9 +93,9 @@ export interface AddOptions {
   /** Delay before the job becomes due, in milliseconds, measured on the local clock. Default 0. */
   readonly delayMs?: number | undefined
   /**
-   * The job's group, such as a tenant id. Groups are served round-robin and limited by
-   * `concurrencyPerGroup`. Once any job has a group or key, release 0.3 can no longer use the
-   * database.
+   * The job's group, such as a tenant id. Workers take jobs from the groups in round-robin order,
+   * and run at most `concurrencyPerGroup` jobs per group. Using groups or deduplication keys makes
+   * the database incompatible with release 0.3.
    */
   readonly group?: string | undefined
 }
@@ -104,18 +104,23 @@ export interface AddOptions {
 export interface QueueInTransaction<Payload, Input>
   extends QueueInQuery<Payload>, Queue<Payload, Input> {
   /**
-   * Enqueues a job with a deduplication key and returns its id. If a job with this key is already
-   * waiting, resets that job's attempt count and returns its id instead. Running jobs are not
-   * deduplicated, because they may have read stale data. This overload reads the queue and must be
-   * awaited.
+   * Adds a job with a deduplication key and resolves to its id. You must await the result.
+   *
+   * If a job with the same key is already waiting, no job is added. Instead, the existing job's
+   * attempt count is reset and its id is returned. A running job does not count as a duplicate,
+   * because it may not see this transaction's writes.
    */
   add(payload: Input, options: AddOptions & { readonly key: Key }): Promise<string>
-  /** Enqueues a job on commit and returns its id. Throws the same errors as a table's `put`. */
+  /**
+   * Adds a job and returns its id. The job is enqueued when the transaction commits. Throws the
+   * same errors as a table's `put`.
+   */
   add(payload: Input, options?: AddOptions & { readonly key?: undefined }): string
   /**
-   * Cancels a waiting job returned by `list` or `page`, or all waiting jobs with a given key.
-   * Returns false if nothing was cancelled or a job with the key is still running. If a job was
-   * rescheduled after it was listed, list it again first.
+   * Cancels waiting jobs. Pass a job returned by `list` or `page`, or pass `{ key }` to cancel all
+   * jobs with that deduplication key. Returns false if no job was cancelled, or if a job with the
+   * key is still running. Jobs are looked up by id and due time, so a job that was rescheduled
+   * since you listed it is not found.
    */
   cancel(job: Pick<Job, 'id' | 'dueAt' | 'group'> | { readonly key: Key }): Promise<boolean>
 }
@@ -129,8 +134,8 @@ export interface Delivery<Tables> {
   /** The attempt number, starting at 1. */
   readonly attempt: number
   /**
-   * Aborts when `timeoutMs` elapses, the worker stops, or the worker loses its claim and the job
-   * may be redelivered.
+   * Aborts when the attempt times out, the worker stops, or the worker's lease expires. After the
+   * lease expires, another worker may run the job.
    */
   readonly signal: AbortSignal
   /**
@@ -159,8 +164,8 @@ export interface WorkOptions {
    */
   readonly timeoutMs?: number
   /**
-   * Maximum attempts before a job moves to the dead-letter queue. Worker crashes and lost claims
-   * count as attempts. Default 10.
+   * Maximum number of attempts before a job moves to the dead-letter queue. An attempt also counts
+   * if the worker crashes or loses its lease. Default 10.
    */
   readonly maxAttempts?: number
   /**

@@ -15,8 +15,8 @@ import type { StoredJob } from './jobs.ts'
 export type Handler<Tables> = (payload: unknown, delivery: Delivery<Tables>) => unknown
 
 /**
- * Runs a callback in a transaction that also removes the job. If nested, it commits only with its
- * parent.
+ * Implements `Delivery.finish`: runs a callback and removes the job in one transaction. If `parent`
+ * is given, the transaction is nested in it.
  */
 export type Finisher<Tables> = (
   removeJob: (buffer: WriteBuffer) => Promise<void>,
@@ -24,7 +24,10 @@ export type Finisher<Tables> = (
   parent: Context | null,
 ) => Promise<unknown>
 
-/** Job attempts by outcome. `failed` attempts are retried. */
+/**
+ * Number of job attempts by outcome: succeeded (`done`), failed and will be retried (`failed`), or
+ * moved to the dead-letter queue (`dead`).
+ */
 export type AttemptCounts = Record<'done' | 'failed' | 'dead', number>
 
 export interface DeliveryDeps<Tables> extends RetryPolicy {
@@ -39,8 +42,8 @@ export interface DeliveryDeps<Tables> extends RetryPolicy {
 }
 
 /**
- * Describes why a job was interrupted. Losing ownership of the job counts as a failed attempt, but
- * a worker shutdown does not.
+ * Signals that a running job should stop, because the worker is shutting down or lost its lease.
+ * Only a lost lease counts as a failed attempt.
  */
 export interface Interruption {
   readonly signal: AbortSignal
@@ -52,7 +55,10 @@ type Completion =
   | { readonly type: 'returned' | 'finished' }
   | { readonly type: 'threw' | 'threw-when-finished'; readonly error: unknown }
 
-/** Returns true once the outcome is stored, or false if the worker no longer owns the job. */
+/**
+ * Runs the handler for a claimed job and stores the outcome. Returns false if the outcome could not
+ * be stored because the worker no longer owns the job.
+ */
 export async function deliver<Tables>(
   deps: DeliveryDeps<Tables>,
   claimed: StoredJob,
@@ -64,8 +70,8 @@ export async function deliver<Tables>(
   const uncounted = { ...job, attempts: job.attempts - 1 }
   if (job.attempts > maxAttempts)
     return await fail(deps, claimed, uncounted, new Error('its worker stopped or lost its claim'))
-  // An attempt interrupted by shutdown does not count. Otherwise repeated deployments could use up
-  // a job's attempts.
+  // Requeues the job without counting this attempt. Used on shutdown, so that frequent deployments
+  // do not exhaust `maxAttempts`.
   const giveBack = (): Promise<boolean> =>
     unlessLost(retryTransient(() => jobs.reschedule(claimed, uncounted, 0)))
   if (signal.aborted) return await giveBack()
@@ -113,12 +119,13 @@ async function runHandler<Tables>(
     return finished
   }
   const run = async (): Promise<void> => {
-    // Isolate the async context, so that `enterWith` in a handler cannot leak into later jobs.
+    // Run the handler in its own async context, so that values set with
+    // `AsyncLocalStorage.enterWith` do not leak into later jobs.
     await captureContext()(() =>
       handler(structuredClone(payload), { id, attempt: attempts, signal, finish }),
     )
-    // Wait for any unawaited `finish` calls, so that the job does not complete without their
-    // writes.
+    // The handler may have called `finish` without awaiting it. Wait for that transaction before
+    // marking the job as complete.
     await Promise.all(finishing)
   }
   try {

@@ -6,7 +6,8 @@ import type { QueueLayout, StoredJob } from './jobs.ts'
 export type JobEntry = Omit<StoredJob, 'isSuspect'>
 
 /**
- * Returns the writes that enqueue a job. If it has a deduplication key, call `loadHolder` first.
+ * Returns the writes that enqueue a job. For a job with a deduplication key, call
+ * `prefetchDuplicate` first.
  */
 export function listWrites(
   buffer: WriteBuffer,
@@ -21,7 +22,10 @@ export function listWrites(
   return [...writes, [pointer, layout.toPointer(key)]]
 }
 
-/** Prefetches the keys for `recallHolder`. */
+/**
+ * Loads the waiting job with this deduplication key, so that `findDuplicate` can look it up
+ * synchronously.
+ */
 export async function loadHolder(
   buffer: WriteBuffer,
   layout: QueueLayout,
@@ -32,8 +36,8 @@ export async function loadHolder(
 }
 
 /**
- * Returns the waiting job with this deduplication key. Synchronous, so that concurrent `add` calls
- * in a transaction see each other's writes.
+ * Returns the waiting job with this deduplication key, or null. The lookup is synchronous to avoid
+ * a race between concurrent `add` calls in one transaction.
  */
 export function recallHolder(
   buffer: WriteBuffer,

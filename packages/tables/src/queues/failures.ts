@@ -53,7 +53,10 @@ const MAX_CAUSE_LENGTH = 200
 /** Depth limit for `cause` chains, which may be circular. */
 const MAX_CAUSES = 4
 
-/** Negative delays are allowed, because a delay may be computed from a time in the past. */
+/**
+ * Checks that a delay is a finite number. Negative values are valid, because `runAt - Date.now()`
+ * is negative for a time in the past.
+ */
 export function checkDelay(name: string, delayMs: number): void {
   checkType(name, delayMs, 'number')
   if (!Number.isFinite(delayMs)) throw new RangeError(`${name} must be finite, not ${delayMs}`)
@@ -86,8 +89,8 @@ function formatCauses(error: unknown): string {
 }
 
 /**
- * Returns the underlying error. Also unwraps AggregateError, because Node.js throws it with an
- * empty message when it cannot connect to any of a host's addresses.
+ * Returns an error's cause. For an AggregateError, falls back to the first inner error, because
+ * Node.js reports connection failures as an AggregateError with no message.
  */
 function findCause(error: unknown): unknown {
   if (error instanceof AggregateError) return error.cause ?? error.errors[0]

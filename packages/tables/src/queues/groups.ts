@@ -1,10 +1,9 @@
 /**
  * Round-robin scheduling of job groups.
  *
- * Each group has a ready flag, which is set whenever a job is added or finishes. Workers visit only
- * flagged groups, so they skip groups that are idle or at their concurrency limit. If a group has
- * no runnable job, the worker clears the flag. If the group has a delayed job, the worker also
- * stores a wake-up timer (`alarm`).
+ * A group is marked as ready whenever one of its jobs is added or finishes. Workers check only the
+ * ready groups. If a group is empty or at its concurrency limit, the worker clears its ready flag.
+ * If the group's next job is not due yet, the worker replaces the flag with a timer for that job.
  */
 import type { Operation, Txn } from '@coracle/etcd-client'
 import type { Stored } from '../commit/snapshot.ts'
@@ -14,13 +13,15 @@ import type { DatedJob, JobScan } from './job-scan.ts'
 interface Group {
   readonly name: string
   readonly flag: Stored
-  /** The next waiting jobs, up to the group's available concurrency. */
+  /**
+   * The group's next waiting jobs. Contains only as many as its concurrency limit allows to start.
+   */
   readonly next: readonly DatedJob[]
 }
 
 export class GroupScheduler {
   readonly #concurrency: number
-  /** The ready-flag key of the most recently served group. The next scan starts after this key. */
+  /** The round-robin position: the key of the group that was processed last. */
   #latest = ''
 
   constructor(concurrencyPerGroup: number) {
@@ -44,7 +45,7 @@ export class GroupScheduler {
     }
   }
 
-  /** Reads the next ready flags in round-robin order. */
+  /** Returns the next groups that may have runnable jobs, in round-robin order. */
   async #readFlags(scan: JobScan): Promise<Omit<Group, 'next'>[]> {
     const { layout, capacity } = scan
     const parse = (flag: Stored): Omit<Group, 'next'> => ({
@@ -70,8 +71,8 @@ export class GroupScheduler {
 function serve(scan: JobScan, { name, flag, next }: Group): void {
   const { layout, revision } = scan
   const due = next.filter(({ dueAt }) => scan.isDue(dueAt))
-  // To enforce the group's concurrency limit, fail the claim if another job in the group started
-  // after the running jobs were counted.
+  // Claim these jobs only if no other job in the group has started since the snapshot. Otherwise
+  // the group could exceed its concurrency limit.
   const condition = { key: layout.runningIn(name), is: '<', modRevision: revision + 1 } as const
   for (const each of due) scan.offer({ ...each, isSuspect: false, condition })
   if (due.length > 0) return
@@ -92,7 +93,10 @@ async function fireTimers(scan: JobScan): Promise<void> {
       scan.groupUpdates.push(replace(stored, [{ put: layout.flag(group), value: '' }]))
 }
 
-/** Replaces a key only if it is unchanged since the scan, to avoid a lost wake-up. */
+/**
+ * Builds a `txn` that deletes a key and applies `puts`, provided that the key is unchanged. The
+ * condition prevents a lost wake-up when a job is added concurrently.
+ */
 function replace({ key, modRevision }: Stored, puts: readonly Operation[]): Txn {
   return { compare: [{ key, modRevision }], success: [{ delete: key }, ...puts] }
 }

@@ -1,6 +1,7 @@
 /**
- * Queues idle workers so that only the first watches for new jobs, which avoids a thundering herd.
- * This is only an optimisation: claims are still validated.
+ * A distributed queue of idle workers. Only the worker at the head watches for new jobs, which
+ * avoids a thundering herd. Correctness does not depend on this queue, because jobs are claimed
+ * atomically.
  */
 import type { CallOptions, Lease } from '@coracle/etcd-client'
 import { Scope } from '../base/waiting.ts'
@@ -8,8 +9,8 @@ import type { Store } from '../commit/store.ts'
 import { encodeKey } from '../format/keys.ts'
 
 /**
- * Fallback polling interval, multiplied by the number of workers ahead. Needed because the first
- * worker may be down or unable to run the due jobs.
+ * Idle workers also poll for jobs, in case the worker that is watching the queue is down or cannot
+ * run them. A worker with n idle workers ahead of it polls every n times this interval.
  */
 const POLL_MS = 1_000
 /** How long an idle worker stays at the head of the queue before the next worker takes over. */
@@ -19,7 +20,7 @@ export class IdleWorkerQueue {
   readonly #store: Store
   readonly #space: string
   readonly #lease: Lease
-  /** This worker's key in the idle queue, or null if the key is known not to exist. */
+  /** The key that registers this worker as idle, or null if it is not registered. */
   #position: string | null = null
   #hasJoined = false
   #firstSince: number | null = null
@@ -39,8 +40,9 @@ export class IdleWorkerQueue {
   }
 
   /**
-   * Joins the queue if necessary, ordered by `revision`. Resolves when this worker is first, a
-   * fallback poll is due or the signal aborts.
+   * Registers this worker as idle, and waits until it reaches the head of the idle queue.
+   * `revision` determines its position. Also resolves when it is time to poll for jobs, or when the
+   * signal aborts.
    */
   async wait(revision: number, signal: AbortSignal): Promise<void> {
     const { link } = this.#store
@@ -64,8 +66,9 @@ export class IdleWorkerQueue {
   }
 
   /**
-   * Waits for the queue to advance. Returns the number of workers still ahead, or null on timeout.
-   * Watches the two workers directly ahead, to detect when this worker moves into second place.
+   * Waits for an idle worker ahead of this one to leave the queue. Returns the number of workers
+   * still ahead, or null on timeout. Two predecessors are watched rather than one, so that a worker
+   * polls more often as soon as it becomes second in the queue.
    */
   async #awaitMove(position: string, signal: AbortSignal): Promise<number | null> {
     const { link, clock } = this.#store
@@ -77,8 +80,8 @@ export class IdleWorkerQueue {
     )
     const furthest = pairs.at(-1)
     if (furthest === undefined) return 0
-    // Remove stale queue entries: entries without a lease, and duplicates left by this worker's
-    // delayed requests.
+    // Delete stale registrations. A key without a lease would never expire. A key with this
+    // worker's own lease was created by a delayed request.
     const stale = pairs.filter(({ lease }) => lease === 0n || lease === this.#lease.id)
     if (stale.length > 0)
       await link.txn({ success: stale.map(({ key }) => ({ delete: key })) }, { signal })

@@ -1,8 +1,9 @@
 /**
- * Finds and claims jobs under a worker's lease.
+ * Finds runnable jobs and claims them for a worker. A claim is a key, attached to the worker's
+ * lease, that marks the job as taken.
  *
- * Claims bypass the transaction scheduler, so that losing a race for a job does not fail an entire
- * batch.
+ * Claims are not batched with the application's transactions. Workers often race for the same job,
+ * and the conflict would fail the whole batch.
  */
 import type { Lease, Operation, OperationAnswer, TxnOutcome } from '@coracle/etcd-client'
 import { Attempt, BinaryKeyError } from '../commit/attempt.ts'
@@ -27,13 +28,13 @@ export interface JobClaimerDeps {
 }
 
 /**
- * Interval between full queue scans. Incremental scans compare job and claim counts, so a leftover
- * claim can make them miss a job.
+ * Interval between full scans of the queue. They find jobs that the faster incremental scan can
+ * miss when there is an orphaned claim.
  */
 const SWEEP_MS = 60_000
 /**
- * How long to keep doing full queue scans after a request fails. The failed request may still be
- * applied, leaving a job claimed but not running.
+ * After a failed request, the worker scans the entire queue for this long. The request may still
+ * have claimed a job, and only a full scan finds that job.
  */
 const FULL_SCAN_WINDOW_MS = 3_000
 
@@ -42,12 +43,12 @@ export class JobClaimer {
   readonly #store: Store
   readonly #layout: QueueLayout
   readonly #lease: Lease
-  /** The worker id stored in claims. */
+  /** This worker's id, which is stored as the value of its claim keys. */
   readonly #name: string
   readonly #groups: GroupScheduler
   /**
-   * Whether grouped jobs get priority in the next scan. Alternates so that neither grouped nor
-   * ungrouped jobs starve.
+   * Whether the next scan looks at job groups first. The order alternates, so that jobs with and
+   * without a group both make progress.
    */
   #areGroupsNext = false
   #sweepAt = 0
@@ -91,8 +92,8 @@ export class JobClaimer {
     const front = wanted.findLast(({ isFront }) => isFront)
     const claims = wanted.map((each) => this.#planClaim(each, each === front))
     const success = claims.map(({ operation }) => operation)
-    // Claiming a grouped job deletes its old key. Record the deletion, so that concurrent
-    // transactions that listed the queue detect a conflict.
+    // Claiming a job in a group moves the job to a new key. Update the queue's deletion marker, so
+    // that concurrent transactions that read the old key detect the conflict.
     if (wanted.some(({ job }) => job.group !== undefined))
       success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
     const { answers } = await this.#rescanOnError(this.#store.link.txn({ success }, FAIL_FAST))
@@ -116,8 +117,8 @@ export class JobClaimer {
     const key = this.#layout.claim(job.id)
     const compare = [{ key, value: this.#name }]
     await this.#rescanOnError(this.#store.link.txn({ compare, success: [{ delete: key }] }))
-    // Make workers check the group again. If an external tool deleted the job, the group's ready
-    // flag was not set.
+    // Mark the job's group as ready, so that its next job can run. This normally happens when the
+    // job completes, but an external tool may have deleted the job.
     if (job.group !== undefined)
       await this.#store.link.txn({ success: [{ put: this.#layout.flag(job.group), value: '' }] })
   }
@@ -169,7 +170,8 @@ export class JobClaimer {
 
   #hasWon(answer: OperationAnswer | undefined): boolean {
     if (answer?.type !== 'txn') return false
-    // This worker already holds the claim, due to a duplicated or delayed request.
+    // If the request failed but this worker owns the job, an earlier or duplicate request must have
+    // claimed it. Force a full scan to find and start the job.
     if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#forceFullScans()
     return answer.succeeded
   }
@@ -192,7 +194,8 @@ export class JobClaimer {
   async #moveUnreadable(stored: Stored, cause: unknown): Promise<void> {
     const { key, keyBytes, value = '', modRevision } = stored
     const { link, layout, clock, maxRequestBytes, report } = this.#store
-    // JSON escaping can expand a character to six bytes.
+    // Truncate the value so that it fits in a request. JSON escaping can expand one character to
+    // six bytes.
     const payload = value.slice(0, maxRequestBytes / 8)
     const job = withFailure({ id: nextJobId(), payload, attempts: 0 }, cause, clock.date())
     const compare = [{ key: keyBytes ?? key, modRevision }]

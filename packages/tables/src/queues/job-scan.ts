@@ -1,4 +1,7 @@
-/** Collects jobs from one snapshot for a worker to claim in a single request. */
+/**
+ * The state of one search for runnable jobs. The worker then claims all the jobs it found in a
+ * single request.
+ */
 import type { Condition, Txn } from '@coracle/etcd-client'
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
@@ -19,9 +22,12 @@ export interface DatedJob extends Omit<StoredJob, 'isSuspect'> {
 }
 
 export interface Candidate extends DatedJob, StoredJob {
-  /** Whether this worker already claimed the job but never received the response. */
+  /**
+   * Whether this worker already owns the job. This happens when the response to a claim request is
+   * lost.
+   */
   readonly isOwn?: boolean
-  /** Whether to advance the queue's scan cursor (`front`) when this job is claimed. */
+  /** Whether claiming this job advances the cursor from which workers scan the queue. */
   readonly isFront?: boolean
   /** An additional precondition for the claim. */
   readonly condition?: Condition
@@ -47,24 +53,24 @@ export class JobScan {
   readonly attempt: Attempt
   readonly layout: QueueLayout
   readonly found: Candidate[] = []
-  /** Pending changes to job groups' scheduling state (ready flags and wake-up timers). */
+  /** Pending writes that update which job groups are ready to run. */
   readonly groupUpdates: Txn[] = []
   /** The snapshot revision. */
   readonly revision: number
   /** The next job's due time, in milliseconds since the Unix epoch. */
   nextAt: number = Infinity
-  /**
-   * Number of running jobs across all workers. Remains 0 if the scan found enough jobs and stopped
-   * early.
-   */
+  /** Number of running jobs across all workers. May be left at 0 if the scan stops early. */
   claims = 0
-  /** The worker id stored in claims. */
+  /** The id of the worker that is scanning the queue. */
   readonly worker: string
   readonly #wanted: Wanted
   #capacity: number
   #bytes = 0
 
-  /** The snapshot must be open, and `wanted` must have been captured before it was opened. */
+  /**
+   * The snapshot must already be open. The set of running jobs in `wanted` must have been copied
+   * before the snapshot was opened.
+   */
   constructor(attempt: Attempt, layout: QueueLayout, wanted: Wanted, worker: string) {
     this.attempt = attempt
     this.layout = layout
@@ -83,7 +89,10 @@ export class JobScan {
     return this.#capacity
   }
 
-  /** Whether `dueAt` has passed. If not, records it as a wake-up time. */
+  /**
+   * Whether a job is due. If it is not, updates `nextAt` so that the worker wakes up in time to run
+   * it.
+   */
   isDue(dueAt: number): boolean {
     if (dueAt <= this.attempt.store.clock.date()) return true
     this.nextAt = Math.min(this.nextAt, dueAt)
@@ -96,13 +105,13 @@ export class JobScan {
   }
 
   /**
-   * Whether the job may be claimed in the same request as `others`. A request may include at most
-   * one job that is suspected of crashing its worker. Does not check capacity.
+   * Whether the job can be claimed together with the jobs found so far. Rejects duplicates, and
+   * allows at most one suspected poison job. The caller must check capacity.
    */
   accepts({ job, isSuspect }: Candidate, others: readonly Candidate[] = []): boolean {
     const before = [...this.found, ...others]
-    // Skip duplicate ids created by external tools, because a request cannot write the same claim
-    // twice.
+    // Skip a job whose id was already seen, because a `txn` cannot write the same key twice. Only
+    // an external tool can create jobs with duplicate ids.
     if (this.isRunning(job.id) || before.some((each) => each.job.id === job.id)) return false
     return !isSuspect || (this.#wanted.maySuspectRun && !before.some((each) => each.isSuspect))
   }

@@ -1,8 +1,8 @@
 /**
- * Persists the outcomes of job attempts.
+ * Completes, reschedules and dead-letters jobs.
  *
- * Claims are advisory. The attempt count acts as a fencing token: each claim increments it, and a
- * worker can complete or reschedule a job only if the count is unchanged.
+ * A job's attempt count serves as a fencing token. It is incremented whenever a worker claims the
+ * job, and that worker can update the job only while the count is unchanged.
  */
 import { TablesError } from '../base/errors.ts'
 import type { AttemptCallback } from '../commit/attempt.ts'
@@ -45,12 +45,14 @@ export class JobStore {
     return this.#replace(claimed, () => {})
   }
 
-  /** Replaces a claimed job with `job`, scheduled after the delay. */
+  /**
+   * Returns a claimed job to the queue, to run again after `delayMs`. `job` is its updated state.
+   */
   reschedule(claimed: StoredJob, job: Job, delayMs: number): Promise<void> {
     const { layout } = this
     const dueAt = Math.ceil(this.#store.clock.date() + delayMs)
-    // The rescheduled job needs a new key. Workers treat an unclaimed job whose key was overwritten
-    // as having crashed its worker.
+    // Add 1 ms to the due time if the job's key would otherwise stay the same. Reusing the key
+    // would increment its version, which workers interpret as a crashed attempt.
     const isSame = layout.started(layout.job({ ...job, dueAt })) === claimed.key
     const key = layout.job({ ...job, dueAt: isSame ? dueAt + 1 : dueAt })
     return this.#replace(claimed, async (buffer) => {

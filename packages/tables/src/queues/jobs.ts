@@ -20,7 +20,8 @@ export interface StoredJob {
   readonly text: string
   readonly job: Job
   /**
-   * Whether the last attempt recorded no outcome, which suggests that the job crashed its worker.
+   * Whether this may be a poison job: its previous attempt never finished, so it may have crashed
+   * the worker.
    */
   readonly isSuspect: boolean
 }
@@ -34,36 +35,46 @@ export interface Place {
 }
 
 /**
- * Catalog feature flag, set on first use of a job key or group. Release 0.3 does not support these.
+ * The feature flag that is stored in the catalog when a job first uses a deduplication key or a
+ * group. It prevents release 0.3, which supports neither, from using the database.
  */
 export const KEYS_AND_GROUPS = 'job-keys-and-groups'
 
-/** Key prefixes in sort order. All sort before `#`, which starts an encoded due time. */
+/**
+ * Key prefixes of jobs that belong to a group. They sort before the keys of other jobs, which start
+ * with `#`.
+ */
 const PENDING = '!pending '
 const RUNNING = '!running '
 const PLAIN = '"'
 /**
- * Separator between a deduplication key and a job id. It cannot collide with a composite key,
- * because key components never start with `!`.
+ * Separates a deduplication key from a job id. It is unambiguous, because an encoded key component
+ * never starts with `!`.
  */
 const SIBLING = ' !'
 
 export class QueueLayout {
   readonly name: string
   /**
-   * Prefix for jobs. Waiting grouped jobs sort first, then running grouped jobs, then ungrouped
-   * jobs in either state.
+   * Key prefix of all waiting and running jobs. Jobs that belong to a group sort first, with
+   * waiting jobs before running jobs.
    */
   readonly jobs: string
-  /** Prefix for claims, by job id. Each claim is attached to its worker's lease. */
+  /**
+   * Key prefix of the claims, which record the worker that is running each job. A claim expires
+   * with its worker's lease.
+   */
   readonly claims: string
-  /** Prefix for dead-lettered jobs, by id. */
+  /** Key prefix of the dead-letter queue. */
   readonly dead: string
-  /** Prefix for group wake-up timers (by time) and ready flags (by name). */
+  /** Key prefix of the scheduling state of job groups. */
   readonly groups: string
-  /** Key of the cursor that points to the last claimed job. Workers scan from there. */
+  /**
+   * The key that stores the position of the most recently claimed job. Workers start searching for
+   * jobs at that position.
+   */
   readonly front: string
-  /** Prefix for the idle worker queue. */
+  /** Key prefix under which idle workers register. */
   readonly line: string
   readonly #keys: string
 
@@ -78,7 +89,7 @@ export class QueueLayout {
     this.#keys = layout.space(`${name}.keys`)
   }
 
-  /** The key range of all jobs that can be claimed. */
+  /** The key range that contains all running jobs, as well as waiting jobs that have no group. */
   get claimable(): Range {
     return { ...prefixRange(this.jobs), from: this.jobs + RUNNING }
   }
@@ -102,7 +113,10 @@ export class QueueLayout {
     return this.pendingIn(group).from + encodeKey([dueAt, id])
   }
 
-  /** Returns a job's storage key after it is claimed. */
+  /**
+   * Returns the key under which a job is stored while it runs. The key changes only for jobs in a
+   * group.
+   */
   started(key: string): string {
     const pending = this.jobs + PENDING
     return key.startsWith(pending) ? this.jobs + RUNNING + key.slice(pending.length) : key
@@ -124,35 +138,39 @@ export class QueueLayout {
     return this.dead + encodeKey(id)
   }
 
-  /** Returns the storage key of the entry that maps a deduplication key to its waiting job. */
+  /** Returns the key of the index entry used to look up a waiting job by its deduplication key. */
   holder(key: Key): string {
     return this.#keys + encodeKey(key)
   }
 
   /**
-   * Returns the storage key of an additional deduplication entry. Used for a running job, or when
-   * several waiting jobs share a deduplication key.
+   * Like `dedupEntry`, but includes the job id, so that several jobs can have the same
+   * deduplication key. Used for running jobs, and when another waiting job already has the main
+   * entry.
    */
   sibling(key: Key, id: string): string {
     return this.holder(key) + SIBLING + encodeKey(id)
   }
 
-  /** Returns the key range of all entries that map this deduplication key to a job. */
+  /** Returns the key range of all index entries for a deduplication key. */
   pointers(key: Key): Range {
     return { from: this.holder(key), to: prefixRange(this.holder(key) + SIBLING).to }
   }
 
-  /** Converts a job's storage key to the relative key that is stored in its deduplication entry. */
+  /** Removes the queue's prefix from a job's storage key. */
   toPointer(key: string): string {
     return key.slice(this.jobs.length)
   }
 
-  /** Returns the key of the flag that marks a group as possibly having a runnable job. */
+  /**
+   * Returns the key of a group's ready flag. Workers look for jobs only in groups that have this
+   * flag.
+   */
   flag(group: string): string {
     return this.groups + encodeKey(group)
   }
 
-  /** Returns the key of a timer that sets the group's ready flag at `dueAt`. */
+  /** Returns the key of a timer that makes workers check the group again at `dueAt`. */
   alarm(dueAt: number, group: string): string {
     return this.groups + encodeKey([dueAt, group])
   }

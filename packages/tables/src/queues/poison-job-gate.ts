@@ -1,7 +1,7 @@
 /**
- * Isolates jobs that may crash the process (poison jobs). After a crash, any of the interrupted
- * jobs could be the cause. Each process retries these jobs one at a time, so that healthy jobs do
- * not use up their attempts.
+ * Isolates poison jobs, which crash the process that runs them. After a crash, it is unknown which
+ * of the interrupted jobs was responsible. Each process therefore retries them one at a time, so
+ * that another crash does not also fail the healthy jobs.
  */
 import { Scope } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
@@ -25,7 +25,10 @@ export class PoisonJobGate {
     return this.#ended
   }
 
-  /** Acquires the gate, which must be free, and returns a release function. */
+  /**
+   * Blocks other suspected poison jobs from starting, and returns a function that unblocks them.
+   * Must not be called while they are already blocked.
+   */
   begin(): () => void {
     const scope = new Scope(this.#store.closed)
     const end = (): void => scope[Symbol.dispose]()

@@ -1,4 +1,4 @@
-/** The queue handle passed to a callback. */
+/** Implements the queue API that transaction and query callbacks use. */
 import { checkOptions, checkType } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
@@ -23,8 +23,8 @@ import { KEYS_AND_GROUPS, nextJobId, parseJob, QueueLayout } from './jobs.ts'
 /** Space reserved for the error details that are added to a failed job. */
 const SPARE_BYTES = 8_192
 /**
- * Upper bound on how many times one request repeats a job's deduplication key and group name. Used
- * in the job size check.
+ * A job's deduplication key and group name can each appear up to this many times in a request. The
+ * job size check reserves space for all copies.
  */
 const NAMES_PER_REQUEST = 10
 
@@ -138,7 +138,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return { key: place, text: formatValue(store, this.#name, job, spareBytes), job }
   }
 
-  /** Returns the job id. */
+  /** Writes a job to the queue and returns its id. */
   #enqueue(entry: JobEntry): string {
     const { current, shared } = this.#context
     const { id, key, group } = entry.job
@@ -157,8 +157,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const place = this.#layout.findPlace(key)
     if (before.attempts === 0 || place === null) return before.id
     const job = { ...before, attempts: 0 }
-    // Move the job to a new key. If the key were overwritten in place, workers would assume that
-    // the job had crashed its worker.
+    // Move the job to a new key by adding 1 ms to its due time. Updating it in place would
+    // increment the key's version, which workers interpret as a crashed attempt.
     const moved = this.#layout.job({ ...job, dueAt: place.dueAt + 1 })
     this.#context.write(key, undefined)
     return this.#enqueue({ key: moved, text: JSON.stringify(job), job })
@@ -185,14 +185,15 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const text = await buffer.get(key)
     if (text === undefined) return 'missing'
     const job = parseJob(key, text)
-    // A grouped job keeps its concurrency slot even if its worker crashed.
+    // Once started, a job in a group counts as running even if its worker crashed.
     if (job.group !== undefined && contains(layout.runningIn(job.group), key)) return 'running'
-    // A job with no attempts cannot be running, so skip the lookup. If a worker claims the job
-    // concurrently, this transaction conflicts and is retried.
+    // Check whether a worker is running the job. The check is unnecessary if the job has never
+    // started: a concurrent start would conflict with this transaction.
     if (job.attempts > 0 && (await buffer.get(layout.claim(job.id))) !== undefined) return 'running'
     if (job.key !== undefined) {
       const holder = layout.holder(job.key)
-      // Reuse the scanned value, because another read would add a comparison to the commit.
+      // Use the cached value if the key was already read. Reading it again would make the commit
+      // request larger.
       const pointer = buffer.recall(holder) ?? (await buffer.get(holder))
       const isHolder = pointer === layout.toPointer(key)
       this.#context.write(isHolder ? holder : layout.sibling(job.key, job.id), undefined)

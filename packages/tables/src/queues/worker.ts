@@ -46,7 +46,7 @@ interface WorkerSession {
   readonly claimer: JobClaimer
   readonly idleQueue: IdleWorkerQueue
   /**
-   * Whether other workers serve this queue. If not, this worker saves writes by not registering as
+   * Whether other workers are processing this queue. A single worker does not need to register as
    * idle.
    */
   hasOtherWorkers: boolean
@@ -68,12 +68,12 @@ export class Worker<Tables> {
   readonly #newClaimer: (lease: Lease) => JobClaimer
   /** Ids of running jobs, including jobs claimed under earlier leases. */
   readonly #running = new Set<string>()
-  /** Lease cleanup tasks. Each waits for its lease's handlers to finish. */
+  /** Background tasks that revoke old leases once their job handlers finish. */
   readonly #sessions = new Tasks()
   readonly #stop = new AbortController()
   /**
-   * The condition that the worker last reported waiting for, kept to avoid duplicate reports. Reset
-   * when a job starts.
+   * The most recently reported reason for pausing the worker, used to suppress duplicate warnings.
+   * Cleared when a job starts.
    */
   #awaited: string | null = null
   /** Wakes the worker loop. */
@@ -111,7 +111,7 @@ export class Worker<Tables> {
     }
   }
 
-  /** Returns null after a transient error. */
+  /** Acquires a lease for the worker. After a recoverable error, backs off and returns null. */
   async #grantLease(): Promise<Lease | null> {
     const { signal } = this.#stop
     try {
@@ -124,8 +124,8 @@ export class Worker<Tables> {
   }
 
   /**
-   * Processes jobs until the lease is lost. Does not wait for running handlers, which keep their
-   * concurrency slots.
+   * Processes jobs until the lease is lost or the worker stops. Handlers may still be running
+   * afterwards, and continue to count towards the concurrency limit.
    */
   async #runWith(lease: Lease): Promise<void> {
     const session = {
@@ -139,8 +139,8 @@ export class Worker<Tables> {
     try {
       while (!session.scope.signal.aborted) await this.#step(session)
     } catch (error) {
-      // Treat the error as a shutdown, so that the interruption does not count towards the running
-      // jobs' `maxAttempts`.
+      // Stop the worker as in a normal shutdown, so that the interrupted jobs do not lose an
+      // attempt.
       this.#stop.abort(error)
       throw error
     } finally {
@@ -155,8 +155,8 @@ export class Worker<Tables> {
     // Deregister as an idle worker now, so that another worker can take new jobs while this
     // worker's handlers finish.
     this.#store.tasks.add(Promise.allSettled([idleQueue.leave(CLEAN_UP)]))
-    // Release the jobs as soon as the database closes, because their handlers can no longer
-    // complete them.
+    // Wait for the handlers before revoking the lease. Stop waiting if the database closes, because
+    // the handlers can then no longer commit.
     await Promise.race([handlers.settled(), closed])
     // Best effort: the lease expires if revocation fails.
     const revoked = Promise.allSettled([lease.revoke(CLEAN_UP)])
@@ -172,13 +172,16 @@ export class Worker<Tables> {
     try {
       await this.#startOrWait(session, waiting.signal)
     } catch (error) {
-      // The lease expired before the keep-alive loop detected it.
+      // NOT_FOUND means that the worker's lease has expired.
       if (hasCode(error, Code.NOT_FOUND)) scope.abort(error)
       else if (!scope.signal.aborted) await this.#backOff(error)
     }
   }
 
-  /** Starts due jobs, or waits for new work. `woken` aborts when a handler finishes. */
+  /**
+   * Starts any jobs that are due, or waits for new jobs. The `woken` signal ends the wait when a
+   * running job finishes.
+   */
   async #startOrWait(session: WorkerSession, woken: AbortSignal): Promise<void> {
     const { claimer, idleQueue, scope } = session
     const { clock } = this.#store
@@ -190,8 +193,8 @@ export class Worker<Tables> {
     const hasWork = scan.found.length + scan.groupUpdates.length > 0
     if (hasWork) {
       const taken = this.#take(scan, session)
-      // Deregister as an idle worker in parallel with claiming the jobs, so that the next idle
-      // worker wakes sooner.
+      // Leave the idle queue without waiting for the claim request, so that the next idle worker
+      // can take over sooner.
       const isDone = scan.found.length === count || idleQueue.shouldRotate
       await settleAll(isDone ? [taken, idleQueue.leave()] : [taken])
       if (await taken) return
@@ -210,7 +213,8 @@ export class Worker<Tables> {
   /** Claims and starts jobs. Returns false if other workers claimed all of the jobs first. */
   async #take(scan: JobScan, session: WorkerSession): Promise<boolean> {
     const hasSuspect = scan.found.some(({ isSuspect }) => isSuspect)
-    // Another worker in this process started a suspected poison job during the scan.
+    // Only one suspected poison job may run per process. If another worker has just started one,
+    // scan again.
     if (hasSuspect && this.#poisonGate.ended !== null) return true
     const releaseGate = hasSuspect ? this.#poisonGate.begin() : (): void => {}
     let suspect: Promise<void> | undefined
@@ -236,12 +240,13 @@ export class Worker<Tables> {
     this.#running.add(id)
     try {
       const isStored = await deliver(this.#delivery, claimed, { signal, isStop })
-      // Release the claim, in case an external tool deleted the job. A leftover claim would be
-      // counted as a running job.
+      // The job no longer belongs to this worker, possibly because an external tool deleted it.
+      // Delete the claim key, which would otherwise be counted as a running job.
       if (!isStored && !signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } catch (error) {
       report(`the job ${id} of ${this.#jobs.name} will be delivered again`, error)
-      // If the claim cannot be released either, the next queue scan picks the job up again.
+      // Wait, then release the job for redelivery. If releasing fails, this worker finds the job
+      // again in its next scan.
       await clock.sleep(OBSTACLE_RETRY_MS, signal)
       if (!signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } finally {
@@ -277,7 +282,8 @@ export class Worker<Tables> {
 }
 
 /**
- * Describes the condition to wait for after an error, or returns null if the error is permanent.
+ * For an error that an operator can fix, returns the text that completes the warning "waits until
+ * ...". Returns null for other errors.
  */
 function findRemedy(error: unknown): string | null {
   if (isFull(error)) return 'there is space'

@@ -1,6 +1,7 @@
 /**
- * Implements `each`. Each batch reads a page, runs the callback and advances the checkpoint in one
- * transaction, so a row's writes commit exactly once even after a crash.
+ * Implements `db.each`. Each batch of rows is processed in one transaction, which also saves the
+ * checkpoint. The writes for each row therefore commit exactly once, even if the scan resumes after
+ * a crash.
  */
 import { checkOptions, checkType } from '../base/checks.ts'
 import { isFull } from '../base/errors.ts'
@@ -35,7 +36,10 @@ export interface ScanSpec {
 interface Progress {
   readonly position: Position
   readonly visited: number
-  /** Keys of visited rows that were not recorded in the database and must be tracked in memory. */
+  /**
+   * Keys of the processed rows that must be remembered in memory, because they were not saved with
+   * the checkpoint.
+   */
   readonly unmarked: readonly string[]
 }
 
@@ -77,7 +81,10 @@ export class BatchScan {
   readonly #spec: ScanSpec
   readonly #checkpoint: Checkpoint | null
   readonly #batchSize: AdaptiveBatchSize
-  /** Null for table scans, which cannot encounter a row twice. */
+  /**
+   * The rows processed so far. Only index scans need this, because a table scan never returns a row
+   * twice.
+   */
   readonly #visited: VisitedRows | null
 
   constructor(bulk: BulkContext, callbacks: CallbackRunner, spec: ScanSpec) {
@@ -102,7 +109,7 @@ export class BatchScan {
 
   async #scan(): Promise<number> {
     let total = 0
-    // The previous scan may have crashed after its last batch but before cleanup.
+    // Clean up after an earlier scan with this name, in case it crashed just after completing.
     await this.#clearMarkers()
     for (let from = BEGINNING; !from.isDone;) {
       const { position, visited, unmarked } = await this.#advance(from)
@@ -139,7 +146,8 @@ export class BatchScan {
     } catch (error) {
       if (!isFull(error) || this.#checkpoint === null) throw error
       const progress = await step(false)
-      // Fail a `once` scan if its completion could not be recorded.
+      // With `once: true`, completion must be saved. The storage quota prevented that, so throw the
+      // quota error.
       if (progress.position.isDone && this.#spec.options.once) throw error
       return progress
     }
@@ -158,8 +166,8 @@ export class BatchScan {
       return { next: page.next, visited: await this.#visit(context, tables, page.rows) }
     })) as { next: string | undefined; visited: string[] }
     const { name, once } = this.#spec.options
-    // `once` has no safe default. False could run a migration twice, and true could skip a
-    // recurring task.
+    // Require an explicit `once` option, because neither default is safe. With false, a migration
+    // could run twice. With true, a recurring task would run only the first time.
     if (name !== undefined && once === undefined && !onlyDeletes(buffer.attempt))
       throw new TypeError(
         `the scan ${name} writes data, so it needs once: true if it must never run again, or once: false`,
@@ -185,7 +193,10 @@ export class BatchScan {
     return TableHandle.prototype.page.call(handle, { ...part, prefix } as TablePageOptions)
   }
 
-  /** Returns the encoded keys of the visited rows. Each callback sees the writes of the earlier callbacks. */
+  /**
+   * Runs the callback for each row, in order, and returns the encoded keys of the processed rows.
+   * Each invocation sees the writes of the previous invocations.
+   */
   async #visit({ buffer }: Context, tables: Handles, rows: readonly Entry[]): Promise<string[]> {
     const { table, visit } = this.#spec
     const space = buffer.store.layout.space(table)

@@ -1,4 +1,6 @@
-/** The persistent checkpoint of a named scan. Its value is part of the storage format. */
+/**
+ * Saves the progress of a resumable `each` scan. The JSON structure is part of the storage format.
+ */
 import { TablesError } from '../base/errors.ts'
 import { retryTransient } from '../base/waiting.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
@@ -12,8 +14,8 @@ export interface Position {
   readonly cursor: string | undefined
   readonly isDone: boolean
   /**
-   * The checkpoint as last read from or written to the database. It can be out of date, because
-   * checkpoints cannot be saved while the database is full.
+   * The checkpoint JSON that this process last read or saved. It lags behind `cursor` while the
+   * storage quota is exceeded, because checkpoints cannot be saved then.
    */
   readonly stored?: string | undefined
 }
@@ -23,7 +25,7 @@ export const BEGINNING: Position = { cursor: undefined, isDone: false }
 type ScanBounds = Pick<EachOptions, 'from' | 'to'>
 
 interface CheckpointOptions {
-  /** The table or index name, followed by the prefix. */
+  /** Identifies the data being scanned, as `[table or index name, prefix]`. */
   readonly over: readonly unknown[]
   readonly bounds: ScanBounds
   /** The scan's `once` option. May be undefined if the scan only deletes rows. */
@@ -32,13 +34,13 @@ interface CheckpointOptions {
 
 export class Checkpoint {
   /**
-   * Name of the lock that serialises scans with this name. Slashes are escaped, because lock names
-   * cannot contain them.
+   * Name of the lock that prevents two processes from running this scan concurrently. Slashes are
+   * escaped, because lock names cannot contain them.
    */
   readonly lock: string
   /**
-   * Prefix of the keys that record visited rows. Prefixes of different scans never overlap, because
-   * separators in scan names are escaped.
+   * Key prefix under which the scan records the rows it has processed. The scan name is escaped, so
+   * different scans never share a prefix.
    */
   readonly markers: string
   readonly #store: Store
@@ -57,7 +59,7 @@ export class Checkpoint {
     this.#once = once
   }
 
-  /** Deletes the records of visited rows, unless a scan is in progress. */
+  /** Deletes the stored set of processed rows. Does nothing if the scan is unfinished. */
   async clearMarkers(signal: AbortSignal): Promise<void> {
     const { link, clock } = this.#store
     const key = this.#key
@@ -71,8 +73,8 @@ export class Checkpoint {
   }
 
   /**
-   * Returns the position to resume from. The stored checkpoint wins if another process or a restore
-   * changed it.
+   * Returns the position to resume from. This is the in-memory position, unless the stored
+   * checkpoint was changed by another process or by a restore from backup.
    */
   async read(buffer: WriteBuffer, own: Position): Promise<Position> {
     const stored = await buffer.get(this.#key)
@@ -81,8 +83,8 @@ export class Checkpoint {
   }
 
   /**
-   * Saves or deletes the checkpoint and returns the updated position. Deleting works even when the
-   * database is full.
+   * Saves the checkpoint and returns the updated position. When the scan completes, the checkpoint
+   * is deleted instead, unless `once` is true.
    */
   write(
     buffer: WriteBuffer,
@@ -111,15 +113,16 @@ export class Checkpoint {
         'INCOMPATIBLE',
         `${key} belongs to a scan of ${JSON.stringify(over)}, but this call scans ${JSON.stringify(this.#over)}: use another name`,
       )
-    // Checkpoints written by format version 5 have no bounds.
+    // Older checkpoints (format version 5) do not store `from` and `to`, so skip the check for
+    // them.
     if (isPlainObject(bounds)) this.#checkBounds(bounds, done)
     return { cursor: cursor as string | undefined, isDone: done, stored }
   }
 
   /**
-   * Checks that a resumed scan's bounds are compatible with its checkpoint. Bounds may increase,
-   * for example when they are computed from the current time. A delete-only scan may also lower
-   * `to`. Other changes are rejected.
+   * Checks whether a scan is being resumed with different `from` or `to` options. Strict mode
+   * rejects any change. Otherwise, a higher value only causes a warning, because bounds are often
+   * computed from the current time. So does a lower `to`, if the scan only deletes rows.
    */
   #checkBounds(stored: ScanBounds, isDone: boolean): void {
     const given = this.#bounds

@@ -5,8 +5,8 @@ import type { Check, CheckIndexRange, CheckKeyRange, IndexFields } from '../tabl
 
 export interface EachOptions {
   /**
-   * For a table, a key prefix as in `list`. For an index, the values of its leading fields. Must
-   * not be explicitly undefined.
+   * Restricts the scan to a key prefix, as in `list`. For an index, pass the values of its leading
+   * fields. To scan all rows, omit the option: passing undefined throws a TypeError.
    */
   readonly prefix?: Scalar | readonly Scalar[]
   /** The lower bound, inclusive, as for `list`. */
@@ -21,8 +21,9 @@ export interface EachOptions {
    */
   readonly name?: string | undefined
   /**
-   * If true, completion is recorded permanently and later scans with the same name are no-ops,
-   * which suits migrations. Required for named scans that put rows or add jobs.
+   * If true, the scan runs only once: after it completes, later calls with the same `name` do
+   * nothing. Use this for migrations. You must set this option to true or false if the scan has a
+   * `name` and writes rows or adds jobs.
    */
   readonly once?: boolean | undefined
   /**
@@ -85,7 +86,10 @@ export interface CheckIndexOptions {
 
 /** The result of `checkIndex`. */
 export interface IndexReport {
-  /** Number of index entries whose row was deleted or changed. These entries inflate `count`. */
+  /**
+   * Number of index entries that refer to a deleted or changed row. They make the index's `count`
+   * too high.
+   */
   readonly stale: number
   /** Number of missing index entries. Index queries do not return the affected rows. */
   readonly missing: number

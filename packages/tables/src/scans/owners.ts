@@ -1,4 +1,7 @@
-/** Distinguishes valid index entries from stale entries left by external tools. */
+/**
+ * Resolves index entries to their rows. An entry is stale if an external tool changed or deleted
+ * its row.
+ */
 import { isTablesError } from '../base/errors.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'

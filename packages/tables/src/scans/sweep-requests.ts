@@ -1,11 +1,12 @@
 /**
  * Builds the requests that delete expired rows.
  *
- * Each row is deleted by its own conditional nested `txn`. If a row is renewed concurrently, the
- * other rows are still deleted. The requests are idempotent and can run in parallel.
+ * Each row is deleted by a separate nested `txn`, on condition that the row is unchanged. A
+ * concurrent update to one row therefore does not prevent the other deletes. The requests are
+ * idempotent and can run in parallel.
  *
- * Sibling nested transactions do not share the `maxTxnOps` limit. Nesting therefore also allows a
- * row with many index entries to be deleted atomically.
+ * The server applies `maxTxnOps` to each nested branch separately, so nesting also lets one request
+ * delete a row with many index entries.
  */
 import type { Condition, Operation, Txn } from '@coracle/etcd-client'
 import type { Attempt, Found } from '../commit/attempt.ts'
@@ -17,13 +18,16 @@ import { findOldEntries, parseRowKey } from '../tables/entries.ts'
 import { findOwners } from './owners.ts'
 
 /**
- * Limits request size so that an embedded member does not block the event loop. A single row may
- * exceed the limit.
+ * Maximum number of keys to delete per request, so that an embedded member does not block the event
+ * loop. The limit does not apply to a request that deletes a single row.
  */
 const MAX_KEYS_PER_REQUEST = 500
 const MAX_FLAT_OPERATIONS = 4
 
-/** The deletion of one row with its index entries, or of one stale expiry entry. */
+/**
+ * A `txn` that deletes an expired row and its index entries. If the expiry index entry is stale,
+ * only that entry is deleted.
+ */
 export interface Deletion {
   /** The keys to delete, starting with the row key. */
   readonly keys: readonly string[]
@@ -33,7 +37,10 @@ export interface Deletion {
   readonly bytes: number
 }
 
-/** Plans a deletion for each expiry index entry in `due`. */
+/**
+ * Builds a delete operation for each expired row. `due` contains the rows' entries in the expiry
+ * index.
+ */
 export async function planDeletions(
   attempt: Attempt,
   catalog: Catalog,
@@ -51,7 +58,8 @@ export async function planDeletions(
     const keys = new Map<string, string | null>([[row, null]])
     for (const index of indexes)
       for (const each of findOldEntries(store.layout, index, key, attempt.peek(row)))
-        // During a unique index backfill, the entry may belong to another row with the same values.
+        // While a unique index is being built, two rows can still have the same value. Delete the
+        // index entry only if it refers to this row.
         keys.set(each, index.unique && !index.ready ? owner : null)
     return toDeletion(store, compare, keys)
   })
@@ -67,7 +75,7 @@ export class SweepRequest {
     this.#attempt = attempt
   }
 
-  /** Returns false if the deletion does not fit. */
+  /** Adds a deletion to the request. Returns false if the request would become too large. */
   add(deletion: Deletion): boolean {
     const { layout, maxTxnOps, maxRequestBytes } = this.#attempt.store
     const markers = new Set(this.#markers)
@@ -97,7 +105,10 @@ export class SweepRequest {
   }
 }
 
-/** Builds a deletion. Keys with an expected value are deleted only if the value matches. */
+/**
+ * Builds the `txn` that deletes the keys in `values`. Each key maps to the value it must have, or
+ * to null for an unconditional delete.
+ */
 function toDeletion(
   store: Store,
   compare: readonly Condition[],

@@ -1,11 +1,12 @@
 /**
- * Deletes expired rows and their index entries in the background. Reads filter out expired rows
- * independently.
+ * Deletes expired rows and their index entries in the background. Reads already hide expired rows,
+ * so this only reclaims space.
  *
- * Only the process that holds the table's lock sweeps. A full database cannot grant locks, so
- * processes then sweep without the lock to free space.
+ * A lock ensures that one process at a time cleans up each table. Locks cannot be acquired while
+ * the storage quota is exceeded, so the cleanup then runs without the lock.
  *
- * The sweeper bypasses the scheduler, whose serial commits could not keep up with multiple writers.
+ * Deletes are sent in parallel rather than through the transaction scheduler, so that one process
+ * can keep up with many writers.
  */
 import { Code } from '@coracle/etcd-client'
 import {
@@ -66,7 +67,10 @@ export class Sweeper {
     this.#name = formatIndexName({ table, name: EXPIRY })
   }
 
-  /** Resolves when the signal aborts or the client is closed. Failures are reported. */
+  /**
+   * Deletes expired rows until the signal aborts or the client is closed. Errors are reported to
+   * `onError`.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const store = this.#store
     while (!signal.aborted) {
@@ -83,7 +87,10 @@ export class Sweeper {
     }
   }
 
-  /** Keeps deleting expired rows while the lock is held. Makes a single pass if `held` is null. */
+  /**
+   * Deletes expired rows periodically until the lock is lost. If no lock could be acquired (`held`
+   * is null), runs only once.
+   */
   async #serve(held: AbortSignal | null, signal: AbortSignal): Promise<void> {
     using scope = new Scope(signal, held ?? undefined)
     while (!scope.signal.aborted) {
@@ -143,8 +150,8 @@ export class Sweeper {
   }
 
   /**
-   * Sends the delete requests. Queues for the lock that transactions use under contention, so that
-   * a long cleanup does not starve transactions.
+   * Sends the delete requests. If transactions are waiting for the contention lock, acquires that
+   * lock first, so that the cleanup does not starve them.
    */
   async #sendAll(
     { snapshot }: Attempt,
@@ -179,8 +186,8 @@ export class Sweeper {
   }
 
   /**
-   * Halves the request size after a size error, because etcd's limits may be lower than assumed.
-   * Rethrows other errors.
+   * Halves the number of rows per request if the server rejected a request as too large. This can
+   * happen with etcd, which does not report its limits. Other errors are rethrown.
    */
   #shrink({ deletions }: SweepRequest, error: unknown): void {
     if (!isTooLarge(error)) throw error

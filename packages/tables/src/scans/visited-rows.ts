@@ -1,16 +1,15 @@
 /**
- * Tracks the rows visited by an index scan. A cursor alone cannot prevent duplicates, because a row
- * can have several entries or be moved ahead of the cursor.
+ * Tracks which rows an index scan has processed, so that no row is processed twice. A scan can
+ * reach a row again if the row has several index entries, or if its indexed value changes.
  *
- * Named scans persist a marker per row along with the checkpoint, so that another process can
- * resume them.
+ * A resumable scan stores this set in the database, so that another process can continue the scan.
  */
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 
 export class VisitedRows {
   /**
-   * Prefix of the keys that record visited rows. Null for an unnamed scan, which tracks rows in
-   * memory.
+   * Key prefix under which processed rows are recorded. Null if the scan is not resumable, in which
+   * case they are tracked in memory.
    */
   readonly #prefix: string | null
   /** Encoded keys of visited rows that are tracked only in memory. */
@@ -21,8 +20,8 @@ export class VisitedRows {
   }
 
   /**
-   * Returns the subset of `keys` that was already visited. These reads need no conflict check,
-   * because recording a visit also updates the checkpoint, and the commit checks the checkpoint.
+   * Returns the keys of the rows that were already processed. The lookups are not added to the read
+   * set, because a concurrent scan would already conflict on the checkpoint key.
    */
   async filter({ attempt }: WriteBuffer, keys: readonly string[]): Promise<string[]> {
     const prefix = this.#prefix
@@ -34,8 +33,8 @@ export class VisitedRows {
   }
 
   /**
-   * Records the rows as visited in the database, if possible. Otherwise returns their keys, and the
-   * caller must pass the keys to `remember` after the commit.
+   * Records the rows as processed, as part of the transaction. Returns the keys that could not be
+   * stored. After the commit, pass those keys to `remember` to track them in memory.
    */
   mark(buffer: WriteBuffer, keys: string[], { mayPut }: { readonly mayPut: boolean }): string[] {
     if (this.#prefix === null || !mayPut) return keys

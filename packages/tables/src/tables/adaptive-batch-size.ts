@@ -4,17 +4,23 @@ import type { Store } from '../commit/store.ts'
 
 /** Target batch duration. Kept short because a batch blocks the process's other transactions. */
 const STEP_MS = 50
-/** On slow networks, the target duration rises to this multiple of the fastest batch's duration. */
+/**
+ * A batch may take this many times as long as the fastest batch so far, even if that exceeds
+ * `STEP_MS`. This keeps batches from shrinking on high-latency networks.
+ */
 const OVERHEAD_FACTOR = 3
 const GROWTH = 4
-/** Growth factor after a failure. Kept low because each failure wastes a batch. */
+/**
+ * How quickly the batch size may grow again after a batch fails. Growth is slow because failed
+ * batches are wasted work.
+ */
 const RECOVERY = 1.1
 
 export class AdaptiveBatchSize {
   readonly #store: Store
   /**
-   * The batch size and its upper limit are not rounded, so that a small growth factor still has an
-   * effect at size 1.
+   * The current batch size. It is fractional, because rounding down would stop a small size from
+   * growing (1 × 1.1 would stay 1).
    */
   #rows = 1
   #ceiling = Infinity
@@ -25,8 +31,8 @@ export class AdaptiveBatchSize {
   }
 
   /**
-   * Runs one batch. The callback must call `begin` on each attempt to get the batch size, which is
-   * halved after a conflict or a TOO_LARGE error.
+   * Runs one batch. Each attempt of the transaction must call `begin`, which returns the number of
+   * rows to process. That number is halved after a conflict or a TOO_LARGE error.
    */
   async step<Result>(transact: (begin: () => number) => Promise<Result>): Promise<Result> {
     const { clock } = this.#store

@@ -1,8 +1,8 @@
 /**
- * The execution context of a user callback.
+ * The execution context of a transaction or query callback.
  *
- * To prevent partial commits, a callback can write only until it returns. If unawaited code uses
- * its tables afterwards, the transaction is rejected.
+ * A callback may write only until it returns. If a missing `await` causes a later write, the
+ * transaction fails instead of committing only some of its writes.
  */
 import { type Deferred, deferred } from '../base/waiting.ts'
 import type { Attempt } from '../commit/attempt.ts'
@@ -29,8 +29,8 @@ export function outsideCallbacks<Result>(store: Store, action: () => Result): Re
 }
 
 /**
- * The callback argument. Exposes the tables and queues, and identifies the transaction when passed
- * as `within`.
+ * The object passed to a transaction or query callback. It has a property for each table and queue.
+ * Users also pass it as the `within` option to start a nested transaction.
  */
 export class TableSet<Handle> {
   [name: string]: Handle
@@ -49,12 +49,15 @@ export class TableSet<Handle> {
 interface Shared {
   /** Names of the tables accessed so far. */
   readonly tables: Set<string>
-  /** Catalog features required by the writes. */
+  /** Feature flags that must be added to the catalog when the transaction commits. */
   readonly features: Set<string>
   /** Whether to check unique constraints at the end of each nested transaction. */
   readonly checksNestedUnique: boolean
   nestedCalls: number
-  /** Resolves when the most recently scheduled nested call may start. */
+  /**
+   * The latest yield to the event loop. Nested calls await it, so that a large number of them
+   * cannot block the loop.
+   */
   slice: Promise<void> | null
 }
 
@@ -117,8 +120,8 @@ export class Context {
   }
 
   /**
-   * The innermost active context. Differs from `this` when a nested callback uses its parent's
-   * table handles.
+   * The context of the innermost running callback. This is a child context if a nested callback
+   * uses a table object that belongs to the outer callback.
    */
   get current(): Context {
     if (!this.#hasChildren) return this
@@ -129,9 +132,14 @@ export class Context {
   }
 
   /**
-   * Whether a call without a `within` option should join this transaction or query. A transaction
-   * never joins a query. Once a query has started a transaction, later reads do not join either,
-   * because they must see the transaction's writes. A linearizable read never joins a local read.
+   * Decides whether a call made inside this callback, without a `within` option, is implicitly
+   * nested.
+   *
+   * Inside a transaction, every call is nested. Inside a query, these calls run independently:
+   *
+   * - a transaction;
+   * - any read after such a transaction, because it must see the transaction's writes;
+   * - a linearizable read, if the query uses `local` consistency.
    */
   maybeAdopt(kind: Kind, isLocal: boolean): boolean {
     if (this.kind === 'transaction') return true
@@ -140,7 +148,7 @@ export class Context {
     return !this.#isOutdated && (isLocal || !this.isLocalQuery)
   }
 
-  /** Runs the callback with this as the current async context. */
+  /** Runs the callback, making this context available through `AsyncLocalStorage`. */
   async run(action: () => unknown): Promise<unknown> {
     const frame: Frame<Context> = { store: this.store, body: this, isOutermost: !this.isNested }
     try {
@@ -166,8 +174,9 @@ export class Context {
   }
 
   /**
-   * Detects a read by the outer transaction that runs in a nested transaction's async context, for
-   * example through a shared task queue. Such a read could see writes that are later rolled back.
+   * Warns, or throws in strict mode, if the outer transaction's tables are read from inside a
+   * nested transaction. This can happen by accident with a shared task queue. The read could then
+   * see writes that are later rolled back.
    */
   checkReader(reader: Context): void {
     for (let each: Context | null = reader; each !== null && each !== this; each = each.#parent)
@@ -190,8 +199,9 @@ export class Context {
   /** Returns the context that should receive a write. Throws if writing is not allowed. */
   findWriter(): Context {
     const { current } = this
-    // A shared task queue may run the outer transaction's write in a nested transaction's async
-    // context. The write would be lost if the nested transaction rolled back.
+    // Detect a write to the outer transaction's tables from inside a nested transaction. This can
+    // happen by accident with a shared task queue. The write would be lost if the nested
+    // transaction rolled back.
     if (current !== this) this.store.rejectOrWarn(AMBIGUOUS_SAVEPOINT)
     if (current.kind === 'transaction' && current.isRunning) return current
     const message =
@@ -201,8 +211,8 @@ export class Context {
   }
 
   /**
-   * Prevents the transaction from committing. Throwing is not enough, because the callback may
-   * never see the error.
+   * Marks the transaction as rollback-only and returns the error. Throwing the error is not enough,
+   * because it may be thrown in code that the callback does not await.
    */
   refuse(error: Error): Error {
     if (this.kind === 'query')
@@ -214,8 +224,8 @@ export class Context {
   }
 
   /**
-   * Waits for unawaited operations and their continuations. Throws if the transaction is
-   * rollback-only.
+   * Waits for any operations that the callback started but did not await. Throws if the transaction
+   * was marked as rollback-only.
    */
   async drain(): Promise<void> {
     if (this.#pending > 0) await this.#awaitPending()
@@ -229,13 +239,14 @@ export class Context {
   }
 
   /**
-   * Keeps the context active until unawaited work finishes, for example after `Promise.all`
-   * rejects. Otherwise a late nested call would commit independently instead of failing.
+   * Clears the async context once all pending operations finish. Operations can outlive the
+   * callback, for example after `Promise.all` rejects. If the context were cleared earlier, a
+   * nested transaction that they start would commit as a top-level transaction.
    */
   async #exitWhenIdle(frame: Frame<Context>): Promise<void> {
     await this.#awaitPending()
-    // The whole callback will be retried. Keep this context active until the call ends, so that
-    // leftover nested calls cannot commit on their own.
+    // This attempt was discarded, but its code may still be running. Keep the context until all
+    // retries finish, so that the discarded code cannot start a top-level transaction.
     if (this.buffer.attempt.isInvalidated) await this.buffer.attempt.callEnded
     frame.body = null
   }

@@ -1,9 +1,9 @@
 /**
- * Keeps the catalog in sync with the indexes that this process declares.
+ * Ensures that the indexes declared by this process exist in the database.
  *
- * An index can disappear at any time through a restore, a test cleanup or a premature `dropIndex`.
- * Every call therefore checks the declarations against its snapshot's catalog, and waits while a
- * missing index is rebuilt.
+ * An index can disappear at any time, for example when a backup is restored or another process
+ * calls `dropIndex`. Every call therefore checks the catalog. If an index that it needs is missing,
+ * the call waits until the index is rebuilt.
  */
 import { detached } from '@coracle/etcd-client/carrier'
 import {
@@ -32,7 +32,7 @@ import { checkStoredExpiries } from './expiry-check.ts'
 import { checkSame, declareIndexes, backfillIndex } from './indexing.ts'
 import { peekCatalog, readCatalog } from './values.ts'
 
-/** Timeout for re-verifying indexes that were already ready. */
+/** Timeout for checking that the indexes still exist when `ready()` is called again. */
 const CONFIRM_MS = 1_000
 const FULL_RETRY_MS = 1_000
 
@@ -44,11 +44,14 @@ export class Declarations {
   readonly #expiries: readonly DeclaredIndex[]
   readonly #closing: AbortSignal
   /**
-   * Indexes that were previously ready. The application may depend on them, so calls wait during a
-   * rebuild.
+   * Indexes that this process has seen fully built. If one has to be rebuilt, calls that use it
+   * wait instead of failing.
    */
   readonly #wereReady = new Set<string>()
-  /** Indexes whose backfill failed on a bad row. Only `ready` retries them. */
+  /**
+   * Indexes that could not be built because of an invalid row. The build is retried only when the
+   * application calls `ready()`.
+   */
   readonly #blocked = new Set<string>()
   readonly #filling = new Map<string, Promise<void>>()
   readonly #waits = new WeakMap<Promise<void>, Promise<void>>()
@@ -74,8 +77,9 @@ export class Declarations {
   }
 
   /**
-   * Resolves when initial index registration finishes, and is null afterwards. Calls await it to
-   * avoid a needless retry.
+   * Resolves when the declared indexes have been added to the catalog at startup. Null once that is
+   * done. Calls wait for this promise, because they would otherwise find an index missing and have
+   * to retry.
    */
   get opening(): Promise<unknown> | null {
     return this.#opening
@@ -86,8 +90,8 @@ export class Declarations {
   }
 
   /**
-   * Returns the table's expiry field. Prefers the local declaration over the catalog, so that
-   * expired rows do not reappear after a restore.
+   * Returns the name of the field that holds a row's expiry time. The table definition takes
+   * precedence over the catalog, because a restored catalog may predate the `expiresAt` option.
    */
   findExpiry(attempt: Attempt, table: string): string | undefined {
     return (
@@ -110,8 +114,9 @@ export class Declarations {
   }
 
   /**
-   * Postpones the transaction if it puts rows into a table with a missing index, or with a unique
-   * index that is being rebuilt. Returns true if the transaction was postponed.
+   * Postpones a transaction that writes rows to a table whose indexes are not usable yet. This
+   * applies if an index is missing from the catalog, or if a unique index is being rebuilt. Returns
+   * true if the transaction was postponed.
    */
   maybePostponePuts(buffer: WriteBuffer, catalog: Catalog): boolean {
     for (const [name, declared] of this.#indexes) {
@@ -126,8 +131,8 @@ export class Declarations {
   }
 
   /**
-   * Returns the index, or throws if it is not ready. If the call should wait for the index instead
-   * of failing, also schedules a retry.
+   * Returns the index definition, or throws INDEX_NOT_READY. If the index is missing or being
+   * rebuilt, the call is retried later and the user does not see the error.
    */
   require(attempt: Attempt, catalog: Catalog, name: string): StoredIndex {
     const stored = findIndex(catalog, name)
@@ -138,18 +143,22 @@ export class Declarations {
     throw notReady(name)
   }
 
-  /** Starts creating or backfilling the index. Returns a promise if dependent calls must wait. */
+  /**
+   * Starts creating or backfilling an index. Returns a promise for calls that use the index to wait
+   * on, or null if they should not wait.
+   */
   #restore(name: string, stored: StoredIndex | undefined): Promise<unknown> | null {
     if (stored === undefined) return this.#follow(this.#declare(), () => false)
     if (this.#blocked.has(name)) return null
-    // Let calls proceed if the backfill is blocked, so that the offending row can be fixed.
+    // Stop waiting if the backfill fails on an invalid row, so that the application can fix the
+    // row.
     const wait = this.#follow(this.#fill(name), () => this.#blocked.has(name))
     return this.#wereReady.has(name) ? wait : null
   }
 
   /**
-   * Reports errors from an index task. Returns a promise that resolves when dependent calls should
-   * retry.
+   * Monitors the creation or backfill of an index, and reports any error. The returned promise
+   * resolves when the calls waiting for the index should retry.
    */
   #follow(work: Promise<void>, mayGoOn: () => boolean): Promise<void> {
     const known = this.#waits.get(work)
@@ -223,8 +232,8 @@ export class Declarations {
   }
 
   /**
-   * Checks that all indexes are still ready. Returns true during an outage, which is safe because
-   * every call checks the indexes again.
+   * Checks that all indexes are still ready. If the cluster is unavailable, assumes that they are.
+   * This is safe because each transaction also checks the indexes it uses.
    */
   async #confirm(): Promise<boolean> {
     if (this.#indexes.size === 0) return true

@@ -38,8 +38,8 @@ export interface IndexOptions<Row = unknown> {
 }
 
 /**
- * Removes `readonly` from index declarations, so that `on` stays a tuple but is assignable to an
- * array.
+ * Removes the `readonly` modifiers from index declarations, so that the `on` tuple is assignable to
+ * a mutable array type.
  */
 type Declared<Indexes> = {
   -readonly [Name in keyof Indexes]: {
@@ -79,7 +79,7 @@ export interface ListOptions<Bound, Cursor> {
   readonly from?: Bound | undefined
   /** The upper bound, exclusive. */
   readonly to?: Bound | undefined
-  /** Resumes after the last result of a previous `list` call, in either direction. */
+  /** Continues a previous `list` call after this result. Also works with `reverse`. */
   readonly after?: Cursor | undefined
   /** The maximum number of rows. Default: all. */
   readonly limit?: number | undefined
@@ -88,8 +88,9 @@ export interface ListOptions<Bound, Cursor> {
 }
 
 /**
- * Options for listing a table. A bound is a full key or its leading components. With an array
- * `prefix`, a scalar bound applies to the next key component.
+ * Options for listing a table. `from` and `to` accept a full key or its leading components. They
+ * can also be relative to an array prefix: `{ prefix: ['a'], from: 5 }` starts at the key
+ * `['a', 5]`.
  */
 export interface TableListOptions<RowKey extends Key = Key> extends ListOptions<Key, RowKey> {
   /**
@@ -108,9 +109,9 @@ export interface PageOptions<Bound> extends Pick<
   'from' | 'to' | 'reverse'
 > {
   /**
-   * The `next` cursor from the previous page, or undefined or null for the first page. Untrusted
-   * input is safe: the call rejects with a TypeError unless the cursor matches this table or index
-   * and the same prefix or values.
+   * The `next` value of the previous page. Pass undefined or null for the first page. It is safe to
+   * accept cursors from untrusted clients: a cursor for another table, index or prefix is rejected
+   * with a TypeError.
    */
   readonly cursor?: string | null | undefined
   /** The page size, at least 1. Default 100. */
@@ -129,8 +130,8 @@ export interface Page<Types extends TableTypes = TableTypes> {
 }
 
 /**
- * Type-checks a prefix and bounds against the key type. With a string prefix, the bounds apply to
- * the first key component.
+ * Checks at compile time that `prefix`, `from` and `to` match the table's key type. If the prefix
+ * is a string, `from` and `to` are checked against the first key component.
  */
 type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Prefix> = CheckValues<
   Fixed,
@@ -139,7 +140,7 @@ type CheckList<Prefix, From, To, Parts, Fixed = Prefix extends Scalar ? [] : Pre
   CheckBound<From, Fixed, Parts> &
   CheckBound<To, Fixed, Parts>
 
-/** Prefix and bound options, checked against the table's key type. */
+/** The `prefix`, `from` and `to` options, typed according to the table's key. */
 type Within<Types extends TableTypes, Prefix, From, To> = {
   readonly prefix?: Prefix | undefined
   readonly from?: From | undefined
@@ -161,8 +162,9 @@ export interface TableReader<Types extends TableTypes = TableTypes> {
 
 export interface TableWriter<Types extends TableTypes = TableTypes> {
   /**
-   * Inserts or replaces a row on commit. Throws a TypeError with the field path if the row fails
-   * validation or is not JSON-serialisable, and `TOO_LARGE` if it exceeds the request size limit.
+   * Inserts or replaces a row when the transaction commits. Throws a TypeError that names the
+   * invalid field if the row fails validation or is not JSON-serialisable. Throws `TOO_LARGE` if
+   * the row exceeds the request size limit.
    */
   put(key: Types['key'], row: Types['input']): void
   /** Deletes the row on commit, if it exists. */
@@ -176,8 +178,9 @@ export interface Index<Types extends TableTypes = TableTypes> {
    */
   get(values: Scalar | readonly Scalar[]): Promise<Entry<Types> | undefined>
   /**
-   * Lists rows whose leading indexed fields equal `values`, sorted by index and then by primary
-   * key. `from` and `to` apply to the next field.
+   * Lists the rows whose leading indexed fields equal `values`. Rows are sorted by the indexed
+   * fields and then by primary key. `from` and `to` filter on the first indexed field that `values`
+   * does not cover.
    */
   list(
     values?: Scalar | readonly Scalar[],
@@ -194,12 +197,13 @@ type IndexOn<Types extends TableTypes, Fields> = {
     values: Given & CheckValues<Given, Fields>,
   ): Promise<Entry<Types> | undefined>
   /**
-   * Lists rows whose leading indexed fields equal `values`, sorted by index and then by primary
-   * key. `from` and `to` apply to the next field.
+   * Lists the rows whose leading indexed fields equal `values`. Rows are sorted by the indexed
+   * fields and then by primary key. `from` and `to` filter on the first indexed field that `values`
+   * does not cover.
    */
   list<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
-    // Type-check the values through the `this` parameter. Checking the optional parameter directly
-    // would break inference for union types.
+    // The type check for `values` is attached to the `this` parameter. Attaching it to `values`,
+    // which is optional, would break type inference for unions.
     this: CheckValues<Given, Fields>,
     values?: Given,
     options?: ListOptions<Bound, Entry<Types>> & CheckBound<Bound, Given, Fields>,
@@ -249,7 +253,10 @@ interface IndexQueries<Types extends TableTypes, Fields> {
   ): Promise<Page<Types>>
 }
 
-/** Table operations available in a query. An index named `count` or `page` shadows that method. */
+/**
+ * Table operations available in a query. If the table has an index named `count` or `page`, the
+ * index hides the method of the same name.
+ */
 export type TableInQuery<Types extends TableTypes> = ReadonlyTable<Types> &
   Omit<TableQueries<Types>, keyof Types['indexes']> & {
     readonly [Name in keyof Types['indexes']]: IndexQueries<

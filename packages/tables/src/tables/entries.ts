@@ -1,8 +1,9 @@
 /**
- * Index entry encoding.
+ * Encodes index entries.
  *
- * An entry's key is the indexed values followed by the primary key, and its value is the primary
- * key. Unique indexes omit the key suffix, so transactions that insert the same values conflict.
+ * An entry's key consists of the indexed values and the row's primary key. Its value is the primary
+ * key. In a unique index, the key consists of the indexed values only, so two transactions that
+ * insert the same value write the same key and conflict.
  */
 import type { TablesLayout } from '@coracle/etcd-protocol'
 import { formatError, TablesError } from '../base/errors.ts'
@@ -18,7 +19,10 @@ import {
   SEPARATOR,
 } from '../format/keys.ts'
 
-/** Returns a row's index entry keys. There is at most one, unless the index uses `each`. */
+/**
+ * Returns the keys of a row's entries in an index. Only a multi-valued index can have more than one
+ * entry per row.
+ */
 export function toEntryKeys(
   layout: TablesLayout,
   index: StoredIndex,
@@ -72,8 +76,8 @@ export function parseRowKey(space: string, stored: string): Key {
 }
 
 /**
- * Returns a stored row's index entries. Returns none for a corrupt row, so that it can still be
- * overwritten or deleted.
+ * Returns the index keys of a stored row. For a corrupt row, returns an empty array instead of
+ * throwing, so that the row can still be overwritten or deleted.
  */
 export function findOldEntries(
   layout: TablesLayout,

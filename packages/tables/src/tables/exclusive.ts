@@ -1,6 +1,6 @@
 /**
- * Advisory locking that stops processes from duplicating long-running work. Commits are still
- * validated.
+ * Uses a distributed lock so that only one process runs a long task, such as an index backfill. The
+ * lock only avoids duplicate work, and is not needed for correctness.
  */
 import { coordination } from '@coracle/coordination'
 import { isFull } from '../base/errors.ts'
@@ -8,8 +8,9 @@ import { retryTransient } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
 /**
- * Runs `work` under the named lock, passing a signal that aborts if the lock is lost. If the
- * database is too full to grant a lock, runs `work` immediately with null.
+ * Runs `work` while holding a lock. `work` receives a signal that aborts if the lock is lost. If
+ * the storage quota is exceeded, no lock can be acquired, so `work` runs without it and receives
+ * null.
  */
 export async function runExclusive<Result>(
   { etcd, layout, clock }: Store,

@@ -1,7 +1,7 @@
 /**
- * Finds stored rows with an invalid expiry time. The check is not part of the expiry index
- * backfill, for two reasons. Indexes built by release 0.4 were never checked, and valid rows must
- * keep expiring during the check.
+ * Checks existing rows for invalid expiry times. The check runs after the expiry index is built, so
+ * that one invalid row does not stop other rows from expiring. It also covers indexes built by
+ * release 0.4, which had no such check.
  */
 import { formatError, isFull, isTransient, TablesError } from '../base/errors.ts'
 import { retryTransient } from '../base/waiting.ts'
@@ -22,7 +22,10 @@ type Read = <Result>(query: (attempt: Attempt) => Promise<Result>) => Promise<Re
 
 class InvalidExpiryError extends TablesError {}
 
-/** Rejects with UNREADABLE at the first invalid row. The index must be ready. */
+/**
+ * Validates the expiry times of a table's rows, and rejects with UNREADABLE if one is invalid. The
+ * expiry index must already be built.
+ */
 export async function checkStoredExpiries(
   store: Store,
   scheduler: Scheduler,
@@ -40,7 +43,8 @@ export async function checkStoredExpiries(
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof InvalidExpiryError) throw error
-    // Do not fail startup because a row is corrupt or the check's result cannot be saved.
+    // Other errors, such as a corrupt row or a failed write, must not fail startup. The check runs
+    // again on the next start.
     if (!isTransient(error) && !isFull(error))
       store.report(`the expiry times of ${index.table} will be checked again at startup`, error)
   }
@@ -59,8 +63,9 @@ async function checkRows(store: Store, index: DeclaredIndex, read: Read): Promis
 }
 
 /**
- * Whether the table must be scanned for invalid expiry times. Out-of-range times can be found
- * through the index. Unparsable times are not indexed, so each table is scanned once to find them.
+ * Whether the table may contain invalid expiry times and needs a full scan. This is the case if the
+ * expiry index contains an out-of-range time. It is also the case if the table was never checked
+ * and has rows missing from the index, because their times may be unparsable.
  */
 async function needsScan(attempt: Attempt, index: DeclaredIndex): Promise<boolean> {
   const { store, date } = attempt

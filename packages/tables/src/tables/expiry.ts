@@ -1,9 +1,9 @@
 /**
- * Handles expired rows that have not been deleted yet. Reads skip them, and they do not cause
- * unique violations.
+ * Handles rows that have expired but have not been deleted yet. Reads skip these rows, and unique
+ * constraints ignore them.
  *
- * A transaction that reuses an expired row's unique values deletes that row. Otherwise, a process
- * with a slower clock would see duplicates.
+ * If a new row has the same unique value as an expired row, the expired row is deleted in the same
+ * transaction. Otherwise a process whose clock is behind would see both rows.
  */
 import type { Attempt } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
@@ -15,7 +15,7 @@ import { isPlainObject, parseJson } from '../format/json.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
 import { listIndexUpdates, type IndexUpdate, planEntries } from './index-updates.ts'
 
-/** `field` is undefined for tables without expiry. */
+/** Whether a row has expired. `field` names the table's expiry field, if it has one. */
 export function hasExpired(attempt: Attempt, field: string | undefined, row: unknown): boolean {
   if (field === undefined || !isPlainObject(row)) return false
   const time = toTime(row[field])
@@ -50,8 +50,8 @@ export function describeSuspiciousTime(table: string): string {
 }
 
 /**
- * Deletes expired rows whose unique index values are being reused. By default, considers the rows
- * written by this transaction.
+ * Deletes expired rows that would otherwise cause a unique constraint violation. `updates` defaults
+ * to the index changes made by this transaction.
  */
 export async function evictDuplicates(
   buffer: WriteBuffer,

@@ -4,10 +4,14 @@ import type { Store } from '../commit/store.ts'
 
 export interface Frame<Value> {
   readonly store: Store
-  /** Whether this is a top-level call. Lookups do not continue past it. */
+  /**
+   * Whether this frame belongs to a top-level call. The search for an enclosing transaction stops
+   * at such a frame.
+   */
   readonly isOutermost: boolean
   /**
-   * Cleared when the callback finishes, so that its timers and sockets do not retain the context.
+   * The callback's context. Set to null when the callback finishes, so that timers and sockets
+   * created by the callback do not keep the context in memory.
    */
   body: Value | null
 }
@@ -22,8 +26,8 @@ export class Frames<Value> {
 
   run<Result>(frame: Frame<Value>, action: () => Result): Result {
     let outer = this.#chains.getStore()
-    // Unlink callbacks that have finished. Otherwise the chain would grow indefinitely when each
-    // call schedules the next call.
+    // Drop the frames of finished callbacks. Otherwise the list would leak memory when each
+    // transaction schedules the next.
     while (outer?.frame.body === null) outer = outer.outer
     return this.#chains.run({ frame, outer }, action)
   }

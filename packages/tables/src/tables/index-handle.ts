@@ -1,4 +1,4 @@
-/** The index handle passed to a callback. */
+/** Implements the index API that transaction and query callbacks use. */
 import { checkOptions } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
@@ -35,7 +35,7 @@ import { readCatalog } from './values.ts'
 
 type Values = Scalar | readonly Scalar[]
 
-/** An index overlaid with the transaction's uncommitted writes. */
+/** An index as the transaction sees it, including its uncommitted writes. */
 interface View extends OwnEntries {
   readonly buffer: WriteBuffer
   readonly index: StoredIndex
@@ -56,8 +56,8 @@ export class IndexHandle {
   }
 
   /**
-   * Whether a row matches the given values and bounds. Static, so that it is not exposed to user
-   * callbacks.
+   * Whether an index query with these values and bounds would return the row. The method is static
+   * to keep it out of the public API.
    */
   static selects(
     handle: IndexHandle,
@@ -116,7 +116,8 @@ export class IndexHandle {
       const view = await this.#open(buffer)
       const selection = this.#select(view, parts, options)
       const { range } = planListing(selection.whole, options, selection)
-      // A count does not load the rows, so treat any write to the table as a conflict.
+      // In a nested transaction, a count conflicts with any concurrent write to the table, because
+      // it is unknown which rows were counted.
       const rows = buffer.store.layout.space(view.index.table)
       buffer.dependOn((stored) => stored.startsWith(rows))
       return await buffer.attempt.count(range, view.own)
@@ -160,8 +161,8 @@ export class IndexHandle {
   }
 
   /**
-   * Loads the rows for index entries. Returns null for expired rows and for entries made stale by
-   * external writes.
+   * Loads the row for each index entry. The result is null if the row has expired or no longer
+   * matches the entry.
    */
   async #readRows({ buffer, index }: View, entries: readonly Found[]): Promise<(Entry | null)[]> {
     const { layout, pacer } = buffer.store
@@ -201,7 +202,7 @@ function readArguments<Options extends object>(
   args: readonly [Values?, Options?],
   known: readonly string[],
 ): [parts: Scalar[], options: Partial<Options>] {
-  // Distinguish no arguments from an accidental `undefined`, which must not select every row.
+  // `list()` selects all rows, but `list(undefined)` is probably a bug and must fail.
   const [values, options = {}] = args.length === 0 ? [[]] : args
   checkOptions(subject, options, known)
   return [[values].flat() as Scalar[], options]

@@ -8,8 +8,8 @@ export interface IndexPath {
   /** The property path to the value, such as `['requester', 'mail']`. */
   readonly path: readonly string[]
   /**
-   * Indexes every element of the arrays along the path, creating one entry per distinct value.
-   * Allowed on at most one field per index. Default false.
+   * Creates a multi-valued index. If the path contains an array, each distinct element is indexed
+   * separately. Only one field of an index may set this option. Default false.
    */
   readonly each?: boolean
   /**

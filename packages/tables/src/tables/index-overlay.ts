@@ -1,8 +1,8 @@
 /**
- * Overlays a transaction's uncommitted writes on its index reads.
+ * Makes a transaction's uncommitted writes visible to its index queries.
  *
- * The overlay is cached and updated incrementally, because imports alternate between lookups and
- * puts. It is rebuilt in full if two rows touch the same index entry.
+ * The pending index changes are cached and updated incrementally, which keeps a loop of lookups and
+ * puts fast. They are recomputed from scratch if two rows affect the same index entry.
  */
 import type { Writes } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
@@ -30,8 +30,9 @@ export function findOwnEntries(
 }
 
 /**
- * Returns a temporary index key for a row that duplicates a unique value, for example while two
- * rows swap values. The key sorts after the existing entry.
+ * Returns an in-memory key for a second row with the same value in a unique index. Such duplicates
+ * are allowed until the transaction ends, for example while two rows swap values. The key sorts
+ * directly after the first row's entry.
  */
 export function toDuplicateKey(entry: string, key: Key): string {
   return entry + SEPARATOR + encodeKey(key)
@@ -39,7 +40,7 @@ export function toDuplicateKey(entry: string, key: Key): string {
 
 interface Part extends OwnEntries {
   readonly own: Map<string, string | undefined>
-  /** The index entries that each row adds or removes, by storage key. */
+  /** Maps each written row's key to the index entries that the write adds or removes. */
   readonly byRow: Map<string, string[]>
   readonly hasCollision: boolean
 }
@@ -48,8 +49,8 @@ class IndexOverlay {
   readonly #buffer: WriteBuffer
   readonly #index: StoredIndex
   /**
-   * The cached index changes, and the number of buffered writes they reflect. Null while the cache
-   * is being updated.
+   * The cached index changes, and the transaction's write count when they were computed. Null while
+   * the cache is being updated.
    */
   #known: { readonly all: Part; readonly writes: number } | null = null
 
@@ -69,7 +70,10 @@ class IndexOverlay {
     return all
   }
 
-  /** Updates the overlay incrementally. Returns null if two rows touch the same entry. */
+  /**
+   * Applies new writes to the cached index changes. Returns null if two rows affect the same index
+   * entry, in which case the cache must be rebuilt.
+   */
   async #extend(all: Part, writes: Writes): Promise<Part | null> {
     const part = all.hasCollision ? null : await this.#plan(writes)
     if (part === null || part.hasCollision) return null

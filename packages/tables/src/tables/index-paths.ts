@@ -1,13 +1,16 @@
 /**
- * Detects index paths that do not match a row's structure. The compiler catches these only for
- * typed tables. The check needs an actual row, because field names may contain dots and any field
- * may hold an array.
+ * Detects mistakes in index definitions at runtime, such as `['a.b']` instead of `['a', 'b']`, or
+ * an array field without `each`. TypeScript catches these only in typed tables. The definition
+ * alone could be valid, so it is checked against actual rows.
  */
 import type { Store } from '../commit/store.ts'
 import { isPlainObject } from '../format/json.ts'
 import type { IndexDeclaration } from './index-options.ts'
 
-/** Throws a TypeError in strict mode, and warns otherwise. `name` is `table.index`. */
+/**
+ * Checks that an index's field paths match the structure of a row. A mismatch throws a TypeError in
+ * strict mode, and causes a warning otherwise. `name` has the form `table.index`.
+ */
 export function checkIndexPaths(
   store: Store,
   name: string,

@@ -22,24 +22,26 @@ export type KeyParts<Key> = [Key] extends [readonly unknown[]]
   : readonly Scalar[]
 
 /**
- * Resolves to `unknown` if the values can match the leading fields, or to an error type otherwise.
+ * Checks lookup values against the types of an index's leading fields. Evaluates to `unknown` if
+ * they are compatible, and causes a compile error otherwise.
  */
 export type CheckValues<Given, Fields> = Check<AllMayEqual<Given, Fields>, Fields>
 
-/** Checks that a scalar bound matches the type of the next field after the prefix. */
+/** Checks that a `from` or `to` value has the type of the first field after the prefix. */
 export type CheckBound<Bound, Given, Fields> = Check<
   Bound extends Scalar ? MayEqual<Bound, Primitive<NextField<Given, Fields>>> : true,
   NextField<Given, Fields>
 >
 
-/** Checks the prefix and bounds of `each` against an index's field types. */
+/** Checks the `prefix`, `from` and `to` options of `db.each` against an index's field types. */
 export type CheckIndexRange<Prefix, From, To, Fields> = CheckValues<Prefix, Fields> &
   CheckBound<From, Prefix, Fields> &
   CheckBound<To, Prefix, Fields>
 
 /**
- * Checks the prefix and bounds of `each` against a table's key type. Composite keys require an
- * array prefix, because `'1'` also matches `'10'`.
+ * Checks the `prefix`, `from` and `to` options of `db.each` against a table's key type. For
+ * composite keys, the prefix must be an array, because the string prefix `'1'` would also match
+ * `'10'`.
  */
 export type CheckKeyRange<Prefix, From, To, Key> = [Key] extends [readonly unknown[]]
   ? Check<Prefix extends Scalar ? false : true, KeyParts<Key>> &
@@ -84,18 +86,22 @@ type PathType<Value, Path, Field> = unknown extends Value
       ? Unbranded<Extract<Value, Scalar>>
       : Scalar
 
-/** Flattens arrays to a fixed depth, because JSON types are recursive. */
+/**
+ * The element type of a possibly nested array. The depth is limited to avoid infinite recursion on
+ * recursive JSON types.
+ */
 type Item<Value> = Value extends readonly unknown[] ? FlatArray<Value, 3> : Value
 
 /**
- * Evaluates to `unknown` if the check passes. Written as an indexed access type, because the
- * compiler cannot resolve a plain conditional type in generic code.
+ * A compile-time assertion. Evaluates to `unknown` on success, and otherwise to a type that shows
+ * `Expected` in the compiler error. The `['type']` lookup is needed because TypeScript defers a
+ * plain conditional type in generic code.
  */
 export type Check<Verdict, Expected> = (true extends Verdict
   ? { type: unknown }
   : { type: { readonly expected: Expected } })['type']
 
-/** Distributes over union row types, whose members may not all have the field. */
+/** The type of a row's field. If the row type is a union, members without the field are ignored. */
 type FieldType<Row, Field> = Row extends unknown
   ? Field extends keyof Row
     ? unknown extends Row[Field]
@@ -123,7 +129,10 @@ type AllMayEqual<Given, Fields> = Given extends Scalar
         : true
     : true
 
-/** Also compares string forms, because enum members do not intersect with their literal values. */
+/**
+ * Whether a value of one type can equal a value of the other. The types are also compared as
+ * strings, so that an enum member matches its literal value.
+ */
 type MayEqual<Value, Field> = [Value & Field] extends [never]
   ? [Primitive<Value> & Primitive<Field>] extends [never]
     ? false

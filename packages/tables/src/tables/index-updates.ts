@@ -9,7 +9,8 @@ import { encodeKey, type Key } from '../format/keys.ts'
 import { findOldEntries, parseOwner, parseRowKey, toEntryKeys } from './entries.ts'
 
 /**
- * A change to a row's index entry. `from` is undefined for an insertion, and `to` for a deletion.
+ * A change to a row's index entry. `from` is the old index key (undefined for an insert), and `to`
+ * is the new index key (undefined for a delete).
  */
 export interface IndexUpdate {
   readonly key: Key
@@ -18,8 +19,8 @@ export interface IndexUpdate {
 }
 
 /**
- * A duplicate in a unique index. It is a violation only if it remains at the end of the
- * transaction.
+ * A row that has the same value as another row in a unique index. This is an error only if both
+ * rows still have that value when the transaction ends.
  */
 interface Duplicate {
   readonly key: Key
@@ -55,8 +56,8 @@ export async function listIndexUpdates(
       updates.push({ key, from: left.delete(to) ? to : undefined, to })
     for (const from of left) updates.push({ key, from, to: undefined })
   })
-  // Also check index entries that this write does not change. An entry may be missing if an
-  // external tool wrote the row, and the put then recreates the entry.
+  // Repair the index while writing the row. Even if the indexed value is unchanged, its entry may
+  // be missing because an external tool wrote the row.
   const isKept = ({ from, to }: IndexUpdate): boolean =>
     index.ready && to !== undefined && from === to
   await attempt.load(updates.filter(isKept).map(({ to }) => to as string))
@@ -69,7 +70,8 @@ export async function listIndexUpdates(
 }
 
 /**
- * Makes a nested transaction conflict with writes to any row whose index entry matches `isSeen`.
+ * Records an index read for conflict detection in a nested transaction. A concurrent write
+ * conflicts if the predicate returns true for one of the written row's index keys.
  */
 export function dependOnEntries(
   buffer: WriteBuffer,
@@ -128,7 +130,9 @@ export function writeEntries(buffer: WriteBuffer, indexes: readonly StoredIndex[
   )
 }
 
-/** Throws UNIQUE_VIOLATION if a duplicate involves a row written by this nested transaction. */
+/**
+ * Throws UNIQUE_VIOLATION if a row written by this nested transaction violates the unique index.
+ */
 export async function checkOwnRows(buffer: WriteBuffer, index: StoredIndex): Promise<void> {
   const space = buffer.store.layout.space(index.table)
   const isOwn = (key: Key): boolean => buffer.ownWrites.has(space + encodeKey(key))
@@ -149,12 +153,16 @@ async function listLeftEntries(
   const leaving = updates.filter(({ from }) => from !== undefined)
   const entries = leaving.map(({ from }) => from as string)
   if (index.ready || !index.unique) return entries
-  // During a unique index backfill, the entry may belong to another row with the same values.
+  // While a unique index is being built, two rows can still have the same value. Delete an index
+  // entry only if it refers to the row being changed.
   const owners = await attempt.getAll(entries)
   return entries.filter((_, at) => owners[at] === JSON.stringify(leaving[at]?.key))
 }
 
-/** Maps each existing index entry to its row's JSON-encoded primary key. Ignores stale entries. */
+/**
+ * Finds the rows that already have the unique values being written. Returns a map from index key to
+ * JSON-encoded primary key. Stale index entries are ignored.
+ */
 async function findHolders(
   buffer: WriteBuffer,
   index: StoredIndex,

@@ -44,8 +44,8 @@ export async function declareIndexes(
     const name = formatIndexName(index)
     if (findIndex(catalog, name) !== undefined) continue
     added.push({ ...index, ready: await isEmpty(buffer, index.table) })
-    // Discard old backfill progress, because the index was not maintained while it was missing from
-    // the catalog.
+    // Restart any earlier backfill from the beginning. Rows written while the index was missing
+    // from the catalog were not indexed.
     const progress = [layout.fillCursor(name), layout.checkMarker(name)]
     await buffer.attempt.load(progress)
     for (const key of progress)
@@ -56,8 +56,8 @@ export async function declareIndexes(
 }
 
 /**
- * Backfills an index. Returns true when it is ready, or false if it is not in the catalog. One pass
- * is enough, because writers maintain the index from the moment it is declared.
+ * Adds a table's existing rows to an index. Returns true when the index is ready, or false if it
+ * was dropped. One pass is enough, because concurrent transactions index the rows that they write.
  */
 export async function backfillIndex(
   store: Store,
@@ -127,8 +127,8 @@ export async function listInsertions(
 }
 
 /**
- * Throws INCOMPATIBLE if the declaration differs from the stored definition, which other processes
- * may still use.
+ * Throws INCOMPATIBLE if an index declaration differs from the stored definition. The stored
+ * definition cannot simply be replaced, because other processes may depend on it.
  */
 export function checkSame(stored: StoredIndex | undefined, declared: DeclaredIndex): void {
   if (stored === undefined || isSame(stored, declared)) return
@@ -159,8 +159,8 @@ function isSame({ on, unique }: DeclaredIndex, other: DeclaredIndex): boolean {
 }
 
 /**
- * Whether the table is empty. A malformed key counts as a row, so the error surfaces later, during
- * the backfill. Failing here would block all calls.
+ * Whether the table is empty. Returns false instead of throwing if a key is malformed, because an
+ * error during index registration would block all calls. The backfill reports the key later.
  */
 async function isEmpty(buffer: WriteBuffer, table: string): Promise<boolean> {
   const rows = prefixRange(buffer.store.layout.space(table))
@@ -199,7 +199,10 @@ async function backfillBatch(
   return true
 }
 
-/** Writes backfill entries, deleting any expired rows that would violate uniqueness. */
+/**
+ * Writes the index entries for one backfill batch. Expired rows that would violate a unique
+ * constraint are deleted first.
+ */
 async function enter(
   buffer: WriteBuffer,
   index: StoredIndex,

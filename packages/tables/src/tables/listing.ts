@@ -31,7 +31,7 @@ export interface Selection<Bound, After> extends Locator<Bound, After> {
   /** The table name, or `table.index`. */
   readonly name: string
   readonly space: string
-  /** The range matching the prefix or values, before bounds are applied. */
+  /** The key range selected by the prefix or index values alone, ignoring `from` and `to`. */
   readonly whole: Range
   /** Scans a range, including the transaction's uncommitted writes. */
   scan(range: Range, options: ScanOptions): Promise<Found[]>
@@ -62,7 +62,7 @@ export async function page<Bound>(
   return { rows: rows.slice(0, limit), next: formatCursor(name, last.slice(space.length)) }
 }
 
-/** Applies the options to a range. */
+/** Computes the key range, limit and direction of a `list` call. */
 export function planListing<Bound, After>(
   whole: Range,
   { from, to, after, limit = Infinity, reverse = false }: ListOptions<Bound, After>,
@@ -79,7 +79,10 @@ export function planListing<Bound, After>(
   return { range, limit, reverse, bounds: [lower, upper].filter((bound) => bound !== undefined) }
 }
 
-/** Flags explicitly undefined bounds, which would silently leave the range unbounded. */
+/**
+ * Warns, or throws in strict mode, if `from` or `to` is explicitly undefined. Such a query would
+ * silently select more rows than intended.
+ */
 export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<unknown>): void {
   for (const option of ['from', 'to'] as const)
     if (bounds[option] === undefined && option in bounds)
@@ -89,9 +92,9 @@ export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<un
 }
 
 /**
- * Detects a bound of the wrong type. For example, all numbers sort before strings, so a string
- * upper bound excludes no numeric keys. Checking the first and last results is enough, because keys
- * sort by type.
+ * Warns, or throws in strict mode, if `from` or `to` has a different type from the stored keys. For
+ * example, `to: '5'` matches every numeric key, because numbers sort before strings. Keys are
+ * ordered by type, so only the first and last results need checking.
  */
 function checkBoundType(
   { store, name, space }: Selection<never, never>,
@@ -105,14 +108,14 @@ function checkBoundType(
       )
 }
 
-/** Returns the rest of the range after `key`, in scan direction. */
+/** Returns the part of the range that remains to be scanned after `key`. */
 export function skipPast(range: Range, key: string, reverse: boolean): Range {
   return narrow(range, reverse ? { to: key } : { from: successor(key) })
 }
 
 /**
- * Decodes a pagination cursor. The cursor may lie outside `from` and `to`, because bounds computed
- * from the current time change between pages.
+ * Decodes and validates a pagination cursor. It is not checked against `from` and `to`, because
+ * values such as `Date.now()` change from page to page.
  */
 function locateCursor({ name, space, whole }: Selection<never, never>, cursor: string): string {
   checkType('cursor', cursor, 'string')
@@ -130,7 +133,8 @@ async function collect(
   keys?: string[],
 ): Promise<Entry[]> {
   const rows: Entry[] = []
-  // Double the scan size each time, to skip long runs of expired rows in few requests.
+  // Expired rows are filtered out, so one read may not return enough rows. Double the read size
+  // each time to limit the number of requests.
   for (let size = limit, rest = range; ; size *= 2) {
     const found = await selection.scan(rest, { limit: size, reverse })
     for (const bound of bounds) checkBoundType(selection, bound, found)

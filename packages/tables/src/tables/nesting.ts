@@ -1,8 +1,9 @@
 /**
- * Nested transactions and reads. They run within the parent's attempt, because independent calls
- * would bypass its read validation and commit again on every retry.
+ * Nested transactions and queries. A nested call shares its parent's snapshot and commits with its
+ * parent. Its reads are therefore checked for conflicts, and its writes commit only once even if
+ * the parent is retried.
  *
- * A nested transaction's writes merge into the parent atomically when it returns. Concurrent nested
+ * A nested transaction's writes become visible to the parent when it returns. Concurrent nested
  * transactions are isolated from each other and retried on conflict.
  */
 import { isTablesError, TablesError } from '../base/errors.ts'
@@ -17,15 +18,16 @@ const STALE = Symbol('stale')
 const CALLS_PER_SLICE = 64
 
 /**
- * The tail of each parent's retry queue. Retries run serially, because concurrent retries would
- * conflict again.
+ * The most recently queued retry of a nested transaction, by parent. Retries run one at a time,
+ * because they would otherwise conflict again.
  */
 const reruns = new WeakMap<Context, Promise<unknown>>()
 
 /**
- * Runs a top-level callback. Unique constraints are checked only at the end, so that nested
- * transactions can swap values. If that check fails, the callback is re-run with a check after each
- * nested transaction, so that the error is thrown where it was caused.
+ * Runs a top-level callback. Unique constraints are deferred to the end of the transaction, so
+ * temporary duplicates are allowed. On a violation, the callback runs again, and the constraints
+ * are checked after each nested transaction. The error is then thrown by the nested transaction
+ * that caused it.
  */
 export async function runOutermost(attempt: Attempt, kind: Kind, run: Run): Promise<unknown> {
   const context = new Context(kind, attempt)
@@ -51,8 +53,8 @@ export function runNested(
     const once = (): Promise<unknown> => runOnce(new Context(kind, parent), run, stop)
     try {
       const slice = findSlice(parent)
-      // Delay only calls that pass `within`. Other nested calls must start synchronously, because
-      // existing code may rely on their writes without awaiting them.
+      // Yield before starting only if the call passed `within`. Implicitly nested calls start
+      // synchronously for backward compatibility, because callers may not await them.
       if (slice !== null && isExplicit) await slice
       let result = await once()
       if (slice !== null) await slice
@@ -65,8 +67,8 @@ export function runNested(
       }
       return result
     } catch (error) {
-      // Fail the parent too, because it returned without awaiting this call and cannot handle the
-      // error.
+      // If the parent callback has already returned, it cannot handle this error, so fail the
+      // parent transaction too.
       if (kind === 'transaction' && !parent.isRunning) parent.refuse(notAwaited(error))
       throw error
     } finally {
@@ -75,7 +77,10 @@ export function runNested(
   })
 }
 
-/** Spreads nested calls across event-loop iterations. Returns a promise if this call must yield. */
+/**
+ * Yields to the event loop after every `CALLS_PER_SLICE` nested calls. Returns the promise to
+ * await, or null if there is no need to wait.
+ */
 function findSlice({ shared, store }: Context): Promise<void> | null {
   if (++shared.nestedCalls % CALLS_PER_SLICE === 0) shared.slice = store.pacer.yield()
   return shared.slice

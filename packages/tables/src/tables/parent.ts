@@ -1,9 +1,9 @@
 /**
- * Resolves a call's parent transaction or query.
+ * Determines whether a call is nested in another transaction or query.
  *
- * Only `within` is reliable. Async context can be wrong, because a shared rate limiter may start
- * one request's task in another request's context. Implicit nesting by async context is therefore
- * disabled in strict mode.
+ * The `within` option names the parent explicitly. Without it, the parent is inferred from the
+ * async context, which is unreliable. For example, a shared rate limiter can run a task in the
+ * context of an unrelated request. Strict mode therefore disables the inference.
  */
 import { type EntryPoint, findCaller } from '../base/call-site.ts'
 import { checkType } from '../base/checks.ts'
@@ -12,14 +12,15 @@ import { type Context, findContext, type Kind, TableSet } from './context.ts'
 
 export interface NestingOptions {
   /**
-   * Nests this call in a running transaction or query. Pass the argument of its callback. The call
-   * sees the parent's uncommitted writes and commits only with the parent. Ignored if undefined.
+   * Nests this call in a running transaction or query. Pass the object that the parent's callback
+   * received. The nested call sees the parent's uncommitted writes and commits together with the
+   * parent. Ignored if undefined.
    */
   readonly within?: object | undefined
   /**
-   * Set to false to run independently of any enclosing transaction. The call then commits again
-   * each time the enclosing callback is retried. Inside a callback's async context, strict mode
-   * requires this option or `within`.
+   * Set to false to run this call independently of the enclosing transaction. If the enclosing
+   * callback is retried, this call runs and commits again. In strict mode, a call made inside a
+   * callback must set either `nested: false` or `within`.
    */
   readonly nested?: boolean | undefined
 }

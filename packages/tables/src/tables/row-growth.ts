@@ -1,6 +1,7 @@
 /**
- * A put writes only the index entries that change, but a delete removes all entries. Without a check, a
- * series of small puts could therefore build a row that no transaction can delete.
+ * Detects rows with too many index entries to delete in one transaction. Such a row can be built up
+ * gradually, because each put writes only the entries that changed, whereas a delete must remove
+ * them all.
  */
 import { TablesError } from '../base/errors.ts'
 import { measureDeletion } from '../commit/batch.ts'
@@ -11,13 +12,16 @@ import { isEach } from '../format/fields.ts'
 import { findOldEntries, parseRowKey } from './entries.ts'
 
 /**
- * Skip the check for small rows with few indexes, which can always be deleted. Multi-valued indexes
- * are always checked.
+ * Thresholds below which a row is always small enough to delete, so the size check is skipped. They
+ * do not apply to tables with a multi-valued index.
  */
 const FEW_INDEXES = 6
 const SHORT_ROW_SHARE = 0.01
 
-/** Throws TOO_LARGE in strict mode, and warns otherwise. Call it after the entries are written. */
+/**
+ * Checks that each written row can still be deleted in one transaction. If not, throws TOO_LARGE in
+ * strict mode, and warns otherwise. Call this after updating the indexes.
+ */
 export async function checkRowGrowth(
   buffer: WriteBuffer,
   all: readonly StoredIndex[],
@@ -40,7 +44,7 @@ export async function checkRowGrowth(
         return measureDeletion(store, stored, entries)
       }
       const needed = measure(text)
-      // A row that is already too large must remain writable, so that it can shrink.
+      // Reject only writes that make the row larger, so that an oversized row can still be reduced.
       for (const limit of ['maxTxnOps', 'maxRequestBytes'] as const)
         if (needed[limit] > store[limit] && needed[limit] > measure(attempt.peek(stored))[limit])
           rejectGrowth(store, table, `${limit} (${store[limit]})`)
@@ -52,8 +56,8 @@ function rejectGrowth(store: Store, table: string, limit: string): void {
   const message =
     `a put gives a row of ${table} so many index entries that deleting the row would exceed ${limit}: ` +
     'store the items as separate rows, or raise the limit'
-  // Throw a coded error instead of a TypeError, because this depends on the data and applications
-  // must handle it.
+  // Throw a TablesError rather than a TypeError. The failure is caused by the data, not by a
+  // programming mistake, so applications need an error code to handle it.
   if (store.strict) throw new TablesError('TOO_LARGE', message)
   store.warn(message)
 }

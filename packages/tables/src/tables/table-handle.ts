@@ -1,4 +1,4 @@
-/** The table handle passed to a callback. */
+/** Implements the table API that transaction and query callbacks use. */
 import { checkOptions } from '../base/checks.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { parseJson } from '../format/json.ts'
@@ -60,7 +60,8 @@ export class TableHandle implements TableReader, TableWriter {
     this.#name = name
     this.#definition = definition
     this.#space = context.store.layout.space(name)
-    // An index named `count` or `page` shadows the method, for compatibility with release 0.3.
+    // Expose each index as a property. An index named `count` or `page` hides the method of that
+    // name, because release 0.3 allowed those index names.
     for (const index in definition.indexes)
       (this as Record<string, unknown>)[index] = new IndexHandle(
         context,
@@ -70,8 +71,8 @@ export class TableHandle implements TableReader, TableWriter {
   }
 
   /**
-   * Exposes internals to tools that write raw rows without a schema. Static, to hide it from user
-   * callbacks.
+   * Returns the transaction context and a row's storage key, so that admin tools can write raw
+   * JSON. The method is static to keep it out of the public API.
    */
   static expose(handle: TableHandle, key: Key): { context: Context; stored: string } {
     return { context: handle.#context, stored: handle.#locate(key) }
@@ -115,7 +116,8 @@ export class TableHandle implements TableReader, TableWriter {
   }
 
   /**
-   * Like `put`, but returns the schema's input and output. Static, to hide it from user callbacks.
+   * Writes a row like `put`, and returns its value before and after schema validation. The method
+   * is static to keep it out of the public API.
    */
   static importRow(
     handle: TableHandle,
@@ -150,8 +152,8 @@ export class TableHandle implements TableReader, TableWriter {
   }
 
   /**
-   * Returns the key prefix and marks the table as accessed, so that its indexes are checked and
-   * maintained.
+   * Returns the table's key prefix. Also records that the transaction uses this table, so that the
+   * table's indexes are updated on commit.
    */
   #useSpace(): string {
     this.#context.shared.tables.add(this.#name)

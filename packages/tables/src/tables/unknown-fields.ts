@@ -1,14 +1,18 @@
 /**
- * Preserves fields that a table's schema does not define.
+ * Preserves stored fields that a table's schema does not define.
  *
- * Most schemas strip unknown fields, so a read-modify-write by old code would erase fields added by
- * new code. A stripped field is restored if the stored row has the same value at the same path.
- * Array indexes are ignored, so elements can be edited, reordered or removed. Other unknown fields
- * stay stripped, because they may be untrusted input.
+ * Most schemas strip unknown fields. During a rolling upgrade, a read-modify-write by old code
+ * would therefore erase fields added by new code. To prevent this, a stripped field is kept if the
+ * stored row has the same value at the same path. The comparison ignores array positions, so
+ * elements can be reordered or removed. All other unknown fields are dropped, because they may be
+ * untrusted input.
  */
 import { isPlainObject } from '../format/json.ts'
 
-/** Returns the schema's output with previously stored unknown fields restored. */
+/**
+ * Returns the validated row, plus any fields that the schema stripped but that the stored row
+ * already contains.
+ */
 export function keepUnknown(input: unknown, output: unknown, readStored: () => unknown): unknown {
   return keep(input, output, new Path(() => [readStored()]))
 }
@@ -33,7 +37,10 @@ function keep(input: unknown, output: unknown, path: Path): unknown {
   return kept.length === 0 ? output : { ...output, ...Object.fromEntries(kept) }
 }
 
-/** The stored row's values at a field path. Computed lazily and cached. */
+/**
+ * Looks up a field path in the stored row. A path through an array can have several values. Results
+ * are computed lazily and cached.
+ */
 class Path {
   readonly #gather: () => readonly unknown[]
   readonly #next = new Map<string, Path>()
@@ -66,7 +73,7 @@ class Path {
   }
 }
 
-/** Returns undefined for unserialisable values, which cannot match any stored value. */
+/** Like `JSON.stringify`, but returns undefined instead of throwing. */
 function toText(value: unknown): string | undefined {
   try {
     return JSON.stringify(value)

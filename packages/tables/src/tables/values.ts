@@ -1,4 +1,4 @@
-/** Catalog access and size-checked value serialisation. */
+/** Helpers for reading the catalog and for serialising values within the request size limit. */
 import { CLOSED_CATALOG } from '@coracle/etcd-protocol'
 import { TablesError } from '../base/errors.ts'
 import type { Attempt } from '../commit/attempt.ts'
@@ -24,8 +24,8 @@ export async function readCatalog(buffer: WriteBuffer): Promise<Catalog> {
 }
 
 /**
- * Adds a feature flag to the catalog in the same transaction, locking out releases that do not
- * support it.
+ * Adds a feature flag to the catalog as part of the transaction. Older releases that lack the
+ * feature can then no longer use the database.
  */
 export async function declareFeature(buffer: WriteBuffer, feature: string): Promise<void> {
   const catalog = await readCatalog(buffer)
@@ -35,8 +35,8 @@ export async function declareFeature(buffer: WriteBuffer, feature: string): Prom
 }
 
 /**
- * Returns the snapshot's catalog, or null if nothing was read yet. Throws INCOMPATIBLE for a newer
- * format.
+ * Returns the cached catalog, or null if the snapshot has not been read yet. Throws INCOMPATIBLE if
+ * the storage format is newer than this release supports.
  */
 export function peekCatalog(attempt: Attempt): Catalog | null {
   const { store, snapshot } = attempt

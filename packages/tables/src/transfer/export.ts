@@ -26,7 +26,9 @@ export interface TableSnapshot {
   readonly hasExpired: (row: unknown) => boolean
 }
 
-/** Pins the export's revision. Runs as an ordinary query, with the same timeout and errors. */
+/**
+ * Takes the snapshot for an export. This step runs as a normal query, so the usual timeout applies.
+ */
 export async function openTableSnapshot(
   { buffer }: Context,
   declarations: Declarations,

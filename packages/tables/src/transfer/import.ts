@@ -16,7 +16,7 @@ import { ImportError, type ImportOptions, type ImportSource, type Line } from '.
 import { parseLine, splitLines } from './json-lines.ts'
 import { SchemaCheck } from './schema-check.ts'
 
-/** Limits on the input buffered before a write. */
+/** Maximum number of rows and bytes to buffer before writing them to the database. */
 const MAX_WAITING_ROWS = 5_000
 const MAX_WAITING_BYTES = 4 << 20
 /**
@@ -75,7 +75,8 @@ export class Import {
       this.#options.signal?.throwIfAborted()
       throw this.#explain(error)
     } finally {
-      // Close the source without waiting, because a stalled source would block indefinitely.
+      // Close the input stream. Do not await the result, because a stalled stream may never finish
+      // closing.
       lines.return().catch(() => {})
     }
   }

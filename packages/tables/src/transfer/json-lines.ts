@@ -5,7 +5,10 @@ import { isPlainObject } from '../format/json.ts'
 import type { ImportSource } from './definition.ts'
 
 const NEWLINE = 0x0a
-/** Limits memory use for input without newlines. Twice an embedded server's maximum row size. */
+/**
+ * Maximum line length, which bounds memory use if the input has no newlines. It is twice the
+ * largest row that an embedded server accepts.
+ */
 const MAX_LINE_BYTES = 32 << 20
 /** Quick test for numbers that might lose precision. */
 const MANY_DIGITS = /[\d.]{16}|\de-\d{3}/i
@@ -13,8 +16,8 @@ const ESCAPE = /\\./g
 /** Matches JSON string and number tokens. Escapes must be removed first. */
 const STRING_OR_NUMBER = /"[^"]*"|[\d.]+(?:e[+-]?\d+)?/gi
 /**
- * The maximum number of significant digits needed to print a double. Other programs may print all
- * 17, whereas JavaScript prints as few as possible.
+ * A double needs at most 17 significant digits. Some programs always print all 17, so a number of
+ * that length does not necessarily lose precision.
  */
 const DOUBLE_DIGITS = 17
 /**
@@ -29,8 +32,9 @@ export function formatLine(value: unknown): string {
 }
 
 /**
- * Splits input into lines. Each buffer is valid only until the next iteration. Lines before
- * `fromLine` are yielded as empty. Throws a RangeError if a line is too long.
+ * Splits the input into lines. Each yielded buffer is valid only until the next iteration. Skipped
+ * lines (before `fromLine`) are yielded as empty buffers, to preserve line numbers. Throws a
+ * RangeError if a line is too long.
  */
 export async function* splitLines(
   source: ImportSource,
@@ -63,7 +67,7 @@ export async function* splitLines(
  */
 export function parseLine(bytes: Buffer): Record<string, unknown> | null {
   if (!isUtf8(bytes)) throw new TypeError('the line is not UTF-8; decompress or convert the file')
-  // This also removes a byte order mark.
+  // `trim` also removes a byte order mark.
   const text = bytes.toString().trim()
   if (text === '') return null
   const value = parse(text)

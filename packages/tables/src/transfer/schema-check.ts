@@ -2,7 +2,10 @@
 import type { Store } from '../commit/store.ts'
 import { isPlainObject } from '../format/json.ts'
 
-/** Caps the warnings, because the input can contain any number of distinct field names. */
+/**
+ * Maximum number of warnings per import. Without a limit, there could be one for every distinct
+ * field name in the input.
+ */
 const MAX_WARNINGS = 100
 
 export class SchemaCheck {
@@ -49,8 +52,8 @@ export class SchemaCheck {
   }
 
   /**
-   * Throws in strict mode, and otherwise warns once per import. Avoids `store.warn`, which would
-   * also suppress the warning in later imports.
+   * Throws in strict mode, and otherwise reports each warning once per import. `store.warn` is not
+   * used, because it reports each warning only once per database.
    */
   #rejectOrWarn(message: string): void {
     if (this.#store.strict) throw new TypeError(message)
