@@ -35,7 +35,8 @@ test('batches requests from concurrent transactions', async () => {
   const txn = vi.fn(server.etcd.txn)
   const db = server.open(TABLES, { txn })
   await Promise.all(Array.from({ length: 100 }, (_, at) => increment(db, `k${at}`)))
-  // Normally two requests, but a busy machine may split the batch.
+  // Expect about two requests (one read and one commit). The limit is higher because a slow machine
+  // may use several batches.
   expect(txn.mock.calls.length).toBeLessThan(10)
 })
 
@@ -184,7 +185,7 @@ test('a live query sees changes despite a slow consumer or compaction', async ()
   await server.etcd.compact((await server.etcd.put('other', '')).revision)
   expect((await a.next()).value).toBe(1)
   await Promise.all([a.next(), increment(db, 'a')])
-  // The shared watch is now past the revision that changed `b`.
+  // The watch event for `b` was delivered while its consumer was not listening.
   expect([(await b.next()).value, (await c.next()).value]).toEqual([1, 1])
 })
 

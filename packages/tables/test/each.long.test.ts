@@ -27,7 +27,7 @@ async function fill(bench: Bench, tenant: string, count: number) {
   return db
 }
 
-/** Returns the distinct visit counts across all rows. */
+/** Returns the distinct values of the rows' `visits` counters. */
 async function readVisits(bench: Bench): Promise<number[]> {
   const all = await bench.open(TABLES).read(({ rows }) => rows.list())
   return [...new Set(all.map(({ value }) => value.visits))]
@@ -110,7 +110,8 @@ test('shrinks batches for slow callbacks and under write contention', async () =
   await db.each('rows', {}, (tables, row) => (visit(tables, row), bench.clock.sleep(10)))
   expect((await countCommits(bench)) - before).toBeGreaterThan(18)
 
-  // Make every batch of more than three rows conflict on its fourth row.
+  // Before each commit, update the batch's fourth row from another process. Only batches of up to
+  // three rows can then commit.
   const other = bench.open(TABLES)
   let keys: number[] = []
   const overtake = async () => {

@@ -1,4 +1,4 @@
-/** Expiry times in the wrong unit or format. */
+/** Tests the validation of expiry times that have the wrong unit or format. */
 import { expect, test } from 'vitest'
 import { encodeKey } from '../src/format/keys.ts'
 import { table } from '../src/index.ts'

@@ -8,8 +8,8 @@ const schema = typed<{ user?: string; token?: string; until?: number | string | 
 const indexes = { byUser: { on: ['user'] }, byToken: { on: ['token'], unique: true } } as const
 const TABLES = { sessions: table({ schema, indexes, expiresAt: 'until' }) }
 /**
- * Omits `expiresAt`, so the process reads the expiry field from the catalog and does not delete
- * expired rows in the background.
+ * The same table without `expiresAt`. A process that uses this definition still hides expired rows,
+ * but does not delete them.
  */
 const EARLIER = { sessions: table({ schema, indexes }) }
 
@@ -110,7 +110,8 @@ test('another process takes over deleting expired rows when the sweeper crashes'
   await bench.cluster.admin.client.put('db/sessions._expiry/#a1 gone', '"late"')
   await bench.clock.sleep(7_000)
   expect(await listKeys(bench)).toEqual(['sessions._expiry/#e10000 late', 'sessions/late'])
-  // A process creates its session key on its first commit.
+  // Check that only one process has committed transactions. Each process that commits creates a
+  // session key.
   expect(await listKeys(bench, 'db/.sessions/')).toHaveLength(1)
   first.link.isAlive = false
   await bench.clock.sleep(15_000)

@@ -6,7 +6,7 @@ import { useServer } from './support.ts'
 const server = useServer()
 const tables = { rows: table<number>() }
 
-/** Simulates a lock grant. */
+/** Creates a fake lock key and returns the `held` option for it. */
 async function grant(): Promise<Pick<Grant, 'held'>> {
   const { revision } = await server.etcd.put('lock', '')
   return { held: { key: 'lock', createRevision: revision } }

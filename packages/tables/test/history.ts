@@ -1,6 +1,7 @@
 /**
- * Records and checks transaction histories. Strict serializability is equivalent to linearizability
- * with the whole database as one object, so the linearizability checker is reused.
+ * Records transaction histories and checks them for strict serializability. It uses the
+ * linearizability checker, treating the entire database as one object and each transaction as one
+ * operation.
  */
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { checkLinearizability, type Model, type Operation } from '@coracle/linearizability'
@@ -78,8 +79,8 @@ export const LOST_RESPONSE: ClientError = new ClientError(
 )
 
 /**
- * Wraps a client so that 10% of requests fail: the request is dropped, delivered late, or loses its
- * response.
+ * Wraps a client so that 10% of its `txn` requests fail. In each failure, the request is dropped,
+ * the request is delayed, or the response is dropped.
  */
 export function unreliable(etcd: EtcdClient, below: (bound: number) => number): EtcdClient {
   const delayed: (() => Promise<unknown>)[] = []

@@ -1,4 +1,4 @@
-/** Tests index maintenance, list bounds and their types. */
+/** Tests index maintenance, range queries and their TypeScript types. */
 import { expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
 import {

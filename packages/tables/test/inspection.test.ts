@@ -45,7 +45,7 @@ async function open() {
   return db
 }
 
-/** Edits a row, expecting its current revision by default. */
+/** Calls `writeRow`. The expected revision defaults to the row's current revision. */
 async function edit(key: string, row: object | string | null, modRevision?: number) {
   modRevision ??= (await server.etcd.get(`db/users/${key}`))?.modRevision ?? 0
   const text = typeof row === 'object' && row !== null ? JSON.stringify(row) : row

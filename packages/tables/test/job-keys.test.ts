@@ -1,4 +1,4 @@
-/** Tests deduplication and cancellation of keyed jobs. */
+/** Tests adding and cancelling jobs by deduplication key. */
 import { describe, expect, test } from 'vitest'
 import { queue } from '../src/index.ts'
 import { range } from './support.ts'
@@ -6,7 +6,7 @@ import { startBench } from './virtual.ts'
 
 const TABLES = { jobs: queue<null>() }
 
-/** Each attempt takes a second and fails. */
+/** Starts a worker whose handler always fails after one second, and adds a job. */
 async function startFailing(group?: string) {
   const bench = await startBench()
   const [db, worker] = [bench.open(TABLES), bench.open(TABLES)]

@@ -17,7 +17,10 @@ export interface SampleDirectory {
   readonly directory: string
   /** Dumps the server's data to a file and returns the keys. */
   save(etcd: EtcdClient): Promise<string[]>
-  /** Loads the dump and returns a function that revokes its leases. */
+  /**
+   * Loads the saved keys into the server. Returns a function that expires the keys that have a
+   * lease.
+   */
   load(etcd: EtcdClient): Promise<() => Promise<unknown>>
 }
 

@@ -1,4 +1,7 @@
-/** Malformed keys from external tools must be identified in errors and must not stop workers. */
+/**
+ * Tests malformed data written by external tools. Errors must name the affected key, and workers
+ * must keep running.
+ */
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { queue, table, type WorkOptions } from '../src/index.ts'

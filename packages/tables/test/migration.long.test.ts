@@ -13,7 +13,7 @@ const tables = {
   mails: queue(),
 }
 
-/** Application code that runs unchanged on both deployments. */
+/** Sample application code that runs against both the embedded server and the cluster. */
 async function signUp(etcd: EtcdClient, name: string, mail: string): Promise<string> {
   await using db = database(etcd, { prefix: 'app/', tables })
   return await db.transaction(({ users, mails }) => (users.put(name, { mail }), mails.add(mail)), {

@@ -27,12 +27,12 @@ type State = { rows: (Row | undefined)[]; jobs: number }
 
 interface Operation {
   run(tx: Tx): unknown
-  /** Changes the state, and returns the expected result. */
+  /** Applies the operation to the in-memory model and returns the expected result. */
   model(state: State): unknown
 }
 
 interface Program {
-  /** An array represents concurrent nested transactions. */
+  /** Each step is either one operation or an array of nested transactions that run concurrently. */
   readonly steps: readonly (Operation | Program[])[]
   readonly throws: boolean
 }
@@ -77,7 +77,10 @@ function randomWrite(below: Random): Operation {
   }
 }
 
-/** Generates concurrent programs that often share a read, to provoke write skew. */
+/**
+ * Generates random concurrent transactions. Most start with the same read, which makes write skew
+ * likely.
+ */
 function randomPrograms(below: Random, depth: number): Program[] {
   const shared = randomRead(below)
   return range(1 + below(3)).map(() => ({
@@ -112,7 +115,10 @@ function runAll(db: Db, programs: readonly Program[], within?: Tx): Promise<unkn
   )
 }
 
-/** Returns the final states of all serial orders consistent with the results. */
+/**
+ * Tries every serial order of the transactions. Returns the final state of each order that produces
+ * the observed results.
+ */
 function explainAll(state: State, programs: readonly Program[], results: unknown[][]): State[] {
   if (programs.length === 0) return [state]
   const states = programs.flatMap((program, at) =>

@@ -13,7 +13,10 @@ const TABLES = {
   jobs: queue<string>(),
 }
 
-/** Returns samples keyed by short metric name and label values, such as `calls_total read ok`. */
+/**
+ * Parses the database's metrics into an object. Each key is a metric name followed by its label
+ * values, such as `calls_total read ok`.
+ */
 async function scrape(db: Pick<OpenDatabase, 'metrics'>): Promise<Record<string, number>> {
   const samples = (await db.metrics()).matchAll(/^coracle_tables_(\w+){database="db\/"(.*)} (.*)/gm)
   return Object.fromEntries(

@@ -1,4 +1,4 @@
-/** Tests that throughput holds at ten times capacity under different workloads. */
+/** Tests that throughput does not collapse when the load is ten times the capacity. */
 import { expect, test } from 'vitest'
 import { order, overload, SMALL, TABLES } from './overloading.ts'
 import { range, toCode } from './support.ts'

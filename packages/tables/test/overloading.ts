@@ -19,7 +19,7 @@ export const TABLES: {
   readonly rows: TableDefinition<{ key: number; row: number; input: number; indexes: {} }>
   readonly jobs: QueueDefinition<number>
 } = { rows: table<number, number>(), jobs: queue<number>() }
-/** With these settings, one commit holds five orders and takes about 45 ms, including its reads. */
+/** Database options that limit throughput to five `order` transactions per 45 ms. */
 export const SMALL = { delayMs: 10, limits: { maxTxnOps: 16 }, timeoutMs: 1_000 }
 export const CAPACITY: number = 5 / 0.045
 

@@ -1,6 +1,6 @@
 /**
- * Checks that this version can read and modify data from every release. The fixtures depend on
- * these values, so do not change them.
+ * Checks that this version can read and modify data written by every earlier release. Do not change
+ * the test data in this file, because the recorded fixtures contain it.
  */
 import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
@@ -46,7 +46,10 @@ const INDEXED_TAGS = {
 
 type Db = Database<typeof TABLES>
 
-/** Simulates a crash by dumping the keys while a job is running. */
+/**
+ * Writes the test data and saves all keys as a fixture. A job is still running at that point, as it
+ * would be after a crash.
+ */
 async function write(): Promise<string[]> {
   await using db = server.open(TABLES)
   await db.transaction(({ rows, users, tags }) => {
@@ -59,7 +62,8 @@ async function write(): Promise<string[]> {
   await db.transaction(({ rows }) => (rows.delete('deleted'), ['result']), {
     idempotencyKey: 'call 1',
   })
-  // The duplicate in the last row leaves the backfill incomplete.
+  // Leave an index partially built. The backfill stops at the last row, which has a duplicate
+  // value.
   await using indexing = server.open(INDEXED_TAGS)
   await expect(indexing.ready()).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
 
@@ -138,7 +142,7 @@ async function checkIndexes(db: Db): Promise<void> {
     expect(await users.byRank.list(false, { from: 0 })).toEqual([USERS[1]])
     for (const user of indexed) expect(await users.byEmail.get(user.value.email!)).toEqual(user)
   })
-  // A process without the index declarations must maintain the indexes from the catalog.
+  // A process that does not declare the indexes must still update them.
   await using unaware = server.open({ users: table<unknown, Key>() })
   const duplicate = unaware.transaction(({ users }) => users.put('eve', { email: 'a b' }))
   await expect(duplicate).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
@@ -157,7 +161,7 @@ async function checkJobs(db: Db, endClaims: () => Promise<unknown>): Promise<voi
     [{ fate: 'delayed' }, 0, undefined],
     [{ fate: 'dead' }, 1, 'refused'],
   ])
-  /** Sets the clock to `at` and runs a worker until only `left` jobs remain. */
+  /** Sets the clock, then runs a worker until the given number of jobs remains. */
   const work = async (at: number, left: number): Promise<string[]> => {
     vi.setSystemTime(at)
     const handled: string[] = []

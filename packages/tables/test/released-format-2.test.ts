@@ -1,6 +1,7 @@
 /**
- * Compatibility tests for catalog format 2: path indexes, expiry, job keys and groups, named scans
- * and cursors. The fixtures depend on these values, so do not change them.
+ * Backward compatibility tests for the features of storage format 2: indexes on nested fields, row
+ * expiry, job deduplication, job groups, resumable scans and pagination cursors. Do not change the
+ * test data in this file, because the recorded fixtures contain it.
  */
 import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
@@ -34,7 +35,8 @@ const TABLES = {
 type Db = OpenDatabase<typeof TABLES>
 
 /**
- * Simulates a crash by dumping the keys while a job is running. Returns the keys and a page cursor.
+ * Writes the test data and saves all keys as a fixture. A job is still running at that point, as it
+ * would be after a crash. Returns the keys and a pagination cursor.
  */
 async function write(): Promise<{ keys: string[]; cursor: string }> {
   await using db = server.open(TABLES)
@@ -93,7 +95,7 @@ async function checkIndexes(db: Db, cursor: string): Promise<void> {
     expect(await users.byTag.list('b')).toEqual(USERS)
     expect((await users.byTag.page('b', { cursor })).rows).toEqual([USERS[1]])
   })
-  // A process without the index declarations must maintain the indexes from the catalog.
+  // A process that does not declare the indexes must still update them.
   await using unaware = server.open({ users: table() })
   await unaware.transaction(({ users }) => USERS.forEach(({ key }) => users.delete(key)))
   expect((await server.etcd.range({ prefix: 'db/users' })).pairs).toEqual([])
@@ -131,7 +133,7 @@ async function checkExpiry(db: Db): Promise<void> {
   vi.setSystemTime(NOW + HOUR_MS + 1)
   expect(await listKeys()).toEqual(['lasting', 'text'])
   vi.setSystemTime(NOW + 2 * HOUR_MS + 1)
-  // Opening a database triggers an immediate expiry sweep.
+  // Opening a database immediately starts deleting expired rows.
   await using _ = server.open(TABLES)
   await until(async () => (await server.etcd.range({ prefix: 'db/visits' })).count === 1)
   expect(await listKeys()).toEqual(['lasting'])

@@ -1,6 +1,6 @@
 /**
- * Declared indexes must stay correct when the database is restored or reset under a running
- * process.
+ * Tests that indexes stay correct if the database is restored or emptied while the application is
+ * running.
  */
 import { pretendFull } from '@coracle/test-fixtures/tables'
 import { expect, test } from 'vitest'

@@ -240,7 +240,7 @@ export function testTables(start: () => Promise<Server>): void {
     await old.dropIndex('seats.byBuyer')
     await sell(0, 'eve')
     expect((await connect().range({ prefix: `${prefix}seats.byBuyer/` })).count).toBe(0)
-    // This process still declares the dropped index, so it rebuilds it.
+    // The index is rebuilt automatically, because `db` still declares it.
     expect(await db.read(({ seats }) => seats.byBuyer.list('eve'))).toMatchObject([{ key: 's0' }])
     expect(reported).toEqual([expect.stringContaining('seats.byBuyer is missing')])
   })
@@ -406,7 +406,8 @@ export function testTables(start: () => Promise<Server>): void {
     expect(
       await Promise.allSettled([shed(db), db.transaction(({ counts }) => counts.put('a', 1))]),
     ).toMatchObject([{ status: 'fulfilled' }, { reason: { outcome: 'not-applied' } }])
-    // A new process cannot even get a lease.
+    // Deleting must also work from a new process, which cannot acquire a lease while the quota is
+    // exceeded.
     await shed(open())
     const { pairs } = await connect().range({ prefix: `${prefix}seats` })
     expect(pairs).toHaveLength(2 * 10)

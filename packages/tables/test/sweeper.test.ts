@@ -1,4 +1,4 @@
-/** Deleting large rows, and deleting expired rows under load. */
+/** Tests deleting rows with many index entries, and deleting expired rows under load. */
 import { ClientError, Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { database, type OpenDatabase, table } from '../src/index.ts'

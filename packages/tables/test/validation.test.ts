@@ -1,5 +1,6 @@
 /**
- * Shows that each commit validation rule is necessary, by disabling it and observing an anomaly.
+ * Tests conflict detection. Most tests also disable one check and verify that a serializability
+ * anomaly then occurs.
  */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
@@ -40,7 +41,7 @@ function withoutComparing(pattern: RegExp | 'ranges'): Sabotage {
 const isCommit = ({ success = [] }: Txn): boolean =>
   success.some((each) => 'put' in each && String(each.put).includes('/rows/'))
 
-/** Wraps a client to run the `before` hook ahead of its next commit. */
+/** Wraps a client so that `hook.before` runs just before the next commit is sent. */
 function interrupted(
   etcd: EtcdClient,
   hook: { before?: (() => Promise<unknown>) | undefined },
@@ -56,7 +57,10 @@ function interrupted(
   }
 }
 
-/** Commits from a second process between a transaction's reads and its commit. */
+/**
+ * Runs two transactions, so that the second commits between the first one's reads and its commit.
+ * Returns the resulting anomaly, or null.
+ */
 async function race(
   sabotage: Sabotage,
   first: readonly Step[],
@@ -68,8 +72,8 @@ async function race(
   await using a = history.open(interrupted(sabotage(cluster.client), hook))
   await using b = history.open(cluster.client)
   await b.run([...FILL, { type: 'delete', key: 21 }])
-  // Make sure that the key used to detect deletes exists, even when the test stops deletes from
-  // writing that key.
+  // Commit a large range read first, which creates the table's deletion marker key if it is
+  // missing.
   await b.run([list(0), put(23, 100)])
   hook.before = async () => {
     await using _ = isFull ? await pretendFull(cluster.client) : null
@@ -111,8 +115,8 @@ test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
 const append = (key: number): Step => ({ type: 'append', key, item: 1 })
 const transfer: Step = { type: 'transfer', key: 5, to: 20 }
 
-// These rules are enforced before a request is sent, so they cannot be disabled by wrapping the
-// client.
+// Conflicts within a batch are detected in memory, so these tests cannot disable the check by
+// modifying requests.
 test.for<[string, Step[], Step[], Step[]]>([
   ["sees an earlier transaction's update", [append(0)], [append(0)], []],
   [

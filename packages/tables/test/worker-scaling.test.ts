@@ -9,7 +9,10 @@ import { startBench } from './virtual.ts'
 const TABLES = { jobs: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-/** Measures the cost per job in requests and keys read, while each worker has one stuck job. */
+/**
+ * Returns the average cost of running a job, as the number of requests plus keys read. The queue
+ * also contains one hanging job per worker.
+ */
 async function measure(workers: number, group: string | undefined): Promise<number> {
   const { open, clock } = await startBench()
   const producer = open(TABLES)
@@ -76,7 +79,8 @@ test.each([
     const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
     db!.work('jobs', handle, { concurrency: 2, signal }).catch(expect.unreachable)
   }
-  // A worker registers as idle only after it has seen another worker running a job.
+  // Add jobs that never finish, so that the workers detect each other and start using the idle
+  // queue.
   await producer!.transaction(({ jobs }) => range(3).forEach(() => jobs.add('hangs')))
   for (const db of [producer, first, ...others]) {
     work(db, db === first ? stop.signal : undefined)
@@ -98,7 +102,7 @@ test('enforces the group limit when two workers race for different jobs', async 
     db.work('jobs', (name) => (started.push(name), NEVER), { concurrencyPerGroup: 1 })
   await near.transaction(({ jobs }) => jobs.add('later', { group: 'a' }))
   const working = [work(far)]
-  // By now the slow worker has its lease and snapshot, but is still reading.
+  // Wait until the high-latency worker has taken its snapshot, but has not claimed the job yet.
   await clock.sleep(500)
   await near.transaction(({ jobs }) => jobs.add('earlier', { group: 'a', delayMs: -10_000 }))
   working.push(work(near))

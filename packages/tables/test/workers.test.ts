@@ -1,4 +1,6 @@
-/** A job that hangs, loses its claim or crashes its process must not affect other jobs. */
+/**
+ * Tests that other jobs are unaffected when a job hangs, loses its lease or crashes the process.
+ */
 import { until } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { queue } from '../src/index.ts'
