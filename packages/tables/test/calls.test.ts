@@ -40,7 +40,7 @@ test('batches requests from concurrent transactions', async () => {
   expect(txn.mock.calls.length).toBeLessThan(10)
 })
 
-test('a slow transaction does not block others and is retried only on conflict', async () => {
+test('a slow transaction does not block other transactions', async () => {
   const db = server.open(TABLES)
   const gate = deferred()
   const wait = vi.fn(() => gate.promise)
@@ -52,7 +52,7 @@ test('a slow transaction does not block others and is retried only on conflict',
 })
 
 test.for(['its own', 'another'])(
-  'a slow transaction is not starved by fast transactions in %s process',
+  'fast transactions do not starve a slow transaction (%s process)',
   async (which) => {
     const db = server.open(TABLES)
     const rival = which === 'another' ? server.open(TABLES) : db
@@ -69,7 +69,7 @@ test.for(['its own', 'another'])(
   },
 )
 
-test('a slow transaction blocks other processes from writing only the rows it has reserved', async () => {
+test("a slow transaction's advisory lock blocks writes only to the rows it read", async () => {
   const [db, rival] = [server.open(TABLES), server.open(TABLES)]
   const countReservations = async () =>
     (await server.etcd.range({ prefix: 'db/.reservations/' })).count
@@ -85,7 +85,7 @@ test('a slow transaction blocks other processes from writing only the rows it ha
 })
 
 test.for(['its own', 'other'])(
-  'a fast transaction is not starved by slow transactions in %s processes',
+  'slow transactions do not starve a fast transaction (%s process)',
   async (which) => {
     const db = server.open(TABLES)
     const stop = new AbortController()
@@ -119,7 +119,7 @@ test('a stale advisory lock delays a commit only briefly', async () => {
   expect(await read(db, 'a')).toBe(1)
 })
 
-test('retries after a compaction error, even if the callback catches it', async () => {
+test('retries a transaction whose snapshot revision was compacted', async () => {
   const db = server.open(TABLES)
   let attempts = 0
   const result = await db.transaction(async ({ counts }) => {
@@ -147,7 +147,7 @@ test('writes nothing if a call times out or aborts before its commit', async () 
   expect(await read(db, 'a')).toBeUndefined()
 })
 
-test('reports OUTCOME_UNKNOWN if the commit response is lost and the session key is deleted', async () => {
+test('rejects with OUTCOME_UNKNOWN if the result of a commit cannot be recovered', async () => {
   let isFirst = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -164,7 +164,7 @@ test('reports OUTCOME_UNKNOWN if the commit response is lost and the session key
 })
 
 test.for([true, false])(
-  'determines the commit outcome after a quota error (applied: %s)',
+  'detects whether a commit that returned a quota error was applied (applied: %s)',
   async (isApplied) => {
     const message = 'etcdserver: mvcc: database space exceeded'
     const db = openSending(async (txn) => {
@@ -176,7 +176,7 @@ test.for([true, false])(
   },
 )
 
-test('a live query sees changes despite a slow consumer or compaction', async () => {
+test('a live query does not miss changes when its consumer is slow', async () => {
   const db = server.open(TABLES)
   const follow = (key: string) => db.watch(({ counts }) => counts.get(key))[Symbol.asyncIterator]()
   const [a, b, c] = [follow('a'), follow('b'), follow('c')]
@@ -189,7 +189,7 @@ test('a live query sees changes despite a slow consumer or compaction', async ()
   expect([(await b.next()).value, (await c.next()).value]).toEqual([1, 1])
 })
 
-test('close drains calls and handlers, and requeues an interrupted job', async () => {
+test('close() waits for in-flight transactions and job handlers', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('long'))
   const started = deferred()
@@ -212,7 +212,7 @@ test('close drains calls and handlers, and requeues an interrupted job', async (
   expect([await server.etcd.leases.list(), server.reported]).toEqual([[], []])
 })
 
-test("runs a job even if the response to the worker's claim request is lost", async () => {
+test('a worker still runs a job if the response to its claim request is lost', async () => {
   let isLost = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -270,7 +270,7 @@ test.for<[string, unknown]>([
   expect(server.reported.map(({ cause }) => cause === error)).toEqual([true])
 })
 
-test('rejects a job whose size leaves no space for error details', async () => {
+test('rejects a job that is too close to the request size limit', async () => {
   const add = server.open(TABLES).transaction(({ jobs }) => jobs.add('x'.repeat(1_571_000)))
   await expect(add).rejects.toMatchObject({ code: 'TOO_LARGE' })
 })

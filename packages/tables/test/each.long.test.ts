@@ -35,7 +35,7 @@ async function readVisits(bench: Bench): Promise<number[]> {
 
 const countCommits = async ({ cluster }: Bench) => (await cluster.readHistory()).length
 
-test("deletes a tenant's rows in batches and allows the scan name to be reused", async () => {
+test('each() deletes all rows with a key prefix in batches', async () => {
   const bench = await startBench()
   await fill(bench, 'b', 3)
   for (const count of [300, 2]) {
@@ -47,7 +47,7 @@ test("deletes a tenant's rows in batches and allows the scan name to be reused",
   }
 })
 
-test('scans an index in order and sees writes from earlier callbacks', async () => {
+test('an each() callback sees the writes made for earlier rows', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 30)
   await fill(bench, 'b', 3)
@@ -59,7 +59,7 @@ test('scans an index in order and sees writes from earlier callbacks', async () 
   expect([visited, await readVisits(bench)]).toEqual([15, range(15)])
 })
 
-test('resumes a migration after a crash and visits each row once across processes', async () => {
+test('another process resumes a crashed migration without processing any row twice', async () => {
   const bench = await startBench()
   const first = await fill(bench, 'a', 300)
   const migrate = (db = bench.open(TABLES)) => db.each('rows', { name: 'm', once: true }, visit)
@@ -71,7 +71,7 @@ test('resumes a migration after a crash and visits each row once across processe
   expect(await readVisits(bench)).toEqual([1])
 })
 
-test('a scan that loses its lock continues from the shared checkpoint', async () => {
+test('each() processes every row exactly once even if it loses its lock', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 300)
   const options = { name: 'm', once: true }
@@ -82,7 +82,7 @@ test('a scan that loses its lock continues from the shared checkpoint', async ()
   expect([(await first) + second, await readVisits(bench)]).toEqual([300, [1]])
 })
 
-test('resumes a named scan after an error or shutdown', async () => {
+test('each() resumes from its checkpoint after an error or shutdown', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 100)
   const options = { name: 'm', once: false }
@@ -103,7 +103,7 @@ test('resumes a named scan after an error or shutdown', async () => {
   expect(await readVisits(bench)).toEqual([1])
 })
 
-test('shrinks batches for slow callbacks and under write contention', async () => {
+test('each() reduces its batch size when batches are slow or conflict', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 100)
   const before = await countCommits(bench)
@@ -130,7 +130,7 @@ test('shrinks batches for slow callbacks and under write contention', async () =
   ).toBe(100)
 })
 
-test('each() can delete rows when the database is full, but fails with once: true', async () => {
+test('each() can delete rows when the storage quota is exceeded', async () => {
   const bench = await startBench()
   await fill(bench, 'b', 20)
   const db = await fill(bench, 'a', 200)
@@ -142,7 +142,7 @@ test('each() can delete rows when the database is full, but fails with once: tru
   expect(await readVisits(bench)).toEqual([])
 })
 
-test('rejects invalid arguments before writing anything', async () => {
+test('each() rejects invalid arguments before writing anything', async () => {
   const bench = await startBench()
   const db = await fill(bench, 'a', 1)
   const calls = {

@@ -47,7 +47,7 @@ test.each(
     { isReady, exp: 3_600, strict: true },
   ]),
 )(
-  'ready() rejects and keeps the row if a stored expiry time is invalid (%j)',
+  'ready() rejects if an existing row has an invalid expiry time (%j)',
   async ({ isReady, exp, strict }) => {
     const bench = await startBench()
     if (isReady) {
@@ -69,7 +69,7 @@ test.each(
   },
 )
 
-test('only the first process scans a table for invalid expiry times', async () => {
+test('does not validate stored expiry times again on the next startup', async () => {
   const bench = await startBench()
   await bench
     .open({ tokens: table() })

@@ -25,7 +25,7 @@ async function openWithoutSweeper(bench: Bench) {
   return bench.open(EARLIER)
 }
 
-test('hides expired rows from reads, but includes them in count() until they are deleted', async () => {
+test('reads skip expired rows that have not been deleted yet', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => {
@@ -47,7 +47,7 @@ test('hides expired rows from reads, but includes them in count() until they are
   expect(await read()).toEqual([undefined, undefined, 'c,d', 'c', 23])
 })
 
-test("reusing an expired row's unique value deletes the row and its index entries", async () => {
+test('a new row can reuse the unique value of an expired row', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { user: 'u', token: 't', until: 5_000 }))
@@ -87,7 +87,7 @@ test('a live query updates when a row expires', async () => {
   await Promise.all([db.close(), following])
 })
 
-test('a slow transaction cannot renew a row that expired while it ran', async () => {
+test('a transaction cannot extend the expiry of a row that expires before the commit', async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 5_000 }))
@@ -99,7 +99,7 @@ test('a slow transaction cannot renew a row that expired while it ran', async ()
   expect(await db.read(({ sessions }) => sessions.get('a'))).toBeUndefined()
 })
 
-test('another process takes over deleting expired rows when the sweeper crashes', async () => {
+test('another process takes over deleting expired rows after a crash', async () => {
   const bench = await startBench()
   const [first, second] = [bench.open(TABLES), bench.open(TABLES, { delayMs: 10 })]
   for (const batch of range(10))
@@ -120,7 +120,7 @@ test('another process takes over deleting expired rows when the sweeper crashes'
   expect(await listKeys(bench, 'db/.locks/')).toEqual([])
 })
 
-test('the sweeper stops without an error when the client closes', async () => {
+test('background deletion of expired rows stops without an error when the client closes', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES)
   await bench.clock.sleep(1_500)
@@ -142,7 +142,7 @@ test('deletes expired rows even if the database is full at startup', async () =>
   expect([await listKeys(bench), bench.reported]).toEqual([[], []])
 })
 
-test('keeps hiding expired rows after a declared expiry index is dropped', async () => {
+test('expired rows stay hidden after another process drops the expiry index', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 5_000 }))

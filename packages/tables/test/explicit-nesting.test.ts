@@ -25,7 +25,7 @@ const fail = (): never => {
   throw new Error('rollback')
 }
 
-test('a task started by a shared queue never joins an unrelated transaction', async () => {
+test('a call does not join an unrelated transaction through a leaked async context', async () => {
   const db = server.open(TABLES)
   const [context, done] = [deferred<AsyncResource>(), deferred()]
   const other = db.transaction(async ({ counts }) => {
@@ -45,7 +45,7 @@ test('a task started by a shared queue never joins an unrelated transaction', as
   expect(await db.read(readAll)).toEqual({ independent: 1, nested: 1 })
 })
 
-test('without strict mode, nests calls implicitly and warns once per call site', async () => {
+test('warns once per call site about implicitly nested transactions', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES)
   await db.transaction(async (within) => {
@@ -59,7 +59,7 @@ test('without strict mode, nests calls implicitly and warns once per call site',
   expect(bench.reported).toEqual([warning, warning])
 })
 
-test('rejects an invalid within option without writing', async () => {
+test('rejects an invalid `within` option', async () => {
   const db = server.open(TABLES)
   const nest = (within: object, more = {}) => db.transaction(add('a'), { within, ...more })
   await expect(nest({})).rejects.toThrow('must be the argument')
@@ -96,12 +96,12 @@ test.for(['put', 'add', 'get', 'read'] as const)(
   },
 )
 
-test("a nested query can read through the outer transaction's tables", async () => {
+test("a nested query can use the outer transaction's table objects", async () => {
   const db = server.open(TABLES)
   expect(await db.transaction((tx) => db.read(() => readAll(tx), { within: tx }))).toEqual({})
 })
 
-test('a nested finish() requires the within option and rolls back with its parent', async () => {
+test('finish() rolls back with the transaction passed as `within`', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('job'))
   const working = db.work(
@@ -133,7 +133,7 @@ test('prevents write skew between nested transactions that call count() on an in
   expect(await db.read(({ users }) => users.count())).toBe(1)
 })
 
-test('does not report a lock acquired inside a transaction as lost', async () => {
+test('rejects a nested transaction whose lock was acquired inside the outer transaction', async () => {
   const db = server.open(TABLES)
   const { lock } = coordination(server.etcd)
   const locked = (options: object) =>
@@ -148,7 +148,7 @@ test('does not report a lock acquired inside a transaction as lost', async () =>
   expect(await db.read(readAll)).toEqual({ a: 2 })
 })
 
-test('an independent inner transaction commits only once when it changes a row the outer transaction read', async () => {
+test('an inner transaction with nested: false commits once even if the outer transaction fails', async () => {
   const db = server.open(TABLES)
   const logIn = () =>
     db.transaction(async ({ counts }) => {

@@ -25,7 +25,7 @@ test('commits a transaction guarded by a lock only while the lock is held', asyn
 })
 
 test.for(['lost', 'reacquired'])(
-  'a transaction fails without affecting other transactions if its lock is %s',
+  'rejects a lock-guarded transaction if its lock is %s before the commit',
   async (how) => {
     const db = server.open(tables)
     const { held } = await grant()
@@ -65,7 +65,7 @@ test('an idempotent retry returns the stored result after the lock is released',
 })
 
 test.for([null, true, {}, { key: 'a', version: 1 }, { key: 'a', createRevision: 0 }])(
-  'rejects the invalid held option %j',
+  'rejects %j as the `held` option',
   async (held) => {
     const call = server.open(tables).transaction(() => {}, { held: held as never })
     await expect(call).rejects.toThrow(/held must be/)

@@ -46,14 +46,14 @@ test.for<[string, (lines: Order['lines']) => Order['lines']]>([
   expect(edited).toEqual({ gift: true, lines: change(newOrder(3).lines) })
 })
 
-test('strips unknown fields that do not match the stored row', async () => {
+test('strips unknown fields that are not already in the stored row', async () => {
   const request = { gift: false, isPaid: 1n, lines: [{ id: 0, count: 1, tax: 0, gift: true }] }
   expect(await edit(table({ schema: Order }), (order) => ({ ...order, ...request }))).toEqual({
     lines: [{ id: 0, count: 1 }],
   })
 })
 
-test('a put strips unknown fields unless the same transaction read the row', async () => {
+test('put() strips unknown fields if the transaction has not read the row', async () => {
   const db = server.open({ orders: table({ schema: Order }), other: table() })
   await server.etcd.put('db/orders/a', JSON.stringify(newOrder(0)))
   await Promise.all([
@@ -69,10 +69,13 @@ test.for([
   ['strips', Order],
   ['rejects', z.strictObject({ lines: z.array(z.strictObject(Line.shape)) })],
   ['passes', typed<Order>()],
-] as const)('applies removedFields when the schema %s unknown fields', async ([, schema]) => {
-  const orders = table<Order>({ schema, removedFields: ['gift', 'lines.tax'] })
-  expect(await edit(orders, (order) => order)).toEqual(Order.parse(newOrder(3)))
-})
+] as const)(
+  'drops the fields listed in removedFields (the schema %s unknown fields)',
+  async ([, schema]) => {
+    const orders = table<Order>({ schema, removedFields: ['gift', 'lines.tax'] })
+    expect(await edit(orders, (order) => order)).toEqual(Order.parse(newOrder(3)))
+  },
+)
 
 test('preserves unknown fields in large arrays in linear time', () => {
   const order = newOrder(1_000)

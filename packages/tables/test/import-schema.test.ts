@@ -21,7 +21,7 @@ test.each([
   [{ lines: [{ part: 1, note: '' }] }, 'drops the imported field rows.lines.note'],
   [{ price: 500 }, 'changes the imported value of rows.price'],
 ])(
-  'an import that the schema would alter throws in strict mode and warns otherwise (row: %j)',
+  'importRows() detects data that the schema would drop or change (row: %j)',
   async (value, text) => {
     const { open, reported } = await startBench()
     const [db, strict] = [open(TABLES), open(TABLES, { strict: true })]
@@ -33,7 +33,7 @@ test.each([
   },
 )
 
-test('an import applies schema transforms if convert is set, and stores rows unchanged if there is no schema', async () => {
+test('importRows() applies schema transforms when the convert option is set', async () => {
   const { open } = await startBench()
   const db = open(TABLES, { strict: true })
   await db.importRows('rows', toLines({ price: 5 }), {

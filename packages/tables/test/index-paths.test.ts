@@ -14,7 +14,7 @@ test.each([
   [{ path: ['a', 'b'] }, { a: [{ b: 1 }] }, 'each: true'],
   [{ path: ['a'], each: true }, { a: [{ b: 1 }] }, 'ends at an object'],
 ])(
-  'a mismatched index path throws in strict mode and warns otherwise (path: %j, row: %j)',
+  "detects an index path that does not match the row's structure (path: %j, row: %j)",
   async (field, row, text) => {
     const { open, reported } = await startBench()
     const put = (strict: boolean) =>
@@ -27,7 +27,7 @@ test.each([
   },
 )
 
-test('strict mode accepts a field whose name contains a dot, and rows without the field', async () => {
+test('can index a field whose name contains a dot', async () => {
   const db = (await startBench()).open(declare({ path: ['a.b'] }), { strict: true })
   await db.transaction(({ rows }) =>
     [{ 'a.b': 1 }, { 'a.b': null }, { a: 1 }, {}].forEach((row, at) => rows.put(`${at}`, row)),

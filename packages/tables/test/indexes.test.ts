@@ -23,7 +23,7 @@ const users = table({
 })
 const keysOf = (entries: readonly { key: unknown }[]): unknown[] => entries.map(({ key }) => key)
 
-test('two rows can swap unique values, even if the index is read mid-swap', async () => {
+test('two rows can swap their unique values in one transaction', async () => {
   const db = server.open({ users })
   await db.transaction((tables) =>
     ['a', 'b'].forEach((key) => tables.users.put(key, { mail: key, team: 't' })),
@@ -41,7 +41,7 @@ test('two rows can swap unique values, even if the index is read mid-swap', asyn
   expect(keysOf(await db.read((tables) => tables.users.byMail.list()))).toEqual(['b', 'a'])
 })
 
-test('a put repairs missing index entries without rewriting intact entries', async () => {
+test("put() recreates a row's missing index entries", async () => {
   const db = server.open({ users })
   await db.ready()
   await server.etcd.put('db/users/a', '{"mail":"x","team":"t"}')
@@ -56,7 +56,7 @@ test('a put repairs missing index entries without rewriting intact entries', asy
   ])
 })
 
-test('with a prefix, treats a scalar bound as the next key component and an array as a full key', async () => {
+test('list() combines a key prefix with the `from` and `to` options', async () => {
   const db = server.open({ events: table<null, [string, string]>() })
   const tenants = ['0b7e', 'acme', 'b', 'x']
   await db.transaction(({ events }) =>
@@ -162,7 +162,7 @@ test('type-checks index lookup values and bounds', async () => {
   expect(found.flat()).toEqual([])
 })
 
-test('type-checks composite key bounds and accepts generic callers', async () => {
+test('type-checks range queries on composite keys', async () => {
   const events = table<null, [string, number]>()
   const db = server.open({ events, users })
   const findAll = <Types extends TableTypes>(

@@ -54,7 +54,7 @@ async function edit(key: string, row: object | string | null, modRevision?: numb
 }
 
 describe('writeRow', () => {
-  test('maintains all index types', async () => {
+  test('updates unique, multi-valued and expiry indexes', async () => {
     const db = await open()
     await edit('ada', { ...user('New@example.com', 'c'), until: '2999-01-01T00:00:00Z' })
     await edit('eve', user('ada@example.com', 'b'))
@@ -72,10 +72,13 @@ describe('writeRow', () => {
     expect((await server.etcd.get('db/users/ada'))?.text).toBe(stored)
   })
 
-  test.each(['{', '{"n":1e999}', '{"until":"tomorrow"}'])('rejects %s', async (text) => {
-    await open()
-    expect(await toCode(edit('ada', text))).toBe('TypeError')
-  })
+  test.each(['{', '{"n":1e999}', '{"until":"tomorrow"}'])(
+    'rejects the invalid row %s',
+    async (text) => {
+      await open()
+      expect(await toCode(edit('ada', text))).toBe('TypeError')
+    },
+  )
 
   test('rejects a new numeric key outside the safe integer range', async () => {
     await open()
@@ -103,11 +106,14 @@ describe('writeRow', () => {
     ['not a catalog', (text: string) => text.replace('"format":2', '"format":3')],
     ['users.byTag has entries', (text: string) => text.replace('byTag', 'other')],
     ['put-back', () => '{"format":"put-back"}'],
-  ])('rejects an edit if an index cannot be maintained: %s', async (reason, change) => {
-    await (await open()).close()
-    await server.etcd.put('db/.catalog', change((await server.etcd.get('db/.catalog'))!.text))
-    await expect(edit('ada', {})).rejects.toThrow(reason)
-  })
+  ])(
+    'rejects an edit if the catalog is unsupported or inconsistent (%s)',
+    async (reason, change) => {
+      await (await open()).close()
+      await server.etcd.put('db/.catalog', change((await server.etcd.get('db/.catalog'))!.text))
+      await expect(edit('ada', {})).rejects.toThrow(reason)
+    },
+  )
 
   test('rejects a row edit that targets a queue or uses the wrong database prefix', async () => {
     const db = server.open(TABLES)
@@ -124,7 +130,7 @@ describe('writeRow', () => {
 })
 
 describe('fetchRows', () => {
-  test('finds rows from untyped search input', async () => {
+  test('matches search terms against both numeric and string keys', async () => {
     const db = await open()
     await db.transaction(({ notes }) => {
       for (const key of [7, '7', '8', 'a', 'ab', ['t', 1], ['t', 'xy']]) notes.put(key, 0)
@@ -144,7 +150,7 @@ describe('fetchRows', () => {
   })
 
   test.each([false, true])(
-    'returns each row once in size-limited pages (reverse: %s)',
+    'paginates by row count and byte size (reverse: %s)',
     async (reverse) => {
       const db = await open()
       await db.transaction(({ notes }) => range(70).forEach((key) => notes.put(key, '')))
@@ -169,7 +175,7 @@ describe('fetchRows', () => {
       expect(await findKeys({ index: '_expiry', values: [time] })).toEqual(['ada'])
   })
 
-  test('flags expired, corrupt and stale rows', async () => {
+  test('flags expired rows, corrupt rows and stale index entries', async () => {
     await (await open()).close()
     await server.etcd.put('db/users/ada', '{"until":1}')
     await server.etcd.put('db/users/bob', '{')
@@ -197,7 +203,7 @@ describe('job inspection', () => {
     await working
   }
 
-  test('separates running from waiting jobs and finds the oldest across groups', async () => {
+  test('lists running and waiting jobs separately', async () => {
     const db = await open()
     await db.transaction(({ jobs }) => jobs.add(0, { delayMs: -900_000 }))
     const working = db.work('jobs', (_, { signal }) => once(signal, 'abort'))
@@ -221,7 +227,7 @@ describe('job inspection', () => {
     await Promise.all([db.close(), working])
   })
 
-  test('skips corrupt jobs on retry but can discard them', async () => {
+  test('a corrupt job can be discarded but not retried', async () => {
     const db = await open()
     await db.transaction(({ jobs }) => jobs.add(1))
     await kill(db, 1)
@@ -234,7 +240,7 @@ describe('job inspection', () => {
     expect((await fetchContents(read())).queues).toMatchObject([{ waiting: 1, dead: 0 }])
   })
 
-  test('retries only the jobs that were in the dead-letter queue at a given revision', async () => {
+  test('a bulk retry skips jobs that were dead-lettered after it started', async () => {
     const db = await open()
     await db.transaction(({ jobs }) => jobs.add(1, { key: 'k', group: 'g' }))
     await kill(db, 1)

@@ -26,7 +26,7 @@ async function startFailing(group?: string) {
   return { ...bench, db, worker, attempts, id, add, cancel, count }
 }
 
-describe.each([undefined, 'a'])('with group %s', (group) => {
+describe.each([undefined, 'a'])('deduplication keys (job group: %s)', (group) => {
   test('adding a duplicate of a failed job resets its attempt count', async () => {
     const { clock, add, id, attempts } = await startFailing(group)
     await clock.sleep(1_000)
@@ -35,7 +35,7 @@ describe.each([undefined, 'a'])('with group %s', (group) => {
     expect(attempts).toEqual([1, 1, 2])
   })
 
-  test('cancelling by key deletes all matching waiting jobs and their deduplication entries', async () => {
+  test('cancel({ key }) removes all waiting jobs with that key', async () => {
     const { clock, cluster, add, cancel, count } = await startFailing(group)
     await add(60_000)
     await clock.sleep(1_000)
@@ -43,13 +43,13 @@ describe.each([undefined, 'a'])('with group %s', (group) => {
     expect((await cluster.admin.client.range({ prefix: 'db/jobs.keys/' })).count).toBe(0)
   })
 
-  test('cancel returns false while a job with the key is running', async () => {
+  test('cancel({ key }) returns false while a job with that key is running', async () => {
     const { add, cancel, count } = await startFailing(group)
     await add(60_000)
     expect([await cancel(), await count()]).toEqual([false, 1])
   })
 
-  test('cancelling by key also removes a job that was requeued from the dead-letter queue', async () => {
+  test('cancel({ key }) removes a job that was requeued from the dead-letter queue', async () => {
     const { clock, db, worker, id, add, cancel, count } = await startFailing(group)
     await clock.sleep(5_000)
     await Promise.all([worker.close(), add(60_000)])
@@ -58,7 +58,7 @@ describe.each([undefined, 'a'])('with group %s', (group) => {
   })
 })
 
-test("cancelling by key removes a crashed worker's job, but not jobs with similar keys", async () => {
+test('cancel({ key }) removes a job whose worker crashed', async () => {
   const { clock, db, worker, cancel, count } = await startFailing()
   worker.link.isAlive = false
   for (const key of [['k', 1], ['k', '!'], 'k !', 'k2'])
@@ -67,7 +67,7 @@ test("cancelling by key removes a crashed worker's job, but not jobs with simila
   expect([await cancel(), await count()]).toEqual([true, 4])
 })
 
-test('one transaction can cancel 62 jobs by key within the default size limits', async () => {
+test('one transaction can cancel many jobs by key', async () => {
   const db = (await startBench()).open(TABLES)
   const keys = range(62)
   await db.transaction(({ jobs }) => Promise.all(keys.map((key) => jobs.add(null, { key }))))

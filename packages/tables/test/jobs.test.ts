@@ -10,7 +10,7 @@ const NEVER = new Promise<void>(() => {})
 
 const toPayloads = (jobs: readonly Job<string>[]): string[] => jobs.map(({ payload }) => payload)
 
-test('deduplicates concurrent adds by key, within and across processes', async () => {
+test('deduplicates jobs that are added concurrently with the same key', async () => {
   const { open } = await startBench()
   const ids = await Promise.all(
     [open(TABLES), open(TABLES)].map((db) =>
@@ -24,7 +24,7 @@ test('deduplicates concurrent adds by key, within and across processes', async (
 })
 
 test.each([undefined, 'a'])(
-  'deduplicates against a job awaiting retry, but not a running job (group: %s)',
+  'deduplication applies to waiting jobs but not to running jobs (group: %s)',
   async (group) => {
     const { open, clock } = await startBench()
     const db = open(TABLES)
@@ -43,7 +43,7 @@ test.each([undefined, 'a'])(
   },
 )
 
-test('a retried job does not take the deduplication key from a newer job', async () => {
+test('deduplication still works after an older job with the same key is retried', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const add = (delayMs: number) => db.transaction(({ jobs }) => jobs.add('', { key: 1, delayMs }))
@@ -77,7 +77,7 @@ test('cancels waiting jobs but not running jobs', async () => {
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('counts and paginates jobs, and rejects a cursor from another group', async () => {
+test('counts and paginates jobs', async () => {
   const db = (await startBench()).open(TABLES)
   await db.transaction(({ jobs }) =>
     range(9).forEach((at) => jobs.add(`${at}`, { group: ['a', 'a b', undefined][at % 3] })),
@@ -95,7 +95,7 @@ test('counts and paginates jobs, and rejects a cursor from another group', async
   })
 })
 
-test('honours JobError retry options and records the failure time and cause', async () => {
+test('a handler can control retries by throwing a JobError', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const times: number[] = []
@@ -116,7 +116,7 @@ test('honours JobError retry options and records the failure time and cause', as
   })
 })
 
-test('a handler timeout fails the job, frees its slot and rejects finish()', async () => {
+test('fails a job whose handler times out', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const seen: unknown[] = []
@@ -162,7 +162,7 @@ test('enforces concurrencyPerGroup across workers without blocking other jobs', 
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
 
-test('schedules groups and ungrouped jobs round-robin', async () => {
+test('takes jobs from groups in round-robin order', async () => {
   const db = (await startBench()).open(TABLES)
   const started: string[] = []
   await db.transaction(({ jobs }) => {

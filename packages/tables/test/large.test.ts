@@ -28,7 +28,7 @@ test.for([undefined, 'app/'])(
   },
 )
 
-test("uses the server's request size limit from the first call, unless overridden", async () => {
+test("uses the server's request size limit by default", async () => {
   await using server = await startServer({ limits: { maxRequestBytes: 3 << 20 } })
   const put = async (limits: { maxRequestBytes?: number }): Promise<string> => {
     await using db = database(server.client, { prefix: 'db/', tables, limits })
@@ -40,7 +40,7 @@ test("uses the server's request size limit from the first call, unless overridde
   ])
 })
 
-test("applies the server's limits to calls made before it was reachable", async () => {
+test("fetches the server's limits if the server is unreachable at startup", async () => {
   const { open, clock } = await startBench()
   const db = open({ rows: table<number>() })
   db.link.reach = 'refused'
@@ -50,7 +50,7 @@ test("applies the server's limits to calls made before it was reachable", async 
   expect(await fill).toBe('resolved')
 })
 
-test('checks a large transaction against reserved key ranges in less than quadratic time', () => {
+test('checking a large transaction against advisory locks does not take quadratic time', () => {
   const ranges = range(1_000).map((n) => ({ from: `k${n}`, to: `k${n}\0` }))
   const value = JSON.stringify(ranges)
   const snapshot = { reservations: [{ value, hasLease: true, createRevision: 1 }] } as never
@@ -64,7 +64,7 @@ test('checks a large transaction against reserved key ranges in less than quadra
   for (const key of ['k0', 'k500', 'k999']) expect(cover([...others, key])).toBe(true)
 })
 
-test('queries succeed on a member with lower request limits than the client has cached', async () => {
+test('a query succeeds even if cluster members have different request limits', async () => {
   await using large = await startServer({ limits: { maxTxnOps: 4_000 } })
   await using small = await startServer()
   await using db = database(

@@ -11,7 +11,7 @@ import { startBench } from './virtual.ts'
 
 vi.mock('../src/format/keys.ts', { spy: true })
 
-test('RangeIndex returns exactly the matching members after random inserts and removals', () => {
+test('RangeIndex matches a linear search after random inserts and removals', () => {
   const below = seededRandom(1)
   const pick = (): string => `${100 + below(60)}`
   const index = new RangeIndex<object>()
@@ -31,7 +31,7 @@ test('RangeIndex returns exactly the matching members after random inserts and r
   }
 })
 
-test('idle live queries release their snapshots and are not scanned on every write', async () => {
+test('idle live queries use little memory and CPU', async () => {
   const { open, clock } = await startBench()
   const db = open({ rows: table<number>() })
   const waiting = vi.spyOn(Attempt.prototype, 'leaveSnapshot')

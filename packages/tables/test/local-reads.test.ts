@@ -53,7 +53,7 @@ describe.for([
     await cluster.admin.heal()
   })
 
-  test("a local read sees the client's own commits after switching members", async () => {
+  test("a local read sees the client's own writes after failover to another member", async () => {
     const { cluster, leader, follower, open } = await startThree(connect)
     let member = leader
     const db = open({

@@ -55,18 +55,18 @@ test.each([
   },
 )
 
-test('processes both copies of a duplicated job', async () => {
+test('runs both jobs if two jobs have the same id', async () => {
   for (const due of [1, 2]) await putBytes(`db/jobs/#a${due} x`, JOB)
   expect((await drain({ concurrency: 3 })).sort()).toEqual(['foreign', 'foreign', 'own'])
 })
 
-test('runs a job whose ownership record has no lease', async () => {
+test('ignores a job lock that has no lease', async () => {
   await putBytes('db/jobs/#a1 x', JOB)
   await putBytes('db/jobs.claims/x', '1f')
   expect(await drain()).toEqual(['foreign', 'own'])
 })
 
-test('a worker waits for a corrupt catalog to be repaired, but stops on a newer format', async () => {
+test('a worker pauses until a corrupt catalog is repaired', async () => {
   const db = server.open({ jobs: TABLES.jobs })
   const handled: string[] = []
   await putBytes('db/.catalog', 'text')
@@ -94,7 +94,7 @@ test.each([
   ['db/jobs.dead/\x80', JOB, 'db/jobs.dead/\\x80', 'dead'],
   ['db/.results/once', 'null', 'db/.results/once', 'put'],
 ] as const)(
-  'names the key in the error when a transaction reads malformed data (key: %j, value: %j)',
+  'the error for malformed data includes the affected key (key: %j, value: %j)',
   async (key, value, name, use) => {
     const db = server.open(TABLES)
     await db.transaction(({ users }) => users.put('ada', { name: 'Ada' }))

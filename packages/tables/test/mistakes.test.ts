@@ -13,7 +13,7 @@ test.each([
   { reads: ['a', 'b'], hasOwnWrite: true },
   { reads: ['a'], hasOwnWrite: false },
 ])(
-  'commits nothing if unawaited code writes after the callback returns: %o',
+  'rolls back a transaction that writes after its callback has returned (%o)',
   async ({ reads, hasOwnWrite }) => {
     const db = server.open(TABLES)
     const transaction = db.transaction(({ counts }) => {
@@ -29,7 +29,7 @@ test.each([
   },
 )
 
-test("allows unawaited reads, and reports the callback's own error even if an unawaited write also fails", async () => {
+test('a missing await does not hide the error thrown by the callback', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ counts }) => {
     counts.list().catch(() => {})
@@ -65,7 +65,7 @@ test('an oversized key does not fail other reads in the batch', async () => {
   )
 })
 
-test("an unawaited finish() still determines the job's outcome", async () => {
+test('waits for finish() even if the handler does not await it', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('hello'))
   const working = db.work(
@@ -91,7 +91,7 @@ test('a query rejects a newer database format', async () => {
   await expect(query).rejects.toMatchObject({ code: 'INCOMPATIBLE' })
 })
 
-test('identifies the row when a lone surrogate blocks an index backfill', async () => {
+test('the backfill error names a row that contains invalid Unicode', async () => {
   await server.etcd.put('db/users/ada', JSON.stringify({ name: '\ud83d' }))
   const users = table({ indexes: { byName: { on: ['name'] } } })
   await expect(server.open({ users }).ready()).rejects.toMatchObject({

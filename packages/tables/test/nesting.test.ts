@@ -27,7 +27,7 @@ function open() {
   }
 }
 
-test('validates nested reads when the parent commits', async () => {
+test('detects conflicts on rows read by a nested query', async () => {
   const shops = [open(), open()]
   await shops[0]!.add('oars')
   await Promise.all(
@@ -43,7 +43,7 @@ test('validates nested reads when the parent commits', async () => {
   expect(await shops[0]!.all()).toEqual({ oars: 0, sold: 1 })
 })
 
-test('a nested transaction shares writes with its parent and rolls back with it', async () => {
+test('a nested transaction rolls back with its parent', async () => {
   const { db, read, add, all } = open()
   const seen: unknown[] = []
   const call = db.transaction(async ({ counts }) => {
@@ -56,7 +56,7 @@ test('a nested transaction shares writes with its parent and rolls back with it'
   expect([seen, await all()]).toEqual([[2, 2], {}])
 })
 
-test("a failed nested transaction rolls back only its own writes, including writes made through the parent's tables", async () => {
+test('a failed nested transaction rolls back only its own writes', async () => {
   const { db, add, all } = open()
   await db.transaction(async (outer) => {
     outer.counts.put('before', 1)
@@ -83,7 +83,7 @@ test('rejects the nested transaction that caused a unique violation', async () =
   expect(await db.read(({ users }) => users.byMail.list())).toMatchObject([{ key: 'a' }])
 })
 
-test('concurrent nested transactions lose no updates and retry at most once', async () => {
+test('concurrent nested transactions do not lose updates', async () => {
   const { db, all } = open()
   let runs = 0
   const add = (key: string) =>
@@ -125,7 +125,7 @@ test.for([
     ({ read }) => read('a').then(() => Promise.reject(new Error('sold out'))),
   ],
 ] satisfies [string, (helpers: ReturnType<typeof open>) => unknown][])(
-  'rolls back a sequence of nested transactions if a concurrent task %s',
+  'rolls back all nested transactions if another branch of Promise.all %s',
   async ([, sibling]) => {
     const helpers = open()
     const { db, add, all } = helpers
@@ -195,7 +195,7 @@ test('a nested call has its own idempotency key, signal and timeout', async () =
   expect([await once(), codes, await all()]).toEqual([id, ['TIMEOUT', 23], {}])
 })
 
-test('a call made after the callback finishes runs independently', async () => {
+test('a transaction started after the outer callback finishes is not nested', async () => {
   const { db, add, all } = open()
   const gate = deferred()
   let later: Promise<void> | undefined
@@ -209,7 +209,7 @@ test('a call made after the callback finishes runs independently', async () => {
   expect(await all()).toEqual({ later: 1 })
 })
 
-test('does not nest transactions across databases or inside queries', async () => {
+test("a transaction does not join a query or another database's transaction", async () => {
   const { db, read, add } = open()
   await using other = database(server.etcd, { prefix: 'other/', tables: TABLES })
   const call = db.transaction(async () => {
@@ -225,7 +225,7 @@ test('does not nest transactions across databases or inside queries', async () =
   ])
 })
 
-test('a live query tracks nested reads', async () => {
+test('a live query re-runs when data read by a nested query changes', async () => {
   const { db, read, add } = open()
   const results = db.watch(() => read('a'))[Symbol.asyncIterator]()
   await results.next()
@@ -266,7 +266,7 @@ test.for<[string, (tables: Tables, helpers: ReturnType<typeof open>) => unknown]
     },
   ],
   ['an event-loop iteration', () => setImmediate()],
-])('rejects the transaction if unawaited code writes after waiting for %s', async ([, begin]) => {
+])('detects a write after the callback returns (delayed by %s)', async ([, begin]) => {
   const helpers = open()
   const transfer = helpers.db.transaction((tables) => {
     const credit = async (): Promise<void> => {
@@ -280,7 +280,7 @@ test.for<[string, (tables: Tables, helpers: ReturnType<typeof open>) => unknown]
   expect(await helpers.all()).toEqual({})
 })
 
-test('commits an unawaited nested transaction if it writes before the parent returns', async () => {
+test('commits a synchronous nested transaction even if it is not awaited', async () => {
   const { db, all } = open()
   await db.transaction(() => {
     db.transaction(({ counts }) => counts.put('audit', 1)).catch(expect.unreachable)

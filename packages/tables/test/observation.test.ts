@@ -106,7 +106,7 @@ test('reports queue depth, oldest job age and attempt outcomes', async () => {
   await Promise.all([db.close(), working])
 })
 
-test('omits queue gauges after two seconds if the cluster is unresponsive', async () => {
+test('metrics() omits the queue gauges if the cluster does not respond', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES, { delayMs: 60_000 })
   const began = clock.now
@@ -121,7 +121,7 @@ test('escapes the database prefix in metric labels', async () => {
   expect(await db.metrics()).toContain(String.raw`conflicts_total{database="a\"\\\n/"} 0`)
 })
 
-test("traces each call once in the caller's async context, even if it fails immediately", async () => {
+test("publishes trace events for each call in the caller's async context", async () => {
   const db = (await startBench()).open(TABLES)
   const request = new AsyncLocalStorage<number>()
   const requests = new Map<unknown, number | undefined>()

@@ -7,7 +7,7 @@ import { startBench } from './virtual.ts'
 
 const TABLES = { rows: table({ indexes: { byName: { on: ['name'] } } }), jobs: queue<string>() }
 
-test('reports an initial connection failure immediately and includes it in timeout errors', async () => {
+test('reports a connection failure at startup immediately', async () => {
   const { open, reported } = await startBench()
   const db = open(TABLES, { timeoutMs: 500 })
   db.link.reach = 'refused'
@@ -21,7 +21,7 @@ test('reports an initial connection failure immediately and includes it in timeo
   expect(reported).toEqual([expect.stringMatching(/does not answer.*cannot connect/)])
 })
 
-test('reports an unresponsive cluster in timeout errors, and to onError after three seconds', async () => {
+test('reports an unresponsive cluster to onError after three seconds', async () => {
   const { open, reported, clock } = await startBench()
   const db = open(TABLES, { timeoutMs: 1_000 })
   await db.ready()
@@ -92,7 +92,7 @@ test("errors include the caller's stack trace", async () => {
 })
 
 test.for(['refused', 'silent'] as const)(
-  'close completes within five seconds if connections are %s',
+  'close() completes within five seconds during an outage (connection: %s)',
   async (reach) => {
     const { open, clock } = await startBench()
     const db = open(TABLES)
@@ -119,7 +119,7 @@ test.for(['refused', 'silent'] as const)(
   },
 )
 
-test('close reports a stuck handler and releases its job on timeout', async () => {
+test("close() releases a stuck handler's job when its timeout expires", async () => {
   const { open, clock, reported } = await startBench()
   const [db, other] = [open(TABLES), open(TABLES)]
   const attempts: number[] = []
@@ -143,7 +143,7 @@ test('close reports a stuck handler and releases its job on timeout', async () =
   await Promise.all([other.close(), working])
 })
 
-test('close can be used directly as an event listener', async () => {
+test('close() can be used directly as an event listener', async () => {
   const { open } = await startBench()
   const listen = (listener: (event: 'SIGTERM') => Promise<void>) => listener('SIGTERM')
   const db = open(TABLES)

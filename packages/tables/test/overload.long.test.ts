@@ -13,7 +13,7 @@ test('sustains throughput under overload with slow callbacks', async () => {
   expect([share > 0.8, withCode('OUTCOME_UNKNOWN')]).toEqual([true, []])
 })
 
-test('sustains throughput when one row is overloaded, and still accepts writes to other rows', async () => {
+test('sustains throughput when a hot row is overloaded', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { timeoutMs: 1_000 })
   const increment = (key: number) =>
@@ -30,7 +30,7 @@ test('sustains throughput when one row is overloaded, and still accepts writes t
   expect([share > 0.8, await bystander]).toEqual([true, 'resolved'])
 })
 
-test('sustains throughput under overload when callers time out through abort signals', async () => {
+test('sustains throughput under overload when callers abort their requests', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { ...SMALL, timeoutMs: 30_000 })
   const { share } = await overload(bench, () => {

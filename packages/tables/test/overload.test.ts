@@ -4,7 +4,7 @@ import { CAPACITY, order, overload, SMALL, TABLES } from './overloading.ts'
 import { range, toCode } from './support.ts'
 import { startBench } from './virtual.ts'
 
-test('sustains throughput at ten times capacity and rejects excess calls immediately', async () => {
+test('sustains throughput under overload by rejecting excess transactions', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, SMALL)
   const { all, withCode, share } = await overload(bench, () => order(db))
@@ -14,7 +14,7 @@ test('sustains throughput at ten times capacity and rejects excess calls immedia
   expect(await toCode(order(db))).toBe('resolved')
 })
 
-test('accepts a burst that can finish within the timeout, and rejects excess calls early', async () => {
+test('sheds load only if a burst cannot complete within the timeout', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES, { ...SMALL, timeoutMs: 4_000 })
   await order(db)
@@ -39,7 +39,7 @@ test('finish() bypasses admission control under overload', async () => {
   await Promise.all([db.close(), working])
 })
 
-test('reports the actual outcome when a call times out during its commit', async () => {
+test("waits for an in-flight commit when the call's timeout expires", async () => {
   const { open } = await startBench()
   const db = open(TABLES, SMALL)
   await order(db)
@@ -70,7 +70,7 @@ test('limits wasted retries on a hot row', async () => {
 })
 
 test.each([0.8, 0.95])(
-  'completes a burst of transactions (total duration: %d times the timeout)',
+  'does not shed a burst that fits within the timeout (fraction of timeout needed: %d)',
   async (share) => {
     const { open, clock } = await startBench()
     const db = open(TABLES, SMALL)

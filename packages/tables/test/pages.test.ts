@@ -60,7 +60,7 @@ test('count respects prefixes, bounds and uncommitted writes', async () => {
 test.each([
   ['a put', 30, 31],
   ['a deletion', 0, 29],
-])('retries a transaction after %s in a range it counted', async (_, id, expected) => {
+])('count() conflicts with %s in the counted range', async (_, id, expected) => {
   const [db, other] = [await openFilled(), server.open(TABLES)]
   let overtaking: Promise<void> | undefined
   const overtake = () =>
@@ -121,7 +121,7 @@ test('rejects a malformed cursor or a cursor from another range or index', async
   })
 })
 
-test('an index named count or page shadows the method without breaking each()', async () => {
+test('an index can be named "count" or "page"', async () => {
   const indexes = { count: { on: ['size'] }, page: { on: ['size'] } } as const
   const db = server.open({ books: table({ schema: typed<{ size: number }>(), indexes }) })
   await db.transaction(async ({ books }) => {

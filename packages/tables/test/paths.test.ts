@@ -42,7 +42,7 @@ test('supports a case-insensitive unique index on a nested field', async () => {
   })
 })
 
-test('indexes each distinct array element, even if the writer does not declare the index', async () => {
+test('a multi-valued index has one entry per distinct array element', async () => {
   const [db, earlier] = [server.open(TABLES), server.open(EARLIER)]
   await db.transaction(({ tickets }) => tickets.put('a', { tags: ['x', 'X', 'y'] }))
   await earlier.transaction(({ tickets }) => tickets.put('b', { tags: ['y'] }))

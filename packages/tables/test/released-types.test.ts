@@ -27,7 +27,7 @@ test('infers table types through generic functions', async () => {
   expectTypeOf(rows).toEqualTypeOf<(number | undefined)[]>()
 })
 
-test('the callback argument exposes only table and queue names', async () => {
+test("the callback argument's type has only the tables and queues as properties", async () => {
   await server.open(tables).transaction((all) => {
     expectTypeOf<keyof typeof all>().toEqualTypeOf<'rows' | 'jobs'>()
     expectTypeOf(all).toExtend<Record<string, unknown>>()

@@ -24,17 +24,20 @@ async function start({ open, cluster }: Bench, mails = range(100)) {
   return { old, db, register, restore: () => cluster.stop().then(() => cluster.restore(backup)) }
 }
 
-test.for(['a restore', 'dropIndex'])('enforces uniqueness immediately after %s', async (what) => {
-  const bench = await startBench()
-  const { old, db, register, restore } = await start(bench)
-  await (what === 'a restore' ? restore() : old.dropIndex('users.byMail'))
-  expect(await Promise.all([register('x', 99), register('y', 100)])).toEqual([
-    'UNIQUE_VIOLATION',
-    'resolved',
-  ])
-  expect(await db.read(({ users }) => users.byMail.list())).toHaveLength(101)
-  expect(bench.reported).toEqual([expect.stringContaining('users.byMail is missing')])
-})
+test.for(['a restore', 'dropIndex'])(
+  'still enforces a unique index after %s removes it',
+  async (what) => {
+    const bench = await startBench()
+    const { old, db, register, restore } = await start(bench)
+    await (what === 'a restore' ? restore() : old.dropIndex('users.byMail'))
+    expect(await Promise.all([register('x', 99), register('y', 100)])).toEqual([
+      'UNIQUE_VIOLATION',
+      'resolved',
+    ])
+    expect(await db.read(({ users }) => users.byMail.list())).toHaveLength(101)
+    expect(bench.reported).toEqual([expect.stringContaining('users.byMail is missing')])
+  },
+)
 
 test('recreates indexes without warnings after the database is emptied', async () => {
   const bench = await startBench()
@@ -46,7 +49,7 @@ test('recreates indexes without warnings after the database is emptied', async (
   expect(bench.reported).toEqual([])
 })
 
-test('reports duplicates in a restored backup and allows them to be fixed', async () => {
+test('reports unique constraint violations in a restored backup', async () => {
   const bench = await startBench()
   const { db, register, restore } = await start(bench, [1, 1])
   await restore()
@@ -57,7 +60,7 @@ test('reports duplicates in a restored backup and allows them to be fixed', asyn
   expect(await register('x', 1)).toBe('UNIQUE_VIOLATION')
 })
 
-test('if a full database prevents an index rebuild, only calls that need the index are blocked', async () => {
+test('an index rebuild waits while the storage quota is exceeded', async () => {
   const bench = await startBench()
   const { db, register, restore } = await start(bench)
   await restore()
@@ -84,7 +87,7 @@ test('a slow transaction does not block an index rebuild', async () => {
   expect(await register('x', 'new')).toBe('UNIQUE_VIOLATION')
 })
 
-test('ready() resolves during an outage if the indexes were already ready', async () => {
+test('ready() resolves during an outage if the indexes are already built', async () => {
   const bench = await startBench()
   const { db } = await start(bench)
   db.link.reach = 'refused'
@@ -95,7 +98,7 @@ test.for([
   ['is behind', 0],
   ['has overtaken', 20],
 ] as const)(
-  'a live query detects a restore when the new revision %s the old revision',
+  'a live query updates after a restore from backup (new revision: %s)',
   async ([, writes]) => {
     const bench = await startBench()
     const { old, db, restore } = await start(bench)

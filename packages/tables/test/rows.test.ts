@@ -111,7 +111,7 @@ test('a unique index backfill reports duplicates and completes once they are fix
   expect(server.reported).toMatchObject([{ cause: { code: 'UNIQUE_VIOLATION' } }])
 })
 
-test('a changed index definition blocks only its table, while a newer format blocks all tables', async () => {
+test('rejects access to a table whose index definition has changed', async () => {
   const db = server.open({ orders })
   await db.ready()
   const changed = server.open({

@@ -53,7 +53,7 @@ test.for<['tickets' | 'tickets.byPrice' | 'tickets.byTag', EachOptions, string]>
   ['tickets.byPrice', { from: 0, to: '5' }, 'different type'],
   ['tickets.byTag', { from: 5 }, 'different type'],
 ])(
-  'each() with an ambiguous range throws in strict mode and warns otherwise (target: %s, options: %o)',
+  'each() detects a range that would select unintended rows (target: %s, options: %o)',
   async ([over, options, message]) => {
     const { db, open, reported } = await start(true)
     await expect(db.each(over, options, remove)).rejects.toThrow(message)
@@ -86,7 +86,7 @@ test('type-checks each() options against the table definition', async () => {
   expect(await db.each<'tickets'>('tickets', { prefix: ['1'], to: 5 }, remove)).toBe(3)
 })
 
-test('each() accepts generic tables, generic names and option unions', async () => {
+test('each() type-checks when called from generic code', async () => {
   const { db } = await start(true)
   const skip = () => {}
   const countAll = <Tables extends Definitions>(
@@ -119,7 +119,7 @@ test.for(['tickets.byPrice', 'tickets.byTag'] as const)(
   },
 )
 
-test('progress records left by a completed scan do not affect the next scan', async () => {
+test('a new scan ignores leftover state from a completed scan', async () => {
   const { db, cluster } = await start(false)
   const options = { name: 'cents', once: false }
   await expect(db.each('tickets.byPrice', options, crashHalfway)).rejects.toThrow('crash')
@@ -127,7 +127,7 @@ test('progress records left by a completed scan do not affect the next scan', as
   expect(await db.each('tickets.byPrice', options, remove)).toBe(PRICES.length)
 })
 
-test('an interrupted scan can resume with higher bounds, except in strict mode', async () => {
+test('strict mode rejects resuming a scan with a different range', async () => {
   const { db, open, reported } = await start(true)
   const lenient = open(TABLES)
   const scan = (on: typeof db, bounds: EachOptions, visit = toCents) =>
@@ -140,7 +140,7 @@ test('an interrupted scan can resume with higher bounds, except in strict mode',
   expect(await readPrices(db)).toEqual(CENTS)
 })
 
-test('in non-strict mode, a process whose clock is behind can resume an interrupted cleanup scan', async () => {
+test('a scan that only deletes rows can resume with a lower upper bound', async () => {
   const { db, reported } = await start(false)
   const clean = (bounds: EachOptions, visit = remove) =>
     db.each('tickets.byPrice', { ...bounds, name: 'cleanup' }, visit)

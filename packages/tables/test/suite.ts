@@ -116,7 +116,7 @@ export function testTables(start: () => Promise<Server>): void {
     ])
   })
 
-  test('loses no concurrent increments across three processes and releases all locks', async () => {
+  test('concurrent increments from three processes are not lost', async () => {
     const dbs = [open(), open(), open()]
     const seen = await times(90, (at) =>
       dbs[at % 3]!.transaction(async ({ counts }) => {
@@ -133,7 +133,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([])
   })
 
-  test('splits batches to fit server limits and reports which limit a transaction exceeds', async () => {
+  test("splits batches to fit the server's request limits", async () => {
     const db = open()
     const big = { buyer: 'x'.repeat(600_000) }
     await times(300, (at) => db.transaction(({ counts }) => counts.put(`k${at}`, at)))
@@ -155,7 +155,7 @@ export function testTables(start: () => Promise<Server>): void {
     ).toHaveLength(300)
   })
 
-  test('fails only the oversized transaction if server limits are lower than configured', async () => {
+  test('an oversized transaction does not fail the other transactions in its batch', async () => {
     const db = open({ limits: { maxTxnOps: 1_000 } })
     const outcomes = await Promise.allSettled(
       [100, 200, 100].map((count, which) =>
@@ -169,7 +169,7 @@ export function testTables(start: () => Promise<Server>): void {
     ])
   })
 
-  test('stores the result for an idempotency key with a TTL, and returns it to other processes', async () => {
+  test('transactions with the same idempotency key commit only once across processes', async () => {
     const results = await times(4, (at) =>
       open().transaction(({ mails }) => ({ at, id: mails.add('hello') }), {
         idempotencyKey: 'order 1',
@@ -181,7 +181,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect((await connect().leases.get(lease))?.ttl).toBe(86_460)
   })
 
-  test('enforces uniqueness across processes and allows swapping unique values', async () => {
+  test('enforces a unique index across processes', async () => {
     const claims = await Promise.allSettled(
       [0, 1, 2].map((at) =>
         open().transaction(({ seats }) => seats.put(`A${at}`, { buyer: 'ada', code: 'x' })),
@@ -219,7 +219,7 @@ export function testTables(start: () => Promise<Server>): void {
     })
   })
 
-  test('builds and drops an index while another process writes without declaring the index', async () => {
+  test('builds and drops an index while another process writes to the table', async () => {
     const old = openWith({ seats: table<Seat>() })
     const sell = (at: number, buyer: string) =>
       old.transaction(({ seats }) =>
@@ -273,7 +273,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(await Promise.all(pending)).toMatchObject([{ done: true }, { done: true }])
   })
 
-  test('distributes jobs across workers and commits each finish() once', async () => {
+  test('multiple workers process each job exactly once', async () => {
     const dbs = [open(), open()]
     await times(30, (at) => dbs[0]!.transaction(({ mails }) => mails.add(`m${at}`)))
     let deliveries = 0
@@ -328,7 +328,7 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([db.close(), working])
   })
 
-  test('redelivers a job after its lease is revoked and fences the original worker', async () => {
+  test("redelivers a job when its worker's lease is revoked", async () => {
     const [first, second] = [open(), open()]
     await first.transaction(({ mails }) => mails.add('hello'))
     let resume: (() => void) | undefined
@@ -355,7 +355,7 @@ export function testTables(start: () => Promise<Server>): void {
     await Promise.all([second.close(), ...working])
   })
 
-  test('enforces deduplication and group limits when jobs are claimed in batches', async () => {
+  test('enforces concurrencyPerGroup when workers claim jobs in batches', async () => {
     const dbs = [open(), open()]
     await times(90, (at) =>
       dbs[0]!.transaction(({ mails }) =>
@@ -393,7 +393,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(await db.read(({ mails }) => mails.count())).toBe(0)
   })
 
-  test('accepts only delete-only transactions while the database is full', async () => {
+  test('allows deletes but rejects puts while the storage quota is exceeded', async () => {
     const db = open()
     await times(30, (at) =>
       db.transaction(({ seats }) => seats.put(`s${at}`, { buyer: 'ada', code: `c${at}` })),

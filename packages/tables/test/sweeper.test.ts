@@ -29,7 +29,7 @@ test('strict mode rejects a put that would make a row too large to delete', asyn
   ])
 })
 
-test('non-strict mode warns about an oversized row, and both modes allow shrinking the row', async () => {
+test('warns in non-strict mode when a row becomes too large to delete', async () => {
   const { open, reported } = await startBench()
   const [db, strict] = [open(TABLES, { limits }), open(TABLES, { limits, strict: true })]
   for (const people of [10, 20]) expect(await resize(db, people)).toBe('resolved')
@@ -37,7 +37,7 @@ test('non-strict mode warns about an oversized row, and both modes allow shrinki
   expect([await resize(strict, 13), await remove(db)]).toEqual(['resolved', 'TOO_LARGE'])
 })
 
-test('an expired row that is too large for a transaction is deleted with all its entries', async () => {
+test('deletes an expired row that has more index entries than maxTxnOps', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { limits: DEFAULT_LIMITS })
   for (const people of [100, 200, 300]) await resize(db, people, 2_000)
@@ -67,7 +67,7 @@ test('leaves no orphaned index entries if a row changes during deletion', async 
   expect([fast.link.beforeCommit, await countKeys(bench)]).toEqual([null, 0])
 })
 
-test("preserves another row's entry in a partially backfilled unique index", async () => {
+test("deleting an expired row does not remove another row's unique index entry", async () => {
   const bench = await startBench()
   await bench.open(TABLES).transaction(({ rooms }) => {
     rooms.put('a', { name: 'x' })
@@ -93,7 +93,7 @@ test('deletes 3,000 rows within a second at 20 ms round-trip latency', async () 
   expect([await countKeys(bench), bench.reported]).toEqual([0, []])
 })
 
-test('deletes expired rows even if server limits are lower than assumed', async () => {
+test('uses smaller requests to delete expired rows if the server rejects large requests', async () => {
   const bench = await startBench()
   const writer = bench.open(TABLES)
   await writer.transaction(({ rooms }) =>

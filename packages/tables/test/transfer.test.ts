@@ -34,7 +34,7 @@ async function failureOf(importing: Promise<number>): Promise<ImportError> {
   return error as ImportError
 }
 
-test('round-trips all key and value types regardless of chunk boundaries', async () => {
+test('export and import preserve all key and value types', async () => {
   const db = fixture.open(TABLES)
   const values = [
     null,
@@ -58,7 +58,7 @@ test('handles a surrogate pair split across chunks', async () => {
   expect(await db.read(({ any }) => any.get(1))).toBe('😀')
 })
 
-test('supports an async convert function and reports the line when it rejects', async () => {
+test('reports the line number when an async convert function fails', async () => {
   const db = fixture.open(TABLES)
   const convert = async ({ id }: Record<string, unknown>) =>
     id === 2 ? await Promise.reject(new Error('no')) : { key: id, value: 0 }
@@ -104,7 +104,7 @@ test.each<[string | Uint8Array, RegExp]>([
   [user(900, '3@x'), /byMail/],
   [user(3, 'other'), /another row with the key 3/],
   [user(900, 'x'.repeat(2 << 20)), /maxRequestBytes/],
-])('stops at an invalid line, keeps earlier rows and can resume (case %$)', async (bad, why) => {
+])('an import stops at an invalid line and can be resumed (case %$)', async (bad, why) => {
   const db = fixture.open(TABLES)
   const source = ['\n', ...range(40).map((key) => user(key)), bad, '\n', user(40)]
   const error = await failureOf(db.importRows('users', source))
@@ -159,7 +159,7 @@ test('a stalled import stops on abort, source error or database close', async ()
   expect(await closed).toMatchObject({ line: 1, imported: 0, cause: { code: 'CLOSED' } })
 })
 
-test('exports a consistent snapshot without expired rows', async () => {
+test('exports a consistent snapshot and omits expired rows', async () => {
   const db = fixture.open(TABLES)
   const lines = range(30).map((key) => user(key))
   await db.importRows('users', lines)

@@ -95,19 +95,24 @@ const list = (from: number, limit = 99): Step => ({ type: 'list', from, limit, r
 const blue: Step = { type: 'by-color', color: 'blue' }
 
 test.for<[string, RegExp | 'ranges', Step[], Step[]]>([
-  ['a row that was read', /\/rows\//, [get(5), put(0, 1)], [get(0), put(5, 2)]],
-  ['a row that was missing', /\/rows\//, [get(21), put(0, 1)], [get(0), put(21, 2)]],
-  ['a range, to detect phantom inserts', 'ranges', [list(20), put(0, 1)], [get(0), put(21, 2)]],
+  ['an update to a row that was read', /\/rows\//, [get(5), put(0, 1)], [get(0), put(5, 2)]],
   [
-    'each row in a short range, to detect deletions',
+    'an insert of a row that was read as missing',
     /\/rows\//,
-    [list(20), put(0, 1)],
-    [get(0), remove(22)],
+    [get(21), put(0, 1)],
+    [get(0), put(21, 2)],
   ],
-  ['the deletion marker for a long range', /\.deleted/, [list(1), put(0, 1)], [get(0), remove(22)]],
-  ['an index range', 'ranges', [blue, put(0, 1)], [get(0), put(5, 2, 'blue')]],
-  ['a unique index entry', /byBadge/, [put(0, 1, 'red', 7)], [put(5, 2, 'red', 7)]],
-])('a commit validates %s', async ([, pattern, first, second]) => {
+  ['an insert into a scanned range', 'ranges', [list(20), put(0, 1)], [get(0), put(21, 2)]],
+  ['a delete from a small scanned range', /\/rows\//, [list(20), put(0, 1)], [get(0), remove(22)]],
+  ['a delete from a large scanned range', /\.deleted/, [list(1), put(0, 1)], [get(0), remove(22)]],
+  [
+    'an insert into a scanned index range',
+    'ranges',
+    [blue, put(0, 1)],
+    [get(0), put(5, 2, 'blue')],
+  ],
+  ['an insert of the same unique value', /byBadge/, [put(0, 1, 'red', 7)], [put(5, 2, 'red', 7)]],
+])('detects a conflict caused by %s', async ([, pattern, first, second]) => {
   expect(await race((etcd) => etcd, first, second)).toBeNull()
   expect(await race(withoutComparing(pattern), first, second)).toBeTypeOf('string')
 })
@@ -141,7 +146,7 @@ test.for<[string, Step[], Step[], Step[]]>([
   expect(await race((etcd) => etcd, first, second, { neighbour })).toBeNull()
 })
 
-test('range validation detects rows deleted while the database was full', async () => {
+test('detects a conflict with a delete made while the storage quota was exceeded', async () => {
   const withoutExistence = rewriting((txn) => ({
     ...txn,
     compare: txn.compare?.filter(({ is }) => is !== '>') ?? [],
@@ -152,7 +157,7 @@ test('range validation detects rows deleted while the database was full', async 
   expect(await run(withoutExistence)).toBeTypeOf('string')
 })
 
-test('when the database is full, a duplicated request does not run a delete transaction twice', async () => {
+test('a duplicated delete request is applied only once when the database is full', async () => {
   async function deleteFirst(sabotage: Sabotage): Promise<unknown[]> {
     const etcd = sabotage(cluster.client)
     const txn: EtcdClient['txn'] = async (each, options) => {
@@ -182,7 +187,7 @@ test.for([
   ['existed', true],
   ['was missing', false],
 ] as const)(
-  'when the database is full, a duplicated delete request does not remove a newly written row (key: %s)',
+  'a duplicated delete request does not remove a row written in the meantime (key %s)',
   async ([, wasThere]) => {
     const options = { prefix: `db${databases++}/`, tables: { rows: table<number>() } }
     await using other = database(cluster.client, options)
@@ -210,7 +215,7 @@ test.for([
   },
 )
 
-test('a commit validates the catalog to detect a concurrently added index', async () => {
+test('retries a transaction if an index is added concurrently', async () => {
   async function findAfterRace(sabotage: Sabotage): Promise<unknown> {
     const prefix = `db${databases++}/`
     const hook: Parameters<typeof interrupted>[1] = {}
@@ -265,7 +270,7 @@ function reading(fields: object): Sabotage {
   }))
 }
 
-test('all reads in an attempt use the same revision', async () => {
+test('all reads in a transaction use the same revision', async () => {
   async function readAcrossTransfer(sabotage: Sabotage): Promise<string | null> {
     const history = new History(`db${databases++}/`)
     await using a = history.open(sabotage(cluster.client))
@@ -280,7 +285,7 @@ test('all reads in an attempt use the same revision', async () => {
   expect(await readAcrossTransfer(reading({ revision: 0 }))).toBeTypeOf('string')
 })
 
-test('a linearizable first read prevents stale results from a partitioned member', async () => {
+test('a transaction does not return stale data from a partitioned member', async () => {
   await using three = await startCluster({ members: 3 })
   const leader = await three.leader()
   const follower = three.members.find((member) => member !== leader)!

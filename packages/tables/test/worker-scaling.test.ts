@@ -48,53 +48,53 @@ test.each([undefined, 'a'])(
   },
 )
 
-test.each([1, 20])(
-  "immediately finds %i jobs that were inserted before the worker's scan position",
-  async (count) => {
-    const { open, clock } = await startBench()
-    const db = open(TABLES)
-    const started: string[] = []
-    const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
-    const working = db.work('jobs', handle, { concurrency: 2 })
-    await db.transaction(({ jobs }) => jobs.add('hangs'))
-    await clock.sleep(100)
-    await db.transaction(({ jobs }) =>
-      range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
-    )
-    await clock.sleep(1_000)
-    expect(started).toEqual(['hangs', ...range(count).map(String)])
-    await Promise.all([db.close({ timeoutMs: 0 }), working])
-  },
-)
+test.each([1, 20])('runs backdated jobs without delay (count: %i)', async (count) => {
+  const { open, clock } = await startBench()
+  const db = open(TABLES)
+  const started: string[] = []
+  const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
+  const working = db.work('jobs', handle, { concurrency: 2 })
+  await db.transaction(({ jobs }) => jobs.add('hangs'))
+  await clock.sleep(100)
+  await db.transaction(({ jobs }) =>
+    range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
+  )
+  await clock.sleep(1_000)
+  expect(started).toEqual(['hangs', ...range(count).map(String)])
+  await Promise.all([db.close({ timeoutMs: 0 }), working])
+})
 
 test.each([
   ['dies', 1_100],
   ['stops while a handler hangs', 50],
-] as const)('if the first idle worker %s, a job starts within %i ms', async (fate, waitMs) => {
-  const { open, clock, cluster } = await startBench()
-  const [producer, first, ...others] = range(4).map(() => open(TABLES))
-  const stop = new AbortController()
-  let done = 0
-  const work = (db: typeof first, signal?: AbortSignal): void => {
-    const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
-    db!.work('jobs', handle, { concurrency: 2, signal }).catch(expect.unreachable)
-  }
-  // Add jobs that never finish, so that the workers detect each other and start using the idle
-  // queue.
-  await producer!.transaction(({ jobs }) => range(3).forEach(() => jobs.add('hangs')))
-  for (const db of [producer, first, ...others]) {
-    work(db, db === first ? stop.signal : undefined)
-    await clock.sleep(50)
-  }
-  expect((await cluster.admin.client.range({ prefix: 'db/jobs.line/' })).count).toBe(3)
-  if (fate === 'dies') first!.link.isAlive = false
-  else stop.abort()
-  await producer!.transaction(({ jobs }) => jobs.add('quick'))
-  await clock.sleep(waitMs)
-  expect(done).toBe(1)
-})
+] as const)(
+  'another worker takes over if the worker watching the queue %s (within %i ms)',
+  async (fate, waitMs) => {
+    const { open, clock, cluster } = await startBench()
+    const [producer, first, ...others] = range(4).map(() => open(TABLES))
+    const stop = new AbortController()
+    let done = 0
+    const work = (db: typeof first, signal?: AbortSignal): void => {
+      const handle = (name: string) => (name === 'hangs' ? NEVER : done++)
+      db!.work('jobs', handle, { concurrency: 2, signal }).catch(expect.unreachable)
+    }
+    // Add jobs that never finish, so that the workers detect each other and start using the idle
+    // queue.
+    await producer!.transaction(({ jobs }) => range(3).forEach(() => jobs.add('hangs')))
+    for (const db of [producer, first, ...others]) {
+      work(db, db === first ? stop.signal : undefined)
+      await clock.sleep(50)
+    }
+    expect((await cluster.admin.client.range({ prefix: 'db/jobs.line/' })).count).toBe(3)
+    if (fate === 'dies') first!.link.isAlive = false
+    else stop.abort()
+    await producer!.transaction(({ jobs }) => jobs.add('quick'))
+    await clock.sleep(waitMs)
+    expect(done).toBe(1)
+  },
+)
 
-test('enforces the group limit when two workers race for different jobs', async () => {
+test('enforces concurrencyPerGroup when two workers claim jobs simultaneously', async () => {
   const { open, clock } = await startBench()
   const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
   const started: string[] = []
@@ -111,7 +111,7 @@ test('enforces the group limit when two workers race for different jobs', async 
   await Promise.all([far.close({ timeoutMs: 0 }), near.close({ timeoutMs: 0 }), ...working])
 })
 
-test('does not miss a job that is added to an empty group while a worker scans the group', async () => {
+test('a worker does not miss a job that is added during its queue scan', async () => {
   const { open, clock } = await startBench()
   const [far, near] = [open(TABLES, { delayMs: 100 }), open(TABLES)]
   const add = (name: string) =>
@@ -127,7 +127,7 @@ test('does not miss a job that is added to an empty group while a worker scans t
   await Promise.all([far.close(), working])
 })
 
-test('cleans up stale job ownership records and stale idle-worker entries', async () => {
+test('workers clean up stale queue metadata', async () => {
   const { open, clock, cluster } = await startBench()
   const { client } = cluster.admin
   const dbs = [open(TABLES), open(TABLES)]
@@ -142,7 +142,7 @@ test('cleans up stale job ownership records and stale idle-worker entries', asyn
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
 
-test('resumes a group after its running job is deleted externally', async () => {
+test("runs a group's next job after an external tool deletes the running job", async () => {
   const { open, clock, cluster } = await startBench()
   const db = open(TABLES)
   const started: string[] = []

@@ -10,7 +10,7 @@ import { startBench } from './virtual.ts'
 const TABLES = { jobs: queue<string>(), others: queue<string>() }
 const NEVER = new Promise<void>(() => {})
 
-test('a handler that is still running after an outage uses only one concurrency slot', async () => {
+test('a worker resumes after an outage without waiting for a long-running handler', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const started: string[] = []
@@ -29,7 +29,7 @@ test('a handler that is still running after an outage uses only one concurrency 
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('counts an attempt as failed if the worker loses ownership of the job', async () => {
+test('counts an attempt as failed if the worker loses its lease', async () => {
   const { open, cluster, reported } = await startBench()
   const db = open(TABLES)
   const { client } = cluster.admin
@@ -53,7 +53,7 @@ test('counts an attempt as failed if the worker loses ownership of the job', asy
   await Promise.all([db.close(), working])
 })
 
-test('moves only the job that crashes the process to the dead-letter queue', async () => {
+test('a poison job does not cause healthy jobs to be dead-lettered', async () => {
   const { open, clock } = await startBench()
   const admin = open(TABLES)
   const done: string[] = []
@@ -87,7 +87,7 @@ test('moves only the job that crashes the process to the dead-letter queue', asy
   expect(done).toHaveLength(9)
 })
 
-test('a job that hangs when retried after a crash delays other interrupted jobs by at most a minute', async () => {
+test('a hanging job delays crash recovery of other jobs by at most one minute', async () => {
   const { open, clock } = await startBench()
   const [crashed, db] = [open(TABLES), open(TABLES)]
   const started: string[] = []
