@@ -51,7 +51,7 @@ test('a slow transaction does not block other transactions', async () => {
   expect([await read(db, 'a'), await read(db, 'b'), wait.mock.calls.length]).toEqual([1, 2, 3])
 })
 
-test.for(['its own', 'another'])(
+test.for(['same', 'another'])(
   'fast transactions do not starve a slow transaction (%s process)',
   async (which) => {
     const db = server.open(TABLES)
@@ -84,7 +84,7 @@ test("a slow transaction's advisory lock blocks writes only to the rows it read"
   await until(async () => (await countReservations()) === 0)
 })
 
-test.for(['its own', 'other'])(
+test.for(['same', 'other'])(
   'slow transactions do not starve a fast transaction (%s process)',
   async (which) => {
     const db = server.open(TABLES)

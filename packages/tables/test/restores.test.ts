@@ -95,8 +95,8 @@ test('ready() resolves during an outage if the indexes are already built', async
 })
 
 test.for([
-  ['is behind', 0],
-  ['has overtaken', 20],
+  ['lower', 0],
+  ['higher', 20],
 ] as const)(
   'a live query updates after a restore from backup (new revision: %s)',
   async ([, writes]) => {
