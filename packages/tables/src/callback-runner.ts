@@ -41,7 +41,7 @@ export class CallbackRunner {
     )
       return result
     for (const feature of context.shared.features) await declareFeature(context.buffer, feature)
-    await this.#followIndexes(context)
+    await this.#updateIndexes(context)
     // Check once more for operations that the callback forgot to await. They may have started while
     // the indexes were being updated.
     await context.drain()
@@ -62,7 +62,7 @@ export class CallbackRunner {
    * Updates the indexes for the rows that the transaction wrote. For a nested transaction, only
    * unique constraints are checked, because the top-level transaction writes the index entries.
    */
-  async #followIndexes({ buffer, shared: { tables }, isNested }: Context): Promise<void> {
+  async #updateIndexes({ buffer, shared: { tables }, isNested }: Context): Promise<void> {
     const catalog = await readCatalog(buffer)
     const indexes = catalog.indexes.filter(({ table }) => tables.has(table))
     this.#declarations.checkUse(catalog, tables)

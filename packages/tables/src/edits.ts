@@ -52,13 +52,13 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
     )
   const [summary] = (await fetchContents(new Reader(etcd, prefix), name)).tables
   if (summary === undefined) throw new RangeError(`the database has no table ${name}`)
-  refuse(summary.obstacle)
+  checkEditable(summary.obstacle)
   await using db = open(etcd, prefix, { [name]: table() })
   await db.transaction(async (handles) => {
     const { context, stored } = TableHandle.expose(handles[name] as unknown as TableHandle, key)
     const { buffer, store } = context
     const [catalog] = await Promise.all([readCatalog(buffer), buffer.get(stored)])
-    refuse(findUnknown(catalog))
+    checkEditable(findUnknown(catalog))
     if (buffer.attempt.snapshot.peek(stored)?.modRevision !== modRevision)
       throw new ConflictError(
         modRevision === 0
@@ -88,7 +88,7 @@ export async function changeJobs(
   changes: readonly JobChange[],
 ): Promise<number> {
   const { queues, obstacle } = await fetchContents(new Reader(etcd, prefix), name)
-  refuse(obstacle)
+  checkEditable(obstacle)
   if (queues.length === 0) return 0
   await using db = open(etcd, prefix, { [name]: queue() })
   const results = changes.map((change) =>
@@ -111,7 +111,7 @@ function open(etcd: EtcdClient, prefix: string, tables: Definitions): OpenDataba
   return database(etcd, { prefix, tables, timeoutMs: TIMEOUT_MS, onError() {} })
 }
 
-function refuse(obstacle: string | null): void {
+function checkEditable(obstacle: string | null): void {
   if (obstacle !== null) throw new TablesError('INCOMPATIBLE', obstacle)
 }
 

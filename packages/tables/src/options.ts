@@ -1,7 +1,7 @@
 /** Database and per-call options. */
 import type { Condition } from '@coracle/etcd-client'
 import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
-import { LEAST_SIZES } from './commit/limits.ts'
+import { MIN_SIZES } from './commit/limits.ts'
 import type { Settings } from './commit/store.ts'
 import type { QueueDefinition } from './queues/definition.ts'
 import type { TableDefinition } from './tables/definition.ts'
@@ -126,7 +126,7 @@ export function resolveOptions(options: DatabaseOptions): Settings {
     )
   checkOptions('limits', limits, ['maxTxnOps', 'maxRequestBytes'])
   for (const name of ['maxTxnOps', 'maxRequestBytes'] as const)
-    if (limits[name] !== undefined) checkInteger(`limits.${name}`, limits[name], LEAST_SIZES[name])
+    if (limits[name] !== undefined) checkInteger(`limits.${name}`, limits[name], MIN_SIZES[name])
   checkType('onError', onError, 'function')
   return { prefix, strict, timeoutMs, idempotencyTtl, limits: { ...limits }, onError }
 }

@@ -76,11 +76,11 @@ export class Shutdown {
         `close is waiting for ${this.#describeWait()}; use close({ timeoutMs }) to limit the wait`,
       ),
     )
-    const giveUpInSilence = async (): Promise<void> => {
+    const haltIfUnresponsive = async (): Promise<void> => {
       await link.untilUnresponsive(signal)
       if (!signal.aborted) halt(closedError(' while the cluster did not answer', link.failure))
     }
-    tasks.add(giveUpInSilence())
+    tasks.add(haltIfUnresponsive())
     await Promise.race([this.#drain(), whenAborted(signal)])
     stopTimer()
     if (!this.#workers.isEmpty || !this.#calls.isEmpty)

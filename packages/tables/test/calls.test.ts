@@ -73,13 +73,13 @@ test("a slow transaction's advisory lock blocks writes only to the rows it read"
   const [db, rival] = [server.open(TABLES), server.open(TABLES)]
   const countReservations = async () =>
     (await server.etcd.range({ prefix: 'db/.reservations/' })).count
-  let heldUp: Promise<void> | undefined
+  let blocked: Promise<void> | undefined
   await increment(db, 'hot', async () => {
     if ((await countReservations()) === 0) return await increment(rival, 'hot')
-    heldUp ??= rival.transaction(({ counts }) => counts.put('hot', -1))
+    blocked ??= rival.transaction(({ counts }) => counts.put('hot', -1))
     for (let count = 0; count < 5; count++) await increment(rival, 'other')
   })
-  await heldUp
+  await blocked
   expect([await read(db, 'hot'), await read(db, 'other')]).toEqual([-1, 5])
   await until(async () => (await countReservations()) === 0)
 })

@@ -4,7 +4,7 @@ import {
   compareKeys,
   contains,
   decodeKey,
-  encodeBeginning,
+  encodePrefix,
   encodeKey,
   type Key,
   prefixRange,
@@ -63,7 +63,7 @@ test('key encoding round-trips and preserves sort order', () => {
 
 test('a prefix range matches exactly the strings with that prefix', () => {
   const property = fc.property(text, text, (start, whole) => {
-    expect(contains(prefixRange(encodeBeginning(start)), encodeKey(whole))).toBe(
+    expect(contains(prefixRange(encodePrefix(start)), encodeKey(whole))).toBe(
       whole.startsWith(start),
     )
   })

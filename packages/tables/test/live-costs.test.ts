@@ -34,7 +34,7 @@ test('RangeIndex matches a linear search after random inserts and removals', () 
 test('idle live queries use little memory and CPU', async () => {
   const { open, clock } = await startBench()
   const db = open({ rows: table<number>() })
-  const waiting = vi.spyOn(Attempt.prototype, 'leaveSnapshot')
+  const waiting = vi.spyOn(Attempt.prototype, 'releaseSnapshot')
   const asked = vi.spyOn(Attempt.prototype, 'dependsOn')
   onTestFinished(() => (waiting.mockRestore(), asked.mockRestore()))
   let results = 0

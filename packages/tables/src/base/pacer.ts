@@ -14,7 +14,7 @@ const FEW_KEYS = 250
 
 export class Pacer {
   readonly #clock: Clock
-  #lastTurn: Promise<void> = Promise.resolve()
+  #lastYield: Promise<void> = Promise.resolve()
   #yielded = 0
 
   constructor(clock: Clock) {
@@ -32,7 +32,7 @@ export class Pacer {
    */
   async yield(): Promise<void> {
     this.#yielded++
-    await (this.#lastTurn = this.#lastTurn.then(() => this.#clock.nextTurn()))
+    await (this.#lastYield = this.#lastYield.then(() => this.#clock.nextTurn()))
     this.#yielded--
   }
 

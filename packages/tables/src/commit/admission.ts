@@ -16,7 +16,7 @@ interface Sample {
 const MIN_SAMPLES = 4
 const MAX_SAMPLES = 24
 /** Accept a call only if its estimated wait is within this fraction of its remaining timeout. */
-const USABLE_SHARE = 0.75
+const MAX_WAIT_FRACTION = 0.75
 /**
  * A queued call is rejected when its estimated wait exceeds this multiple of its remaining timeout.
  * The margin allows for early estimates being too high.
@@ -26,7 +26,7 @@ const EVICTION_FACTOR = 2
  * How long an overload must last before calls are rejected, as a fraction of the call's timeout.
  * The delay is needed because throughput is underestimated at the start of a burst.
  */
-const EVIDENCE_SHARE = 0.1
+const MIN_OVERLOAD_FRACTION = 0.1
 
 export class AdmissionControl {
   readonly #clock: Clock
@@ -43,7 +43,7 @@ export class AdmissionControl {
 
   /** Whether the given number of transactions is expected to complete within the time budget. */
   admits(calls: number, budget: Budget): boolean {
-    return this.#fits(calls, budget, USABLE_SHARE)
+    return this.#fits(calls, budget, MAX_WAIT_FRACTION)
   }
 
   /**
@@ -82,7 +82,7 @@ export class AdmissionControl {
 
   #fits(calls: number, { timeoutMs, remainingMs, isAdmitted }: Budget, share: number): boolean {
     if (isAdmitted || this.#saturatedSince === null) return true
-    if (this.#clock.now() - this.#saturatedSince < timeoutMs * EVIDENCE_SHARE) return true
+    if (this.#clock.now() - this.#saturatedSince < timeoutMs * MIN_OVERLOAD_FRACTION) return true
     return calls * this.#msPerCall <= remainingMs * share
   }
 

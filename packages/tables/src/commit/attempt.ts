@@ -80,7 +80,7 @@ export class Attempt {
   #earlier: Writes
   #outcome: Outcome | null = null
   #invalidated: Invalidated | null = null
-  #refusal: Error | null = null
+  #rollbackReason: Error | null = null
 
   constructor(
     store: Store,
@@ -123,7 +123,7 @@ export class Attempt {
   }
 
   /** Resolves when the user's call settles. */
-  get callEnded(): Promise<unknown> {
+  get callSettled(): Promise<unknown> {
     return Promise.allSettled([this.#call])
   }
 
@@ -131,8 +131,8 @@ export class Attempt {
    * An error that must fail the transaction even though its callback succeeded, such as a write
    * made after the callback returned.
    */
-  get refusal(): Error | null {
-    return this.#outcome?.type === 'returned' ? this.#refusal : null
+  get rollbackReason(): Error | null {
+    return this.#outcome?.type === 'returned' ? this.#rollbackReason : null
   }
 
   /**
@@ -156,8 +156,8 @@ export class Attempt {
     return this.#outcome
   }
 
-  refuse(reason: Error): void {
-    this.#refusal ??= reason
+  markRollbackOnly(reason: Error): void {
+    this.#rollbackReason ??= reason
   }
 
   /**
@@ -276,7 +276,7 @@ export class Attempt {
       Promise.all(this.#scans.map((scan) => repeatScan(snapshot, scan))),
       snapshot.loadAll(this.#reads.keys()),
     ])
-    if (haveOtherCatalogs(this.store, this.#snapshot, snapshot)) return false
+    if (hasCatalogChanged(this.store, this.#snapshot, snapshot)) return false
     for (const [key, value] of this.#reads) if (snapshot.peek(key)?.value !== value) return false
     for (const [key, creation] of this.#creations)
       if (snapshot.peek(key)?.createRevision !== creation) return false
@@ -289,7 +289,7 @@ export class Attempt {
   }
 
   /** Drops the reference to the snapshot so that its row cache can be garbage-collected. */
-  leaveSnapshot(): void {
+  releaseSnapshot(): void {
     this.#snapshot = new Snapshot(this.store)
   }
 
@@ -369,7 +369,7 @@ async function countOthers(
  * Whether the catalog changed between two snapshots. This needs a separate check, because the
  * expiry logic reads the catalog without adding it to the read set.
  */
-function haveOtherCatalogs({ layout }: Store, ...snapshots: [Snapshot, Snapshot]): boolean {
+function hasCatalogChanged({ layout }: Store, ...snapshots: [Snapshot, Snapshot]): boolean {
   const [a, b] = snapshots.map((each) => each.peek(layout.catalog))
   return a !== undefined && b !== undefined && a.value !== b.value
 }

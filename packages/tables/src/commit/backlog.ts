@@ -4,19 +4,19 @@ import type { Call } from './call.ts'
 export class Backlog {
   #fresh: Call[] = []
   /** Calls that were dequeued but could not commit, and are waiting for a retry. */
-  readonly #returned: Call[] = []
+  readonly #retries: Call[] = []
   #prefersNewest = false
 
   get isEmpty(): boolean {
-    return this.#fresh.length + this.#returned.length === 0
+    return this.#fresh.length + this.#retries.length === 0
   }
 
   add(call: Call): void {
     this.#fresh.push(call)
   }
 
-  putBack(call: Call): void {
-    this.#returned.push(call)
+  requeue(call: Call): void {
+    this.#retries.push(call)
   }
 
   /**
@@ -37,7 +37,7 @@ export class Backlog {
       }
     }
     if (this.#prefersNewest) this.#fresh = this.#fresh.filter(({ isSettled }) => !isSettled)
-    takeFrom(this.#returned, false)
+    takeFrom(this.#retries, false)
     takeFrom(this.#fresh, this.#prefersNewest)
     this.#prefersNewest = false
     return taken

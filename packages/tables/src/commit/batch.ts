@@ -56,7 +56,7 @@ export class Batch {
   /**
    * Returns false if the batch already contains a write that conflicts with the attempt's reads.
    */
-  agreesWith(attempt: Attempt): boolean {
+  isCompatibleWith(attempt: Attempt): boolean {
     for (const [key, value] of attempt.reads)
       if (this.writes.has(key) && this.writes.get(key) !== value) return false
     return (

@@ -159,8 +159,8 @@ export class Call {
   /** Rejects the call. If its commit may still be applied, wraps the error in `OUTCOME_UNKNOWN`. */
   fail(error: unknown): void {
     if (this.#state === 'settled') return
-    const told = this.#state === 'sent' ? unknownOutcome(error) : error
-    this.#reject(this.#deps.site.claim(told), 'failed')
+    const reported = this.#state === 'sent' ? unknownOutcome(error) : error
+    this.#reject(this.#deps.site.claim(reported), 'failed')
   }
 
   #timeOut(): void {

@@ -57,7 +57,7 @@ export class ChangeWatcher {
   /** Resolves when the attempt's read set is modified or the signal aborts. */
   async wait(attempt: Attempt, signal: AbortSignal): Promise<void> {
     const { begunAt, revision } = attempt.snapshot
-    attempt.leaveSnapshot()
+    attempt.releaseSnapshot()
     while (!signal.aborted) {
       try {
         if (await this.#listen(attempt, { begunAt, revision }, signal)) return
@@ -104,7 +104,7 @@ export class ChangeWatcher {
     if (feeds.some(({ since }) => since === Infinity)) return
     attempt
       .moveTo(this.#takeSnapshot())
-      .finally(() => attempt.leaveSnapshot())
+      .finally(() => attempt.releaseSnapshot())
       .then((isSame) => isSame || changed.resolve(true), changed.reject)
   }
 

@@ -54,7 +54,7 @@ export class ClusterLink {
    * How long the cluster has been unresponsive. A periodic timer increments this value, so time
    * during which this process was paused is not counted.
    */
-  #silentMs = 0
+  #unresponsiveMs = 0
   #stopChecking = (): void => {}
 
   constructor(deps: ClusterLinkDeps) {
@@ -64,21 +64,22 @@ export class ClusterLink {
   /** The cause of the current outage, or undefined if the cluster appears healthy. */
   get failure(): unknown {
     return (
-      this.#outage?.failure ?? (this.#silentMs > CHECK_MS ? this.#describeSilence() : undefined)
+      this.#outage?.failure ??
+      (this.#unresponsiveMs > CHECK_MS ? this.#noResponseError() : undefined)
     )
   }
 
   /** Sends a request. Unless a signal is given, the request is aborted when the database closes. */
-  async request<Answer>(
-    request: (etcd: EtcdClient, options: TracedOptions) => Promise<Answer>,
+  async request<Result>(
+    request: (etcd: EtcdClient, options: TracedOptions) => Promise<Result>,
     options?: CallOptions,
-  ): Promise<Answer> {
+  ): Promise<Result> {
     const { etcd, closed } = this.#deps
-    if (this.#inFlight++ === 0) this.#checkSilence()
+    if (this.#inFlight++ === 0) this.#monitorResponses()
     try {
-      const answer = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
+      const response = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
       this.#recordResponse()
-      return answer
+      return response
     } catch (error) {
       this.#note(error)
       throw error
@@ -92,11 +93,11 @@ export class ClusterLink {
    * detection. Resolves to true if a quorum responded.
    */
   async follow(wait: Promise<boolean>): Promise<boolean> {
-    if (this.#inFlight++ === 0) this.#checkSilence()
-    const isAnswered = await wait
-    if (isAnswered) this.#recordResponse()
+    if (this.#inFlight++ === 0) this.#monitorResponses()
+    const hasResponded = await wait
+    if (hasResponded) this.#recordResponse()
     if (--this.#inFlight === 0) this.#stopChecking()
-    return isAnswered
+    return hasResponded
   }
 
   txn(txn: Txn, options?: TracedOptions): Promise<TxnOutcome> {
@@ -118,27 +119,27 @@ export class ClusterLink {
 
   /** Resolves when the cluster has been unresponsive for `OUTAGE_MS`, or the signal aborts. */
   async untilUnresponsive(signal: AbortSignal): Promise<void> {
-    for (let silentMs = 0; silentMs < OUTAGE_MS && !signal.aborted;) {
-      const [answers, failures] = [this.#responses, this.#failures]
+    for (let unresponsiveMs = 0; unresponsiveMs < OUTAGE_MS && !signal.aborted;) {
+      const [responses, failures] = [this.#responses, this.#failures]
       await this.#deps.clock.sleep(CHECK_MS, signal)
-      if (this.#responses > answers) silentMs = 0
-      else if (this.#inFlight > 0 || this.#failures > failures) silentMs += CHECK_MS
+      if (this.#responses > responses) unresponsiveMs = 0
+      else if (this.#inFlight > 0 || this.#failures > failures) unresponsiveMs += CHECK_MS
     }
   }
 
-  #checkSilence(): void {
+  #monitorResponses(): void {
     this.#stopChecking = this.#deps.clock.after(CHECK_MS, () => {
       // Stop the timer once the database is closed, even if a quorum check is still pending.
       if (this.#deps.closed.aborted) return
-      this.#silentMs += CHECK_MS
-      if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)
-        this.#noteFailure(this.#outage?.failure ?? this.#describeSilence())
-      this.#checkSilence()
+      this.#unresponsiveMs += CHECK_MS
+      if (this.#unresponsiveMs >= OUTAGE_MS && !this.#outage?.isReported)
+        this.#noteFailure(this.#outage?.failure ?? this.#noResponseError())
+      this.#monitorResponses()
     })
   }
 
-  #describeSilence(): ClientError {
-    const message = `no response from the cluster for ${this.#silentMs} ms`
+  #noResponseError(): ClientError {
+    const message = `no response from the cluster for ${this.#unresponsiveMs} ms`
     return new ClientError({ code: Code.DEADLINE_EXCEEDED, message })
   }
 
@@ -149,7 +150,7 @@ export class ClusterLink {
 
   #recordResponse(): void {
     this.#responses++
-    this.#silentMs = 0
+    this.#unresponsiveMs = 0
     this.#outage = null
   }
 
@@ -158,7 +159,7 @@ export class ClusterLink {
     const outage = (this.#outage ??= { since: now, failure, isReported: false })
     outage.failure = failure
     this.#failures++
-    const isShort = Math.max(now - outage.since, this.#silentMs) < OUTAGE_MS
+    const isShort = Math.max(now - outage.since, this.#unresponsiveMs) < OUTAGE_MS
     // Report immediately if the cluster has never responded, because the address is probably wrong.
     if (outage.isReported || (this.#responses > 0 && isShort)) return
     outage.isReported = true

@@ -62,7 +62,8 @@ export class Committer {
     send: (signal: AbortSignal) => Promise<boolean>,
   ): Promise<void> {
     assert(this.#commit === null, 'at most one commit may be in flight')
-    for (const call of members) if (call.attempt?.refusal) call.fail(call.attempt.refusal)
+    for (const call of members)
+      if (call.attempt?.rollbackReason) call.fail(call.attempt.rollbackReason)
     // Abandon the batch if any call was rejected, because that call's writes must not commit.
     if (members.some(({ isSettled }) => isSettled)) return
     const stop = new AbortController()

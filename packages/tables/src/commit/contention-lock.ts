@@ -13,10 +13,10 @@ import type { Store } from './store.ts'
 
 /**
  * A process requests the lock when its contention score reaches this threshold. The score rises by
- * 1 on each conflict and falls by `RELIEF` on each successful commit.
+ * 1 on each conflict and falls by `SCORE_DECAY` on each successful commit.
  */
-const MAX_PRESSURE = 2
-const RELIEF = 0.25
+const SCORE_THRESHOLD = 2
+const SCORE_DECAY = 0.25
 /**
  * A process releases the lock after this many commits. A time limit alone would be unfair to
  * processes with high network latency.
@@ -44,7 +44,7 @@ export class ContentionLock {
   readonly #store: Store
   readonly #lock: Coordination['lock']
   #hold: LockHold | null = null
-  #pressure = 0
+  #score = 0
   #bypassUntil = 0
 
   constructor(store: Store) {
@@ -65,7 +65,7 @@ export class ContentionLock {
       this.#store.clock.now() < this.#bypassUntil
     )
       return false
-    this.#pressure = MAX_PRESSURE
+    this.#score = SCORE_THRESHOLD
     return true
   }
 
@@ -75,7 +75,7 @@ export class ContentionLock {
    */
   count(isCommitted: boolean, isContended: boolean): void {
     if (this.#hold === null) {
-      this.#pressure = Math.max(0, this.#pressure + (isCommitted ? -RELIEF : 1))
+      this.#score = Math.max(0, this.#score + (isCommitted ? -SCORE_DECAY : 1))
     } else {
       this.#hold.commits++
       this.#hold.isContended ||= isContended || !isCommitted
@@ -88,18 +88,18 @@ export class ContentionLock {
 
   /** Acquires the lock if needed, with a short timeout. Never rejects. */
   async maybeAcquire(): Promise<void> {
-    if (this.#pressure < MAX_PRESSURE) return
-    this.#pressure = 0
+    if (this.#score < SCORE_THRESHOLD) return
+    this.#score = 0
     if (this.#hold !== null) return
     const granted = deferred()
     using waiting = new Scope(this.#store.closed)
     const held = this.#lock(TablesLayout.TURN_LOCK, { signal: waiting.signal }, async () => {
       if (waiting.signal.aborted) return
       using scope = new Scope(this.#store.closed)
-      const turn = (this.#hold = { scope, commits: 0, isContended: false })
+      const hold = (this.#hold = { scope, commits: 0, isContended: false })
       granted.resolve()
       await this.#store.clock.sleep(MAX_LOCK_MS, scope.signal)
-      if (this.#hold === turn) this.end()
+      if (this.#hold === hold) this.end()
     }).catch((error: unknown) => {
       if (!waiting.signal.aborted && !isTransient(error) && !(error instanceof LockLostError))
         this.#store.report('transactions are continuing without the contention lock', error)

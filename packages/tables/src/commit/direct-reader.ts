@@ -50,10 +50,10 @@ export class DirectReader {
    * is fresh enough if the member is known to be up to date or has reached the given minimum
    * revision.
    */
-  findRevision(atLeast: number): number | null {
+  findRevision(minRevision: number): number | null {
     const member = findLocalMember(this.#etcd)
     const revision = member?.revision ?? null
-    return revision !== null && (revision >= atLeast || member?.isCurrent) ? revision : null
+    return revision !== null && (revision >= minRevision || member?.isCurrent) ? revision : null
   }
 
   /**
@@ -69,15 +69,17 @@ export class DirectReader {
   }
 
   get(keys: readonly string[], revision: number): Stored[] | null {
-    const pairs = this.#pay(findLocalMember(this.#etcd)?.get(keys, revision))
+    const pairs = this.#chargeBudget(findLocalMember(this.#etcd)?.get(keys, revision))
     return pairs && pairs.map((pair, at) => pair ?? toMissing(keys[at] as string))
   }
 
   scan(range: TextRange, revision: number): Stored[] | null {
-    return this.#pay(findLocalMember(this.#etcd)?.scan(range, revision))
+    return this.#chargeBudget(findLocalMember(this.#etcd)?.scan(range, revision))
   }
 
-  #pay<Pair extends TextPair | undefined>(pairs: Pair[] | null | undefined): Pair[] | null {
+  #chargeBudget<Pair extends TextPair | undefined>(
+    pairs: Pair[] | null | undefined,
+  ): Pair[] | null {
     if (!pairs) return null
     const wasSpent = this.isSpent
     this.#spent += PAIRS_PER_READ

@@ -30,15 +30,15 @@ export async function commitDeletions(
   const excess = await batch.add(attempt)
   if (excess !== null) throw tooLarge(`in a full database it needs ${excess}`)
   await Promise.all(Array.from(writes.keys(), (key) => snapshot.load(key)))
-  const witness = [...writes.keys()]
+  const guard = [...writes.keys()]
     .map((key) => snapshot.peek(key))
     .find((stored) => stored?.value !== undefined)
   // None of the keys exist in the snapshot, so there is nothing to commit.
-  if (witness === undefined) return true
+  if (guard === undefined) return true
   const txn = {
-    compare: [{ key: witness.key, modRevision: witness.modRevision }, ...batch.conditions.values()],
+    compare: [{ key: guard.key, modRevision: guard.modRevision }, ...batch.conditions.values()],
     success: Array.from(batch.writes.keys(), (key) => ({ delete: key })),
-    failure: [{ get: witness.key }],
+    failure: [{ get: guard.key }],
   }
   const { succeeded, results, revision } = await store.link
     .txn(txn, { ...FAIL_FAST, signal, rest: () => store.pacer.yield() })

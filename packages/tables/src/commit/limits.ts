@@ -15,7 +15,7 @@ export interface Sizes {
 export type GivenSizes = { readonly [Name in keyof Sizes]?: number | undefined }
 
 export const ETCD_SIZES: Sizes = { maxTxnOps: 128, maxRequestBytes: 1_572_864 }
-export const LEAST_SIZES: Sizes = { maxTxnOps: 16, maxRequestBytes: 16_384 }
+export const MIN_SIZES: Sizes = { maxTxnOps: 16, maxRequestBytes: 16_384 }
 const TIMEOUT_MS = 2_000
 const MAX_AGE_MS = 60_000
 const AFTER_FAILURE_MS = 1_000
@@ -44,7 +44,7 @@ export class Limits {
   }
 
   get(name: keyof Sizes): number {
-    return this.#given[name] ?? Math.max(this.#reported[name], LEAST_SIZES[name])
+    return this.#given[name] ?? Math.max(this.#reported[name], MIN_SIZES[name])
   }
 
   /**
@@ -89,8 +89,11 @@ export class Limits {
     this.#hasFailed = false
     try {
       const options = { signal: closed, timeoutMs: TIMEOUT_MS, ...FAIL_FAST }
-      const answer = await etcd.raw.call('coracle.Inspection/Limits', {}, options)
-      this.#reported = { maxTxnOps: answer.max_txn_ops, maxRequestBytes: answer.max_request_bytes }
+      const response = await etcd.raw.call('coracle.Inspection/Limits', {}, options)
+      this.#reported = {
+        maxTxnOps: response.max_txn_ops,
+        maxRequestBytes: response.max_request_bytes,
+      }
     } catch (error) {
       if (hasCode(error, Code.UNIMPLEMENTED)) this.#reported = ETCD_SIZES
       this.#hasFailed = isOutage(error)

@@ -23,10 +23,10 @@ const POLL_MS = 20
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
 
 interface Reservation {
-  readonly place: number
-  readonly ended: Deferred<void>
+  readonly position: number
+  readonly released: Deferred<void>
   /** The attempt that conflicted. */
-  lost: Attempt
+  conflicted: Attempt
   /** Whether the transaction has been retried since it took this reservation. */
   hasRun: boolean
   publication: PublishedReservation | null
@@ -42,13 +42,13 @@ export class Reservations {
    * of it. Fast transactions also join the queue when blocked, so that slow transactions cannot
    * starve them.
    */
-  readonly #places = new WeakMap<Call, number>()
+  readonly #positions = new WeakMap<Call, number>()
   /**
    * Admission control for calls waiting on a locked row. The scheduler cannot detect this kind of
    * overload, because these calls are not in its queue.
    */
   readonly #admission: AdmissionControl
-  #nextPlace = 0
+  #nextPosition = 0
 
   constructor(store: Store) {
     this.#store = store
@@ -76,9 +76,9 @@ export class Reservations {
     const ahead = publication ? [] : this.#listAhead(call, keys)
     if (ahead.length > 0) {
       if (!this.#admission.admits(ahead.length + 1, call)) return Promise.reject(busy(TOO_LATE))
-      this.#lineUp(call)
+      this.#enqueue(call)
       // Wait only for the immediate predecessor, to avoid a thundering herd.
-      return ahead.reduce((a, b) => (a.place > b.place ? a : b)).ended.promise
+      return ahead.reduce((a, b) => (a.position > b.position ? a : b)).released.promise
     }
     const before = publication?.revision ?? Infinity
     return this.#published.cover(snapshot, keys, before) ? this.#pause() : null
@@ -88,16 +88,16 @@ export class Reservations {
    * Records a conflict. Returns a promise to await before retrying, or null to retry immediately.
    */
   recordConflict(call: Call, snapshot: Snapshot): Promise<void> | null {
-    const lost = call.attempt
-    if (lost === null || !this.#slow.has(lost)) return null
-    const own = this.#own.get(call) ?? this.#reserve(call, lost)
-    own.lost = lost
+    const conflicted = call.attempt
+    if (conflicted === null || !this.#slow.has(conflicted)) return null
+    const own = this.#own.get(call) ?? this.#reserve(call, conflicted)
+    own.conflicted = conflicted
     const wait = this.findWait(call, snapshot)
     if (wait !== null) return wait
     own.hasRun = !own.hasRun
     if (own.hasRun) return null
     own.publication?.end()
-    own.publication = new PublishedReservation(this.#store, lost)
+    own.publication = new PublishedReservation(this.#store, conflicted)
     return own.publication.isVisible.then(() => this.#pause())
   }
 
@@ -107,17 +107,17 @@ export class Reservations {
     if (own === undefined) return
     this.#own.delete(call)
     own.publication?.end()
-    own.ended.resolve()
+    own.released.resolve()
     if (isServed) this.#admission.noteServed()
     if (this.#own.size === 0) this.#admission.forget()
     else this.#admission.noteSaturated()
   }
 
-  #reserve(call: Call, lost: Attempt): Reservation {
+  #reserve(call: Call, conflicted: Attempt): Reservation {
     const own = {
-      place: this.#lineUp(call),
-      ended: deferred(),
-      lost,
+      position: this.#enqueue(call),
+      released: deferred(),
+      conflicted,
       hasRun: false,
       publication: null,
     }
@@ -129,16 +129,16 @@ export class Reservations {
    * Returns the reservations that are ahead of this call in the queue and include any of the keys.
    */
   #listAhead(call: Call, keys: readonly string[]): Reservation[] {
-    const place = this.#places.get(call) ?? Infinity
+    const position = this.#positions.get(call) ?? Infinity
     return [...this.#own.values()].filter(
-      (other) => other.place < place && keys.some((key) => other.lost.dependsOn(key)),
+      (other) => other.position < position && keys.some((key) => other.conflicted.dependsOn(key)),
     )
   }
 
-  #lineUp(call: Call): number {
-    const place = this.#places.get(call) ?? this.#nextPlace++
-    this.#places.set(call, place)
-    return place
+  #enqueue(call: Call): number {
+    const position = this.#positions.get(call) ?? this.#nextPosition++
+    this.#positions.set(call, position)
+    return position
   }
 
   #pause(): Promise<void> {

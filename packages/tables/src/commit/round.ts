@@ -107,7 +107,7 @@ export class Round {
       if (!this.#takeReady(call)) continue
       const attempt = call.attempt as Attempt
       if (this.#isFull) this.#host.requeue(call)
-      else if (this.batch.agreesWith(attempt)) await this.#admit(call)
+      else if (this.batch.isCompatibleWith(attempt)) await this.#admit(call)
       else if (this.#reservations.isSlow(attempt) || clock.now() > deadline)
         this.#host.requeue(call)
       else {
@@ -129,9 +129,9 @@ export class Round {
       if (call.attempt === null) this.#start(call)
       else moves.push(this.#move(call, call.attempt))
     })
-    const askedAt = clock.now()
+    const requestedAt = clock.now()
     await Promise.allSettled([this.snapshot.open()])
-    this.#tickMs = Math.max(MIN_TICK_MS, clock.now() - askedAt)
+    this.#tickMs = Math.max(MIN_TICK_MS, clock.now() - requestedAt)
     await Promise.all(moves)
     await this.#awaitCallbacks()
   }
@@ -178,7 +178,8 @@ export class Round {
   }
 
   #complete(call: Call, attempt: Attempt): void {
-    const conclude = (): void => (attempt.refusal ? call.fail(attempt.refusal) : call.conclude())
+    const conclude = (): void =>
+      attempt.rollbackReason ? call.fail(attempt.rollbackReason) : call.conclude()
     if (attempt.needsCommit) this.#ready.add(call)
     else if (attempt.snapshot.isLocal) this.#confirm(call, attempt).catch(this.#store.halt)
     else this.#store.clock.nextTurn().then(conclude).catch(this.#store.halt)
@@ -265,13 +266,13 @@ export class Round {
    * Starts the timeout for unfinished callbacks, and calls `onTimeout` when it expires. Returns a
    * function that cancels the timeout.
    */
-  #countTicks(onLast: () => void): () => void {
+  #countTicks(onTimeout: () => void): () => void {
     let used = 0
     const tick = (): void => {
       const waiting = this.#ready.size + this.members.length
       used += Math.max(waiting / (waiting + this.#running.size) / MIN_TICKS, 1 / MAX_TICKS)
       if (used < 1) stop = this.#store.clock.after(this.#tickMs, tick)
-      else onLast()
+      else onTimeout()
     }
     let stop = this.#store.clock.after(this.#tickMs, tick)
     return () => stop()

@@ -19,7 +19,7 @@ import type { Store } from './store.ts'
 import { ContentionLock } from './contention-lock.ts'
 
 const MAX_CALLS = 100_000
-const MAX_WIDTH = 1_024
+const MAX_BATCH_SIZE = 1_024
 const TOO_LATE = 'more transactions are waiting than this process can commit within timeoutMs'
 
 export interface CallOptions extends Deadline {
@@ -47,7 +47,7 @@ export class Scheduler implements Host {
   /**
    * Maximum number of transactions to run together. Adjusted to match how many fit in one commit.
    */
-  #width: number
+  #batchSize: number
   #isRunning = false
   /** Whether a request has failed since the latest round began. */
   #hasFailed = false
@@ -69,7 +69,7 @@ export class Scheduler implements Host {
     this.#reservations = new Reservations(store)
     this.#contentionLock = new ContentionLock(store)
     this.#committer = new Committer(store, this.#contentionLock)
-    this.#width = Math.min(store.maxTxnOps, MAX_WIDTH)
+    this.#batchSize = Math.min(store.maxTxnOps, MAX_BATCH_SIZE)
     onAbort(store.closed, () => {
       for (const call of [...this.#transactions, ...this.#queries]) call.fail(store.closed.reason)
     })
@@ -117,7 +117,7 @@ export class Scheduler implements Host {
   }
 
   requeue(call: Call, cause?: unknown): void {
-    if (call.enter('queued', cause)) this.#backlog.putBack(call)
+    if (call.enter('queued', cause)) this.#backlog.requeue(call)
     this.#wake()
   }
 
@@ -244,10 +244,10 @@ export class Scheduler implements Host {
       if (!isInTime) call.fail(busy(TOO_LATE))
       return !call.isSettled
     }
-    const width = this.#width
+    const batchSize = this.#batchSize
     const calls = this.#backlog.take(
-      width,
-      (call) => keep(call, this.#admission.admits(width, call)) && call.enter('running'),
+      batchSize,
+      (call) => keep(call, this.#admission.admits(batchSize, call)) && call.enter('running'),
     )
     if (this.#backlog.isEmpty) this.#admission.forget()
     else this.#admission.noteSaturated()
@@ -261,9 +261,9 @@ export class Scheduler implements Host {
     const round = new Round(this.#store, this, this.#reservations, snapshot)
     await round.gather(calls)
     const { batch, members } = round
-    if (round.isFull) this.#width = members.length + 1
-    else if (calls.length === this.#width)
-      this.#width = Math.min(Math.ceil(this.#width * 1.25), MAX_WIDTH)
+    if (round.isFull) this.#batchSize = members.length + 1
+    else if (calls.length === this.#batchSize)
+      this.#batchSize = Math.min(Math.ceil(this.#batchSize * 1.25), MAX_BATCH_SIZE)
     try {
       if (members.length > 0 && !this.#contentionLock.mustYield(snapshot))
         await this.#committer.commit(batch, members)
@@ -289,7 +289,7 @@ export class Scheduler implements Host {
     if (error instanceof InvariantError) throw error
     if (isTransient(error)) this.#hasFailed = true
     // A single call may have caused the error. Halve the batch size to isolate it.
-    else if (members.length > 1) this.#width = Math.ceil(members.length / 2)
+    else if (members.length > 1) this.#batchSize = Math.ceil(members.length / 2)
     else members[0]?.fail(isTooLarge(error) ? tooLarge(formatError(error), error) : error)
     for (const call of members) this.requeue(call, error)
   }

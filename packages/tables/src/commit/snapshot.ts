@@ -22,7 +22,7 @@ interface Request extends Deferred<void> {
 }
 
 /** Number of operations to reserve in a request for reading the catalog and the advisory locks. */
-const OWN_GETS = 3
+const METADATA_READS = 3
 /**
  * Maximum key length for synchronous reads. Longer keys use the asynchronous path, which enforces
  * the key size limit.
@@ -92,7 +92,7 @@ export class Snapshot {
       if (beginning === null) return false
       this.#first = LOADED
       this.begunAt = this.#store.clock.now()
-      this.#takeOver(beginning)
+      this.#applyInitialRead(beginning)
       return true
     }
     const stored = this.revision === 0 ? null : this.#source.tryGetSync(keys, this.revision)
@@ -150,7 +150,7 @@ export class Snapshot {
     }
     // Never exceed etcd's default operation limit, because cluster members may be configured with
     // different limits.
-    const maxKeys = Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - OWN_GETS
+    const maxKeys = Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - METADATA_READS
     let request = this.#unsent.at(-1)
     if (
       request === undefined ||
@@ -189,7 +189,7 @@ export class Snapshot {
 
   async #begin(keys: readonly string[]): Promise<void> {
     this.begunAt = this.#store.clock.now()
-    this.#takeOver(await this.#source.begin(this.#addCatalog(keys)))
+    this.#applyInitialRead(await this.#source.begin(this.#addCatalog(keys)))
   }
 
   #addCatalog(keys: readonly string[]): readonly string[] {
@@ -197,7 +197,7 @@ export class Snapshot {
     return keys.includes(catalog) ? keys : [...keys, catalog]
   }
 
-  #takeOver({ revision, stored, reservations, hasLockQueue }: InitialRead): void {
+  #applyInitialRead({ revision, stored, reservations, hasLockQueue }: InitialRead): void {
     this.revision = revision
     this.reservations = reservations
     this.hasLockQueue = hasLockQueue

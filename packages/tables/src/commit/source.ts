@@ -65,7 +65,7 @@ export class Source {
   tryBeginSync(keys: readonly string[]): InitialRead | null {
     const { directReader } = this.#store
     const mustWait = this.#options.isForCommit || directReader.isSpent
-    const revision = mustWait ? null : directReader.findRevision(this.#findLeast())
+    const revision = mustWait ? null : directReader.findRevision(this.#minRevision())
     const stored = revision === null ? null : directReader.get(keys, revision)
     return stored && { revision: revision as number, stored, ...NO_CONTENTION }
   }
@@ -81,7 +81,8 @@ export class Source {
     const { directReader, link } = this.#store
     const { isLocal = false } = this.#options
     const { lastCommit } = link
-    const revision = directReader.findRevision(this.#findLeast()) ?? (await directReader.catchUp())
+    const revision =
+      directReader.findRevision(this.#minRevision()) ?? (await directReader.catchUp())
     if (revision !== null) return await this.#beginAt(revision, keys)
     const local = isLocal ? await this.#requestInitialRead(keys, true) : null
     return local && local.revision >= lastCommit
@@ -127,7 +128,7 @@ export class Source {
   }
 
   /** Returns the oldest revision that is fresh enough for this snapshot. */
-  #findLeast(): number {
+  #minRevision(): number {
     const { isLocal, latest = Infinity } = this.#options
     return isLocal ? this.#store.link.lastCommit : latest
   }
@@ -191,11 +192,11 @@ export class Source {
    * Reads at the given revision with a serializable request. If the member has not reached that
    * revision yet, for example after a failover, retries with a linearizable request.
    */
-  async #requestAt<Answer>(
+  async #requestAt<Result>(
     revision: number,
-    read: (etcd: EtcdClient, at: At, options: CallOptions) => Promise<Answer>,
-  ): Promise<Answer> {
-    const request = (serializable: boolean): Promise<Answer> =>
+    read: (etcd: EtcdClient, at: At, options: CallOptions) => Promise<Result>,
+  ): Promise<Result> {
+    const request = (serializable: boolean): Promise<Result> =>
       this.#request(serializable, (etcd, options) =>
         read(etcd, { revision, serializable }, options),
       )
@@ -211,10 +212,10 @@ export class Source {
    * Sends a read request. Local reads are excluded from outage detection, because they succeed even
    * when the cluster has no leader.
    */
-  #request<Answer>(
+  #request<Result>(
     serializable: boolean,
-    send: (etcd: EtcdClient, options: CallOptions) => Promise<Answer>,
-  ): Promise<Answer> {
+    send: (etcd: EtcdClient, options: CallOptions) => Promise<Result>,
+  ): Promise<Result> {
     const { etcd, link, closed } = this.#store
     return serializable && this.#options.isLocal
       ? send(etcd, { ...WITHOUT_LEADER, signal: closed })

@@ -56,7 +56,7 @@ export function isEncodable(text: string): boolean {
 }
 
 /** Encodes a string for prefix matching. */
-export function encodeBeginning(text: string): string {
+export function encodePrefix(text: string): string {
   if (!UNUSUAL.test(text)) return text
   if (!isEncodable(text))
     throw new TypeError('a key or an indexed field must not contain a lone surrogate or U+10FFFF')
@@ -64,7 +64,7 @@ export function encodeBeginning(text: string): string {
 }
 
 function encodePart(part: Scalar): string {
-  if (typeof part === 'string') return part === '' ? EMPTY : encodeBeginning(part)
+  if (typeof part === 'string') return part === '' ? EMPTY : encodePrefix(part)
   if (typeof part === 'boolean') return `!${part}`
   if (typeof part !== 'number' || !Number.isFinite(part)) {
     const actual = typeof part === 'number' ? part : typeof part
@@ -91,11 +91,11 @@ function encodeMagnitude(number: number): string {
     return String.fromCharCode(96 + digits.length) + digits
   }
   const [mantissa = '', exponent = '0'] = String(number).split('e')
-  const [whole = '', fraction = ''] = mantissa.split('.')
-  const point = whole.length + Number(exponent)
-  if (point <= 0) return `a0.${'0'.repeat(-point)}${whole}${fraction}`
+  const [integer = '', fraction = ''] = mantissa.split('.')
+  const point = integer.length + Number(exponent)
+  if (point <= 0) return `a0.${'0'.repeat(-point)}${integer}${fraction}`
   const length = 'z'.repeat((point - 1) / 25) + String.fromCharCode(97 + ((point - 1) % 25))
-  return length + (exponent === '0' ? mantissa : (whole + fraction).padEnd(point, '0'))
+  return length + (exponent === '0' ? mantissa : (integer + fraction).padEnd(point, '0'))
 }
 
 function decodeMagnitude(text: string): number {

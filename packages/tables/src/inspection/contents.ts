@@ -141,15 +141,17 @@ export function findUnknown({ features, indexes }: Catalog): string | null {
  */
 async function fetchSpaces(
   reader: Reader,
-  whole: ByteRange,
+  fullRange: ByteRange,
 ): Promise<{ spaces: Spaces; isComplete: boolean }> {
   const { layout } = reader
   const spaces = new Map<string, { firstKey: string; count: number }>()
-  let { key } = await reader.peek(whole)
+  let { key } = await reader.peek(fullRange)
   for (let step = 0; key !== undefined && step < MAX_SPACES; step++) {
     const firstKey = toKeyText(key)
     const name = SPACE.exec(firstKey.slice(layout.prefix.length))?.[1]
-    const rest = name ? { ...whole, from: toEnd(layout, name) } : toRest(whole, { after: key })
+    const rest = name
+      ? { ...fullRange, from: toEnd(layout, name) }
+      : toRest(fullRange, { after: key })
     const [{ count }, next] = await Promise.all([
       reader.peek({ from: key, to: rest.from }),
       reader.peek(rest),
@@ -167,9 +169,9 @@ async function isQueue(
   name: string,
 ): Promise<boolean> {
   if (findIndexesOf(catalog, name).length > 0) return false
-  if (listBeside(spaces, name).some((space) => QUEUE_LIST.test(space))) return true
+  if (listChildSpaces(spaces, name).some((space) => QUEUE_LIST.test(space))) return true
   const key = spaces.get(name)?.firstKey
-  if (key === undefined || !new QueueLayout(reader.layout, name).findPlace(key)) return false
+  if (key === undefined || !new QueueLayout(reader.layout, name).parseJobKey(key)) return false
   const pair = await reader.get(key)
   const job = pair && maybeParse(toText(pair.value))
   return isPlainObject(job) && 'attempts' in job && 'payload' in job && 'id' in job
@@ -196,7 +198,7 @@ async function summarizeTable(
     entries: spaces.get(formatIndexName(index))?.count ?? 0,
     filledRows: index.ready ? null : await countFilled(reader, index),
   }))
-  const unlisted = listBeside(spaces, name).find((space) => !findIndex(catalog, space))
+  const unlisted = listChildSpaces(spaces, name).find((space) => !findIndex(catalog, space))
   return {
     name,
     rows: count,
@@ -221,7 +223,7 @@ async function countFilled(reader: Reader, index: StoredIndex): Promise<number> 
 }
 
 /** Lists the keyspaces that belong to a table or queue, such as `users.byMail` or `mail.dead`. */
-function listBeside(spaces: Spaces, name: string): string[] {
+function listChildSpaces(spaces: Spaces, name: string): string[] {
   return [...spaces.keys()].filter((space) => space.startsWith(`${name}.`))
 }
 

@@ -26,7 +26,7 @@ const MAX_CLAIMS = 10_000
  * Stop looking for running jobs after skipping this many waiting jobs. Running jobs are normally at
  * the head of the queue.
  */
-const MAX_PASSED_JOBS = 1_000
+const MAX_SKIPPED_JOBS = 1_000
 const MAX_GROUPS = 100
 const DEAD_PER_STEP = 200
 
@@ -67,16 +67,17 @@ export async function fetchOldest(
   const plain = (await listKeys(reader, layout.claimable, count + 1)).filter(
     (key) => !isClaimed(key),
   )
-  const firsts = plain.map((key) => layout.findPlace(toKeyText(key)))
+  const firsts = plain.map((key) => layout.parseJobKey(toKeyText(key)))
   const pending = { from: layout.jobs, to: layout.claimable.from }
   let [key] = await listKeys(reader, pending, 1)
   for (let groups = 0; key !== undefined && groups < MAX_GROUPS; groups++) {
-    const place = layout.findPlace(toKeyText(key))
-    firsts.push(place)
-    const after = place?.group === undefined ? key : Buffer.from(layout.pendingIn(place.group).to)
+    const position = layout.parseJobKey(toKeyText(key))
+    firsts.push(position)
+    const after =
+      position?.group === undefined ? key : Buffer.from(layout.pendingIn(position.group).to)
     key = (await listKeys(reader, toRest(pending, { after }), 1))[0]
   }
-  const dueAt = Math.min(...firsts.map((place) => place?.dueAt ?? Infinity))
+  const dueAt = Math.min(...firsts.map((position) => position?.dueAt ?? Infinity))
   return dueAt === Infinity ? null : { dueAt, isExact: key === undefined }
 }
 
@@ -111,7 +112,7 @@ async function findKeys(
     return listKeys(reader, toRest(prefixRange(layout.dead), query), PAGE_ROWS + 1)
   const { count, isClaimed } = await fetchClaims(reader, layout)
   if (query.state === 'running') {
-    const keys = await listKeys(reader, toRest(layout.claimable, query), count + MAX_PASSED_JOBS)
+    const keys = await listKeys(reader, toRest(layout.claimable, query), count + MAX_SKIPPED_JOBS)
     return keys.filter(isClaimed)
   }
   const keys = await listKeys(
@@ -141,9 +142,9 @@ async function listKeys(reader: Reader, range: ByteRange, limit: number): Promis
 
 function toFoundJob(layout: QueueLayout, pair: Pair): FoundJob {
   const [key, text] = [toKeyText(pair.key), toText(pair.value)]
-  const place = key.startsWith(layout.jobs) ? layout.findPlace(key) : null
+  const position = key.startsWith(layout.jobs) ? layout.parseJobKey(key) : null
   try {
-    const job = { ...parseJob(key, text), ...(place && { dueAt: place.dueAt }) }
+    const job = { ...parseJob(key, text), ...(position && { dueAt: position.dueAt }) }
     return { stored: pair.key, text, job }
   } catch {
     return { stored: pair.key, text, job: null }

@@ -7,7 +7,7 @@ import { type StoredField, toIndexed, toTime } from '../format/fields.ts'
 import { isPlainObject } from '../format/json.ts'
 import {
   decodeKey,
-  encodeBeginning,
+  encodePrefix,
   encodeKey,
   encodeParts,
   type Key,
@@ -98,13 +98,15 @@ async function select(
   let range = prefixRange(space)
   let start = space
   for (const [at, typed] of values.entries()) {
-    const readings = listReadings(typed, fields[at]).map((value) => toIndexed(fields[at], value))
+    const readings = listInterpretations(typed, fields[at]).map((value) =>
+      toIndexed(fields[at], value),
+    )
     const ranges = readings.map((value) => tupleRange(start + encodeParts([value])))
     const counts = await Promise.all(ranges.map((each) => reader.count(each)))
     const found = ranges.find((_, each) => counts[each] !== 0)
     if (found === undefined && at === values.length - 1) {
       const beginning = readings.find((value) => typeof value === 'string') as string
-      return { range: prefixRange(start + encodeBeginning(beginning)), isByBeginning: true }
+      return { range: prefixRange(start + encodePrefix(beginning)), isByBeginning: true }
     }
     range = found ?? (ranges[0] as Range)
     start = range.from + SEPARATOR
@@ -112,7 +114,7 @@ async function select(
   return { range, isByBeginning: false }
 }
 
-function listReadings(typed: string, field: StoredField | undefined): Scalar[] {
+function listInterpretations(typed: string, field: StoredField | undefined): Scalar[] {
   const isTime = typeof field === 'object' && field.time
   const value = (isTime ? toTime(typed) : undefined) ?? maybeParse(typed)
   const isScalar = typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)

@@ -89,11 +89,11 @@ async function findStragglers(scan: JobScan, range: Range, count: number): Promi
  */
 async function* readJobs(
   scan: JobScan,
-  whole: Range,
+  fullRange: Range,
   { limit, reverse }: { limit: number; reverse: boolean },
 ): AsyncGenerator<Candidate | null, void> {
   const { attempt, layout } = scan
-  for (let range = whole; limit > 0; limit *= 2) {
+  for (let range = fullRange; limit > 0; limit *= 2) {
     const page = await scan.readJobs(range, { limit, reverse })
     await attempt.getAll(page.map(({ job }) => layout.claim(job.id)))
     for (const each of page) {

@@ -72,16 +72,16 @@ export async function deliver<Tables>(
     return await fail(deps, claimed, uncounted, new Error('its worker stopped or lost its claim'))
   // Requeues the job without counting this attempt. Used on shutdown, so that frequent deployments
   // do not exhaust `maxAttempts`.
-  const giveBack = (): Promise<boolean> =>
+  const requeue = (): Promise<boolean> =>
     unlessLost(retryTransient(() => jobs.reschedule(claimed, uncounted, 0)))
-  if (signal.aborted) return await giveBack()
+  if (signal.aborted) return await requeue()
   const completion = await runHandler(deps, claimed, signal)
   if (completion.type !== 'threw') deps.counts.done++
   if (completion.type === 'returned')
     return await unlessLost(retryTransient(() => jobs.finish(claimed)))
   if (completion.type === 'threw') {
-    const isCutShort = isStop() && !(completion.error instanceof JobError)
-    return await (isCutShort ? giveBack() : fail(deps, claimed, job, completion.error))
+    const isInterrupted = isStop() && !(completion.error instanceof JobError)
+    return await (isInterrupted ? requeue() : fail(deps, claimed, job, completion.error))
   }
   if (completion.type === 'threw-when-finished')
     report(`the job ${job.id} of ${jobs.name} is finished, but its handler threw`, completion.error)
@@ -166,8 +166,8 @@ async function fail<Tables>(
   )
   counts[isStored && delayMs === null ? 'dead' : 'failed']++
   const outcome = delayMs === null ? 'is dead' : `runs again in ${delayMs} ms`
-  const fate = isStored ? outcome : 'is no longer owned by this worker'
-  report(`the job ${job.id} of ${jobs.name} ${fate} after attempt ${job.attempts}`, error)
+  const status = isStored ? outcome : 'is no longer owned by this worker'
+  report(`the job ${job.id} of ${jobs.name} ${status} after attempt ${job.attempts}`, error)
   return isStored
 }
 

@@ -17,8 +17,8 @@ export function listWrites(
   const writes: [string, string][] = [[key, text]]
   if (job.group !== undefined) writes.push([layout.flag(job.group), ''])
   if (job.key === undefined) return writes
-  const isFree = recallHolder(buffer, layout, job.key) === null
-  const pointer = isFree ? layout.holder(job.key) : layout.sibling(job.key, job.id)
+  const isFree = findDuplicate(buffer, layout, job.key) === null
+  const pointer = isFree ? layout.dedupEntry(job.key) : layout.extraDedupEntry(job.key, job.id)
   return [...writes, [pointer, layout.toPointer(key)]]
 }
 
@@ -26,12 +26,12 @@ export function listWrites(
  * Loads the waiting job with this deduplication key, so that `findDuplicate` can look it up
  * synchronously.
  */
-export async function loadHolder(
+export async function prefetchDuplicate(
   buffer: WriteBuffer,
   layout: QueueLayout,
   key: Key,
 ): Promise<void> {
-  const pointer = await buffer.get(layout.holder(key))
+  const pointer = await buffer.get(layout.dedupEntry(key))
   if (pointer !== undefined) await buffer.get(layout.jobs + pointer)
 }
 
@@ -39,12 +39,12 @@ export async function loadHolder(
  * Returns the waiting job with this deduplication key, or null. The lookup is synchronous to avoid
  * a race between concurrent `add` calls in one transaction.
  */
-export function recallHolder(
+export function findDuplicate(
   buffer: WriteBuffer,
   layout: QueueLayout,
   key: Key,
 ): Omit<JobEntry, 'job'> | null {
-  const pointer = buffer.recall(layout.holder(key))
+  const pointer = buffer.recall(layout.dedupEntry(key))
   const text = pointer === undefined ? undefined : buffer.recall(layout.jobs + pointer)
   return text === undefined ? null : { key: layout.jobs + pointer, text }
 }

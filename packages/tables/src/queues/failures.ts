@@ -65,9 +65,9 @@ export function checkDelay(name: string, delayMs: number): void {
 /** Returns the retry delay in milliseconds, or null if the job should be dead-lettered. */
 export function findDelay(policy: RetryPolicy, attempts: number, error: unknown): number | null {
   const { maxAttempts, backoffMs } = policy
-  const wish = error instanceof JobError ? error : null
-  if (attempts >= maxAttempts || wish?.retry === false) return null
-  if (wish?.retryAfterMs !== undefined) return Math.max(0, wish.retryAfterMs)
+  const jobError = error instanceof JobError ? error : null
+  if (attempts >= maxAttempts || jobError?.retry === false) return null
+  if (jobError?.retryAfterMs !== undefined) return Math.max(0, jobError.retryAfterMs)
   return Math.min(backoffMs * 2 ** Math.min(attempts - 1, 32), Math.max(backoffMs, MAX_BACKOFF_MS))
 }
 

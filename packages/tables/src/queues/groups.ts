@@ -52,8 +52,8 @@ export class GroupScheduler {
       name: layout.parseFlag(flag.key),
       flag,
     })
-    const turn = successor(this.#latest)
-    const parts = [narrow(layout.flags, { from: turn }), narrow(layout.flags, { to: turn })]
+    const start = successor(this.#latest)
+    const parts = [narrow(layout.flags, { from: start }), narrow(layout.flags, { to: start })]
     const flags = await Promise.all(
       parts.map((range) => scan.read(range, { limit: capacity, reverse: false }, parse)),
     )
@@ -76,19 +76,19 @@ function serve(scan: JobScan, { name, flag, next }: Group): void {
   const condition = { key: layout.runningIn(name), is: '<', modRevision: revision + 1 } as const
   for (const each of due) scan.offer({ ...each, isSuspect: false, condition })
   if (due.length > 0) return
-  const alarms = next
+  const timers = next
     .slice(0, 1)
-    .map(({ dueAt }) => ({ put: layout.alarm(dueAt, name), value: '' }))
-  scan.groupUpdates.push(replace(flag, alarms))
+    .map(({ dueAt }) => ({ put: layout.timer(dueAt, name), value: '' }))
+  scan.groupUpdates.push(replace(flag, timers))
 }
 
 async function fireTimers(scan: JobScan): Promise<void> {
   const { layout, capacity } = scan
-  const alarms = await scan.read(layout.alarms, { limit: capacity, reverse: false }, (stored) => ({
-    ...layout.parseAlarm(stored.key),
+  const timers = await scan.read(layout.timers, { limit: capacity, reverse: false }, (stored) => ({
+    ...layout.parseTimer(stored.key),
     stored,
   }))
-  for (const { dueAt, group, stored } of alarms)
+  for (const { dueAt, group, stored } of timers)
     if (scan.isDue(dueAt))
       scan.groupUpdates.push(replace(stored, [{ put: layout.flag(group), value: '' }]))
 }

@@ -50,7 +50,7 @@ export class JobClaimer {
    * Whether the next scan looks at job groups first. The order alternates, so that jobs with and
    * without a group both make progress.
    */
-  #areGroupsNext = false
+  #scanGroupsFirst = false
   #sweepAt = 0
   #fullScansUntil = 0
 
@@ -131,14 +131,14 @@ export class JobClaimer {
     peekCatalog(attempt)
     const scan = new JobScan(attempt, layout, wanted, this.#name)
     const isSweep = startedAt >= this.#sweepAt
-    const areGroupsFirst = this.#areGroupsNext && !isSweep
+    const areGroupsFirst = this.#scanGroupsFirst && !isSweep
     if (areGroupsFirst) await this.#groups.search(scan)
     const [groups] = await Promise.all([
       attempt.count(prefixRange(layout.groups)),
       scan.capacity > 0 ? (isSweep ? sweep : searchFromFront)(scan) : null,
     ])
-    this.#areGroupsNext = groups > 0 && !areGroupsFirst
-    if (this.#areGroupsNext) await this.#groups.search(scan)
+    this.#scanGroupsFirst = groups > 0 && !areGroupsFirst
+    if (this.#scanGroupsFirst) await this.#groups.search(scan)
     if (isSweep && startedAt >= this.#fullScansUntil) this.#sweepAt = startedAt + SWEEP_MS
     return scan
   }
@@ -154,13 +154,13 @@ export class JobClaimer {
       { put: claim, value: this.#name, lease: this.#lease },
     ]
     if (job.key !== undefined)
-      success.push({ put: layout.sibling(job.key, job.id), value: layout.toPointer(key) })
+      success.push({ put: layout.extraDedupEntry(job.key, job.id), value: layout.toPointer(key) })
     if (key !== stored.key) success.push({ delete: stored.key })
     if (isFront) success.push({ put: layout.front, value: pointer })
     if (job.key !== undefined) {
-      const holder = layout.holder(job.key)
-      const compare = [{ key: holder, value: pointer }]
-      success.push({ txn: { compare, success: [{ delete: holder }] } })
+      const dedupEntry = layout.dedupEntry(job.key)
+      const compare = [{ key: dedupEntry, value: pointer }]
+      success.push({ txn: { compare, success: [{ delete: dedupEntry }] } })
     }
     const unchanged = { key: stored.key, modRevision: stored.modRevision }
     const compare = condition === undefined ? [unchanged] : [unchanged, condition]

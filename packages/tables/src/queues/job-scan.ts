@@ -120,8 +120,8 @@ export class JobScan {
   offer(candidate: Candidate): void {
     const { key, text, job } = candidate
     if (this.#capacity === 0 || !this.accepts(candidate)) return
-    const holder = job.key === undefined ? '' : this.layout.holder(job.key)
-    this.#bytes += Buffer.byteLength(text + key.repeat(KEYS_PER_CLAIM) + holder.repeat(3))
+    const dedupEntry = job.key === undefined ? '' : this.layout.dedupEntry(job.key)
+    this.#bytes += Buffer.byteLength(text + key.repeat(KEYS_PER_CLAIM) + dedupEntry.repeat(3))
     if (this.found.length > 0 && this.#bytes > this.attempt.store.maxRequestBytes / 2) {
       this.#capacity = 0
       return
@@ -150,9 +150,9 @@ export class JobScan {
   readJobs(range: Range, options: ScanOptions): Promise<DatedJob[]> {
     return this.read(range, options, (stored) => {
       const { key, value: text = '' } = stored
-      const [job, place] = [parseJob(key, text), this.layout.findPlace(key)]
-      if (place !== null && place.group === job.group)
-        return { key, text, job, dueAt: place.dueAt, stored }
+      const [job, position] = [parseJob(key, text), this.layout.parseJobKey(key)]
+      if (position !== null && position.group === job.group)
+        return { key, text, job, dueAt: position.dueAt, stored }
       throw new TablesError('UNREADABLE', `the key ${key} is not a valid job key`)
     })
   }

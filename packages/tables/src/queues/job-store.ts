@@ -11,7 +11,7 @@ import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import { readCatalog } from '../tables/values.ts'
 import type { Job } from './definition.ts'
-import { listWrites, loadHolder } from './enqueue.ts'
+import { listWrites, prefetchDuplicate } from './enqueue.ts'
 import { QueueLayout, type StoredJob } from './jobs.ts'
 
 export class JobStore {
@@ -35,7 +35,7 @@ export class JobStore {
         `the job ${job.id} is finished, or another worker has taken it`,
       )
     buffer.set(key, undefined)
-    if (job.key !== undefined) buffer.set(this.layout.sibling(job.key, job.id), undefined)
+    if (job.key !== undefined) buffer.set(this.layout.extraDedupEntry(job.key, job.id), undefined)
     buffer.set(this.layout.claim(job.id), undefined)
     // Mark the group as ready, because a concurrency slot is now free.
     if (job.group !== undefined) buffer.set(this.layout.flag(job.group), '')
@@ -56,7 +56,7 @@ export class JobStore {
     const isSame = layout.started(layout.job({ ...job, dueAt })) === claimed.key
     const key = layout.job({ ...job, dueAt: isSame ? dueAt + 1 : dueAt })
     return this.#replace(claimed, async (buffer) => {
-      if (job.key !== undefined) await loadHolder(buffer, layout, job.key)
+      if (job.key !== undefined) await prefetchDuplicate(buffer, layout, job.key)
       for (const write of listWrites(buffer, layout, { key, text: JSON.stringify(job), job }))
         buffer.set(...write)
     })

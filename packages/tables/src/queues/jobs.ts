@@ -27,7 +27,7 @@ export interface StoredJob {
 }
 
 /** The components of a job's storage key. */
-export interface Place {
+export interface JobKeyParts {
   readonly id: string
   /** Milliseconds since the Unix epoch. */
   readonly dueAt: number
@@ -51,7 +51,7 @@ const PLAIN = '"'
  * Separates a deduplication key from a job id. It is unambiguous, because an encoded key component
  * never starts with `!`.
  */
-const SIBLING = ' !'
+const JOB_ID_SEPARATOR = ' !'
 
 export class QueueLayout {
   readonly name: string
@@ -75,7 +75,7 @@ export class QueueLayout {
    */
   readonly front: string
   /** Key prefix under which idle workers register. */
-  readonly line: string
+  readonly idleWorkers: string
   readonly #keys: string
 
   constructor(layout: TablesLayout, name: string) {
@@ -85,7 +85,7 @@ export class QueueLayout {
     this.dead = layout.space(`${name}.dead`)
     this.groups = layout.space(`${name}.groups`)
     this.front = layout.space(`${name}.front`)
-    this.line = layout.space(`${name}.line`)
+    this.idleWorkers = layout.space(`${name}.line`)
     this.#keys = layout.space(`${name}.keys`)
   }
 
@@ -99,16 +99,16 @@ export class QueueLayout {
     return { ...prefixRange(this.jobs), from: this.jobs + PLAIN }
   }
 
-  get alarms(): Range {
+  get timers(): Range {
     return { from: this.groups, to: `${this.groups}$` }
   }
 
   get flags(): Range {
-    return { ...prefixRange(this.groups), from: this.alarms.to }
+    return { ...prefixRange(this.groups), from: this.timers.to }
   }
 
   /** Returns the storage key for a waiting job. */
-  job({ id, dueAt, group }: Place): string {
+  job({ id, dueAt, group }: JobKeyParts): string {
     if (group === undefined) return this.jobs + encodeKey([dueAt, id])
     return this.pendingIn(group).from + encodeKey([dueAt, id])
   }
@@ -139,7 +139,7 @@ export class QueueLayout {
   }
 
   /** Returns the key of the index entry used to look up a waiting job by its deduplication key. */
-  holder(key: Key): string {
+  dedupEntry(key: Key): string {
     return this.#keys + encodeKey(key)
   }
 
@@ -148,13 +148,16 @@ export class QueueLayout {
    * deduplication key. Used for running jobs, and when another waiting job already has the main
    * entry.
    */
-  sibling(key: Key, id: string): string {
-    return this.holder(key) + SIBLING + encodeKey(id)
+  extraDedupEntry(key: Key, id: string): string {
+    return this.dedupEntry(key) + JOB_ID_SEPARATOR + encodeKey(id)
   }
 
   /** Returns the key range of all index entries for a deduplication key. */
-  pointers(key: Key): Range {
-    return { from: this.holder(key), to: prefixRange(this.holder(key) + SIBLING).to }
+  dedupEntries(key: Key): Range {
+    return {
+      from: this.dedupEntry(key),
+      to: prefixRange(this.dedupEntry(key) + JOB_ID_SEPARATOR).to,
+    }
   }
 
   /** Removes the queue's prefix from a job's storage key. */
@@ -171,12 +174,12 @@ export class QueueLayout {
   }
 
   /** Returns the key of a timer that makes workers check the group again at `dueAt`. */
-  alarm(dueAt: number, group: string): string {
+  timer(dueAt: number, group: string): string {
     return this.groups + encodeKey([dueAt, group])
   }
 
   /** Parses a job's storage key. Returns null if it is malformed. */
-  findPlace(key: string): Omit<Place, 'id'> | null {
+  parseJobKey(key: string): Omit<JobKeyParts, 'id'> | null {
     const pointer = this.toPointer(this.started(key))
     const hasGroup = pointer.startsWith(RUNNING)
     const parts = decodeKey(hasGroup ? pointer.slice(RUNNING.length) : pointer)
@@ -191,7 +194,7 @@ export class QueueLayout {
     throw new TablesError('UNREADABLE', `the key ${key} is not a valid group flag`)
   }
 
-  parseAlarm(key: string): { dueAt: number; group: string } {
+  parseTimer(key: string): { dueAt: number; group: string } {
     const parts = decodeKey(key.slice(this.groups.length))
     const [dueAt, group] = Array.isArray(parts) ? parts : []
     if (typeof dueAt === 'number' && typeof group === 'string') return { dueAt, group }

@@ -16,7 +16,7 @@ import type {
   QueueDefinition,
   QueueInTransaction,
 } from './definition.ts'
-import { type JobEntry, listWrites, loadHolder, recallHolder } from './enqueue.ts'
+import { type JobEntry, listWrites, prefetchDuplicate, findDuplicate } from './enqueue.ts'
 import { checkDelay } from './failures.ts'
 import { KEYS_AND_GROUPS, nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
@@ -58,9 +58,9 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const entry = this.#toEntry(nextJobId(), { payload, key, group }, delayMs)
     if (key === undefined) return this.#enqueue(entry)
     return this.#context.read(async (buffer) => {
-      await loadHolder(buffer, this.#layout, key)
-      const holder = recallHolder(buffer, this.#layout, key)
-      return holder === null ? this.#enqueue(entry) : this.#resetAttempts(holder)
+      await prefetchDuplicate(buffer, this.#layout, key)
+      const dedupEntry = findDuplicate(buffer, this.#layout, key)
+      return dedupEntry === null ? this.#enqueue(entry) : this.#resetAttempts(dedupEntry)
     })
   }
 
@@ -118,24 +118,24 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   }
 
   retry(id: string): Promise<boolean> {
-    return this.#takeDead(id, async (buffer, [key, text]) => {
+    return this.#removeDeadLetter(id, async (buffer, [key, text]) => {
       const job = parseJob(key, text)
-      if (job.key !== undefined) await loadHolder(buffer, this.#layout, job.key)
+      if (job.key !== undefined) await prefetchDuplicate(buffer, this.#layout, job.key)
       this.#enqueue(this.#toEntry(id, job, 0))
     })
   }
 
   discard(id: string): Promise<boolean> {
-    return this.#takeDead(id, () => {})
+    return this.#removeDeadLetter(id, () => {})
   }
 
   #toEntry(id: string, { payload, key, group }: Contents, delayMs: number): JobEntry {
     const { store } = this.#context
     const job = { id, payload, attempts: 0, key, group } as Job
-    const place = this.#layout.job({ id, dueAt: Math.ceil(store.clock.date() + delayMs), group })
+    const position = this.#layout.job({ id, dueAt: Math.ceil(store.clock.date() + delayMs), group })
     const names = (key === undefined ? '' : encodeKey(key)) + (group ? encodeKey(group) : '')
     const spareBytes = SPARE_BYTES + NAMES_PER_REQUEST * Buffer.byteLength(names)
-    return { key: place, text: formatValue(store, this.#name, job, spareBytes), job }
+    return { key: position, text: formatValue(store, this.#name, job, spareBytes), job }
   }
 
   /** Writes a job to the queue and returns its id. */
@@ -154,21 +154,24 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
    */
   #resetAttempts({ key, text }: Omit<JobEntry, 'job'>): string {
     const before = parseJob(key, text)
-    const place = this.#layout.findPlace(key)
-    if (before.attempts === 0 || place === null) return before.id
+    const position = this.#layout.parseJobKey(key)
+    if (before.attempts === 0 || position === null) return before.id
     const job = { ...before, attempts: 0 }
     // Move the job to a new key by adding 1 ms to its due time. Updating it in place would
     // increment the key's version, which workers interpret as a crashed attempt.
-    const moved = this.#layout.job({ ...job, dueAt: place.dueAt + 1 })
+    const moved = this.#layout.job({ ...job, dueAt: position.dueAt + 1 })
     this.#context.write(key, undefined)
     return this.#enqueue({ key: moved, text: JSON.stringify(job), job })
   }
 
   async #cancelAll(buffer: WriteBuffer, key: Key): Promise<boolean> {
     const layout = this.#layout
-    const pointers = await buffer.scan(layout.pointers(key), { limit: Infinity, reverse: false })
+    const dedupEntries = await buffer.scan(layout.dedupEntries(key), {
+      limit: Infinity,
+      reverse: false,
+    })
     const outcomes = await Promise.all(
-      pointers.map(async ([stored, pointer]) => {
+      dedupEntries.map(async ([stored, pointer]) => {
         const outcome = await this.#cancelAt(buffer, layout.jobs + pointer)
         // Delete the deduplication entry if its job no longer exists. Workers running release 0.4
         // leave such entries behind.
@@ -191,12 +194,15 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     // started: a concurrent start would conflict with this transaction.
     if (job.attempts > 0 && (await buffer.get(layout.claim(job.id))) !== undefined) return 'running'
     if (job.key !== undefined) {
-      const holder = layout.holder(job.key)
+      const dedupEntry = layout.dedupEntry(job.key)
       // Use the cached value if the key was already read. Reading it again would make the commit
       // request larger.
-      const pointer = buffer.recall(holder) ?? (await buffer.get(holder))
+      const pointer = buffer.recall(dedupEntry) ?? (await buffer.get(dedupEntry))
       const isHolder = pointer === layout.toPointer(key)
-      this.#context.write(isHolder ? holder : layout.sibling(job.key, job.id), undefined)
+      this.#context.write(
+        isHolder ? dedupEntry : layout.extraDedupEntry(job.key, job.id),
+        undefined,
+      )
     }
     this.#context.write(key, undefined)
     return 'cancelled'
@@ -212,7 +218,10 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return group === undefined ? prefixRange(this.#layout.jobs) : this.#layout.pendingIn(group)
   }
 
-  #takeDead(id: string, use: (buffer: WriteBuffer, dead: Found) => unknown): Promise<boolean> {
+  #removeDeadLetter(
+    id: string,
+    use: (buffer: WriteBuffer, dead: Found) => unknown,
+  ): Promise<boolean> {
     return this.#context.read(async (buffer) => {
       checkType('id', id, 'string')
       const key = this.#layout.deadJob(id)
@@ -238,7 +247,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   async #page(
     buffer: WriteBuffer,
     name: string,
-    whole: Range,
+    fullRange: Range,
     options: JobPageOptions,
   ): Promise<JobPage> {
     const { layout, pacer } = buffer.store
@@ -246,7 +255,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
       store: buffer.store,
       name,
       space: layout.space(name),
-      whole,
+      fullRange,
       bound: String,
       cursor: String,
       scan: (range, scanOptions) => buffer.scan(range, scanOptions),
@@ -258,8 +267,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
 
   #toJob([key, text]: Found): Job {
     const job = parseJob(key, text)
-    const place = key.startsWith(this.#layout.jobs) ? this.#layout.findPlace(key) : null
-    return place === null ? job : { ...job, dueAt: place.dueAt }
+    const position = key.startsWith(this.#layout.jobs) ? this.#layout.parseJobKey(key) : null
+    return position === null ? job : { ...job, dueAt: position.dueAt }
   }
 }
 

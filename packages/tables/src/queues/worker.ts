@@ -57,7 +57,7 @@ interface WorkerSession {
  */
 const MAX_SLEEP_MS = 60_000
 /** Retry interval while the database is full or its catalog is corrupt. */
-const OBSTACLE_RETRY_MS = 1_000
+const BLOCKED_RETRY_MS = 1_000
 
 export class Worker<Tables> {
   readonly #store: Store
@@ -75,7 +75,7 @@ export class Worker<Tables> {
    * The most recently reported reason for pausing the worker, used to suppress duplicate warnings.
    * Cleared when a job starts.
    */
-  #awaited: string | null = null
+  #pauseReason: string | null = null
   /** Wakes the worker loop. */
   #wake = (): void => {}
 
@@ -133,7 +133,7 @@ export class Worker<Tables> {
       scope: new Scope(this.#stop.signal, lease.ended),
       handlers: new Tasks(),
       claimer: this.#newClaimer(lease),
-      idleQueue: new IdleWorkerQueue(this.#store, this.#jobs.layout.line, lease),
+      idleQueue: new IdleWorkerQueue(this.#store, this.#jobs.layout.idleWorkers, lease),
       hasOtherWorkers: false,
     }
     try {
@@ -236,7 +236,7 @@ export class Worker<Tables> {
     const { clock, report } = this.#store
     const { id } = claimed.job
     const isStop = (): boolean => signal.aborted && signal.reason === this.#stop.signal.reason
-    this.#awaited = null
+    this.#pauseReason = null
     this.#running.add(id)
     try {
       const isStored = await deliver(this.#delivery, claimed, { signal, isStop })
@@ -247,7 +247,7 @@ export class Worker<Tables> {
       report(`the job ${id} of ${this.#jobs.name} will be delivered again`, error)
       // Wait, then release the job for redelivery. If releasing fails, this worker finds the job
       // again in its next scan.
-      await clock.sleep(OBSTACLE_RETRY_MS, signal)
+      await clock.sleep(BLOCKED_RETRY_MS, signal)
       if (!signal.aborted) await Promise.allSettled([claimer.dropClaim(claimed)])
     } finally {
       this.#running.delete(id)
@@ -274,10 +274,10 @@ export class Worker<Tables> {
     if (isTransient(error)) return await clock.sleep(RETRY_MS, signal)
     const remedy = findRemedy(error)
     if (remedy === null) throw error
-    if (remedy !== this.#awaited)
+    if (remedy !== this.#pauseReason)
       report(`a worker of ${this.#jobs.name} waits until ${remedy}`, error)
-    this.#awaited = remedy
-    await clock.sleep(OBSTACLE_RETRY_MS, signal)
+    this.#pauseReason = remedy
+    await clock.sleep(BLOCKED_RETRY_MS, signal)
   }
 }
 

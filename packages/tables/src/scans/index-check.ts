@@ -61,15 +61,15 @@ export class IndexCheck {
     let total = 0
     for (let rest: Range | null = prefixRange(store.layout.space(name)); rest !== null;) {
       const range: Range = rest
-      const { faults, last } = await batchSize.step((begin) =>
+      const { mismatches, last } = await batchSize.step((begin) =>
         transact(async ({ buffer }) => {
           const limit = begin()
           const index = await this.#readIndex(buffer)
           const found = await buffer.scan(range, { limit, reverse: false })
-          return { faults: await inspect(buffer, index, found), last: found[limit - 1]?.[0] }
+          return { mismatches: await inspect(buffer, index, found), last: found[limit - 1]?.[0] }
         }),
       )
-      total += faults
+      total += mismatches
       rest = last === undefined ? null : skipPast(range, last, false)
     }
     return total

@@ -24,7 +24,7 @@ export class AdaptiveBatchSize {
    */
   #rows = 1
   #ceiling = Infinity
-  #quickestMs = Infinity
+  #fastestMs = Infinity
 
   constructor(store: Store) {
     this.#store = store
@@ -59,9 +59,9 @@ export class AdaptiveBatchSize {
   }
 
   #adapt(tookMs: number): void {
-    this.#quickestMs = Math.min(this.#quickestMs, tookMs)
+    this.#fastestMs = Math.min(this.#fastestMs, tookMs)
     this.#ceiling *= RECOVERY
-    const budgetMs = Math.max(STEP_MS, OVERHEAD_FACTOR * this.#quickestMs)
+    const budgetMs = Math.max(STEP_MS, OVERHEAD_FACTOR * this.#fastestMs)
     const rows = this.#rows * Math.min(GROWTH, budgetMs / tookMs)
     this.#rows = Math.max(1, Math.min(rows, this.#ceiling, this.#store.maxTxnOps))
   }

@@ -70,7 +70,7 @@ export class Context {
   #state: 'running' | 'returned' | 'merged' = 'running'
   #hasChildren = false
   #isOutdated = false
-  #refusal: Error | null = null
+  #rollbackReason: Error | null = null
   /** Number of in-flight reads and nested calls. */
   #pending = 0
   #idle: Deferred<void> | null = null
@@ -141,9 +141,9 @@ export class Context {
    * - any read after such a transaction, because it must see the transaction's writes;
    * - a linearizable read, if the query uses `local` consistency.
    */
-  maybeAdopt(kind: Kind, isLocal: boolean): boolean {
+  shouldNest(kind: Kind, isLocal: boolean): boolean {
     if (this.kind === 'transaction') return true
-    if (this.#parent !== null) return this.#parent.maybeAdopt(kind, isLocal)
+    if (this.#parent !== null) return this.#parent.shouldNest(kind, isLocal)
     this.#isOutdated ||= kind === 'transaction'
     return !this.#isOutdated && (isLocal || !this.isLocalQuery)
   }
@@ -169,7 +169,7 @@ export class Context {
       this.checkReader(current)
       if (current.buffer.attempt.outcome === null) return operation(current.buffer)
       const message = 'the transaction has ended: await everything that uses its tables'
-      throw current.refuse(new TypeError(message))
+      throw current.markRollbackOnly(new TypeError(message))
     })
   }
 
@@ -207,19 +207,19 @@ export class Context {
     const message =
       'only a transaction callback can write, and only until it returns: ' +
       'await every operation, using Promise.allSettled if the callback continues after an error'
-    throw current.refuse(new TypeError(message))
+    throw current.markRollbackOnly(new TypeError(message))
   }
 
   /**
    * Marks the transaction as rollback-only and returns the error. Throwing the error is not enough,
    * because it may be thrown in code that the callback does not await.
    */
-  refuse(error: Error): Error {
+  markRollbackOnly(error: Error): Error {
     if (this.kind === 'query')
-      return this.isRunning ? error : (this.#parent?.refuse(error) ?? error)
-    this.#refusal ??= error
-    if (this.#parent === null) this.buffer.attempt.refuse(error)
-    else if (this.#state === 'merged') this.#parent.refuse(error)
+      return this.isRunning ? error : (this.#parent?.markRollbackOnly(error) ?? error)
+    this.#rollbackReason ??= error
+    if (this.#parent === null) this.buffer.attempt.markRollbackOnly(error)
+    else if (this.#state === 'merged') this.#parent.markRollbackOnly(error)
     return error
   }
 
@@ -229,7 +229,7 @@ export class Context {
    */
   async drain(): Promise<void> {
     if (this.#pending > 0) await this.#awaitPending()
-    if (this.#refusal !== null) throw this.#refusal
+    if (this.#rollbackReason !== null) throw this.#rollbackReason
   }
 
   /** Merges a nested transaction's writes into its parent. */
@@ -247,7 +247,7 @@ export class Context {
     await this.#awaitPending()
     // This attempt was discarded, but its code may still be running. Keep the context until all
     // retries finish, so that the discarded code cannot start a top-level transaction.
-    if (this.buffer.attempt.isInvalidated) await this.buffer.attempt.callEnded
+    if (this.buffer.attempt.isInvalidated) await this.buffer.attempt.callSettled
     frame.body = null
   }
 

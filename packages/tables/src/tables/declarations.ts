@@ -47,7 +47,7 @@ export class Declarations {
    * Indexes that this process has seen fully built. If one has to be rebuilt, calls that use it
    * wait instead of failing.
    */
-  readonly #wereReady = new Set<string>()
+  readonly #previouslyReady = new Set<string>()
   /**
    * Indexes that could not be built because of an invalid row. The build is retried only when the
    * application calls `ready()`.
@@ -102,7 +102,7 @@ export class Declarations {
 
   /** Resolves when all indexes are backfilled. A failed backfill does not block the others. */
   async ready(): Promise<void> {
-    if (this.#wereReady.size === this.#indexes.size && (await this.#confirm())) return
+    if (this.#previouslyReady.size === this.#indexes.size && (await this.#confirm())) return
     await unlessAborted(this.#declare(), this.#closing)
     await settleAll(Array.from(this.#indexes.keys(), (name) => this.#fill(name)))
   }
@@ -153,21 +153,21 @@ export class Declarations {
     // Stop waiting if the backfill fails on an invalid row, so that the application can fix the
     // row.
     const wait = this.#follow(this.#fill(name), () => this.#blocked.has(name))
-    return this.#wereReady.has(name) ? wait : null
+    return this.#previouslyReady.has(name) ? wait : null
   }
 
   /**
    * Monitors the creation or backfill of an index, and reports any error. The returned promise
    * resolves when the calls waiting for the index should retry.
    */
-  #follow(work: Promise<void>, mayGoOn: () => boolean): Promise<void> {
+  #follow(work: Promise<void>, mayContinue: () => boolean): Promise<void> {
     const known = this.#waits.get(work)
     if (known !== undefined) return known
     const { clock, closed, tasks } = this.#store
     const wait = work.catch(async (error: unknown) => {
       this.#report(error)
       if (isFull(error)) await clock.sleep(FULL_RETRY_MS, closed)
-      else if (!mayGoOn()) throw error
+      else if (!mayContinue()) throw error
     })
     this.#waits.set(work, wait)
     tasks.add(wait)
@@ -193,7 +193,7 @@ export class Declarations {
     for (const index of added) {
       const name = formatIndexName(index)
       this.#blocked.delete(name)
-      if (index.ready || !this.#wereReady.has(name)) continue
+      if (index.ready || !this.#previouslyReady.has(name)) continue
       this.#store.report(
         `the index ${name} is missing, possibly after a restore or dropIndex; dependent calls wait while it is rebuilt`,
       )
@@ -218,12 +218,12 @@ export class Declarations {
       if (declared.name === EXPIRY)
         await checkStoredExpiries(this.#store, this.#scheduler, declared, this.#closing)
       this.#blocked.delete(name)
-      this.#wereReady.add(name)
+      this.#previouslyReady.add(name)
       this.#reported = null
     } catch (error) {
       if (error instanceof TablesError && error.code !== 'CLOSED') {
         this.#blocked.add(name)
-        this.#wereReady.delete(name)
+        this.#previouslyReady.delete(name)
       }
       throw error
     } finally {

@@ -73,7 +73,7 @@ export class IndexHandle {
       )
       const view = { buffer, index, own: new Map(), hasDuplicates: false }
       const selection = handle.#select(view, [values].flat(), bounds)
-      const { range } = planListing(selection.whole, bounds, selection)
+      const { range } = planListing(selection.fullRange, bounds, selection)
       const entries = toEntryKeys(buffer.store.layout, index, row.key, row.value)
       return entries.some((entry) => contains(range, entry))
     })
@@ -115,7 +115,7 @@ export class IndexHandle {
       const [parts, options] = readArguments('the options of count', args, COUNT_OPTIONS)
       const view = await this.#open(buffer)
       const selection = this.#select(view, parts, options)
-      const { range } = planListing(selection.whole, options, selection)
+      const { range } = planListing(selection.fullRange, options, selection)
       // In a nested transaction, a count conflicts with any concurrent write to the table, because
       // it is unknown which rows were counted.
       const rows = buffer.store.layout.space(view.index.table)
@@ -133,15 +133,16 @@ export class IndexHandle {
       throw new TypeError(
         `${this.#name} has too few fields for these values and bounds: ${formatFields(index)}`,
       )
-    const whole = parts.length === 0 ? prefixRange(start) : tupleRange(start)
+    const fullRange = parts.length === 0 ? prefixRange(start) : tupleRange(start)
     return {
       store: buffer.store,
       name: this.#name,
       space: this.#space,
-      whole,
+      fullRange,
       bound: (bound) => this.#locate(index, [...parts, bound]),
       cursor: (after) => {
-        if (!index.on.slice(parts.length).some(isEach)) return this.#locateRow(view, after, whole)
+        if (!index.on.slice(parts.length).some(isEach))
+          return this.#locateRow(view, after, fullRange)
         throw new TypeError(
           `after is ambiguous, because ${this.#name} lists a row once per array element: use page`,
         )
@@ -187,9 +188,11 @@ export class IndexHandle {
     return this.#space + encodeParts(parts.map((part, at) => toIndexed(on[at], part)))
   }
 
-  #locateRow({ buffer, index, own }: View, after: Entry, whole: Range): string {
+  #locateRow({ buffer, index, own }: View, after: Entry, fullRange: Range): string {
     const entries = toEntryKeys(buffer.store.layout, index, after?.key, after?.value)
-    const entry = index.on.some(isEach) ? entries.find((each) => contains(whole, each)) : entries[0]
+    const entry = index.on.some(isEach)
+      ? entries.find((each) => contains(fullRange, each))
+      : entries[0]
     if (entry === undefined) throw new TypeError(`after must be a result of ${this.#name}.list`)
     if (own.size === 0) return entry
     const duplicate = toDuplicateKey(entry, after.key)

@@ -94,7 +94,7 @@ export async function planEntries(
   const writes = new Map<string, string | undefined>()
   const duplicates: Duplicate[] = []
   const [left, holders] = await Promise.all([
-    listLeftEntries(buffer, index, updates),
+    listRemovedEntries(buffer, index, updates),
     index.unique ? findHolders(buffer, index, updates) : null,
   ])
   for (const entry of left) writes.set(entry, undefined)
@@ -145,7 +145,7 @@ export async function checkOwnRows(buffer: WriteBuffer, index: StoredIndex): Pro
   if (own !== undefined) throw violation(index, own)
 }
 
-async function listLeftEntries(
+async function listRemovedEntries(
   { attempt }: WriteBuffer,
   index: StoredIndex,
   updates: readonly IndexUpdate[],

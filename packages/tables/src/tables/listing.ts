@@ -32,7 +32,7 @@ export interface Selection<Bound, After> extends Locator<Bound, After> {
   readonly name: string
   readonly space: string
   /** The key range selected by the prefix or index values alone, ignoring `from` and `to`. */
-  readonly whole: Range
+  readonly fullRange: Range
   /** Scans a range, including the transaction's uncommitted writes. */
   scan(range: Range, options: ScanOptions): Promise<Found[]>
   /** Resolves scan results to rows. Returns null for expired rows and stale index entries. */
@@ -43,17 +43,17 @@ export function list<Bound, After>(
   selection: Selection<Bound, After>,
   options: ListOptions<Bound, After>,
 ): Promise<Entry[]> {
-  return collect(selection, planListing(selection.whole, options, selection))
+  return collect(selection, planListing(selection.fullRange, options, selection))
 }
 
 export async function page<Bound>(
   selection: Selection<Bound, never>,
   { cursor, limit = PAGE_ROWS, ...others }: PageOptions<Bound>,
 ): Promise<Page> {
-  const { name, space, whole, bound } = selection
+  const { name, space, fullRange, bound } = selection
   checkInteger('limit', limit, 1)
   const locate = { bound, cursor: (text: string) => locateCursor(selection, text) }
-  const listing = planListing(whole, { ...others, after: cursor ?? undefined }, locate)
+  const listing = planListing(fullRange, { ...others, after: cursor ?? undefined }, locate)
   const keys: string[] = []
   // Fetch one extra row to detect whether there is a next page.
   const rows = await collect(selection, { ...listing, limit: limit + 1 }, keys)
@@ -64,13 +64,13 @@ export async function page<Bound>(
 
 /** Computes the key range, limit and direction of a `list` call. */
 export function planListing<Bound, After>(
-  whole: Range,
+  fullRange: Range,
   { from, to, after, limit = Infinity, reverse = false }: ListOptions<Bound, After>,
   locate: Locator<Bound, After>,
 ): Listing {
   checkLimit('limit', limit, 0)
   checkType('reverse', reverse, 'boolean')
-  let range = whole
+  let range = fullRange
   const lower = from === undefined ? undefined : locate.bound(from)
   const upper = to === undefined ? undefined : locate.bound(to)
   if (lower !== undefined) range = narrow(range, { from: lower })
@@ -117,10 +117,10 @@ export function skipPast(range: Range, key: string, reverse: boolean): Range {
  * Decodes and validates a pagination cursor. It is not checked against `from` and `to`, because
  * values such as `Date.now()` change from page to page.
  */
-function locateCursor({ name, space, whole }: Selection<never, never>, cursor: string): string {
+function locateCursor({ name, space, fullRange }: Selection<never, never>, cursor: string): string {
   checkType('cursor', cursor, 'string')
   const key = parseCursor(name, cursor)
-  if (key !== undefined && contains(whole, space + key)) return space + key
+  if (key !== undefined && contains(fullRange, space + key)) return space + key
   throw new TypeError(
     `cursor must be the next value from a page of ${name} with the same prefix or values`,
   )

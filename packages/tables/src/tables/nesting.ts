@@ -69,7 +69,7 @@ export function runNested(
     } catch (error) {
       // If the parent callback has already returned, it cannot handle this error, so fail the
       // parent transaction too.
-      if (kind === 'transaction' && !parent.isRunning) parent.refuse(notAwaited(error))
+      if (kind === 'transaction' && !parent.isRunning) parent.markRollbackOnly(notAwaited(error))
       throw error
     } finally {
       stopTimer?.()

@@ -49,7 +49,7 @@ export function findParent(
     throw new TypeError(
       `this call was made in the async context of a ${context.kind} callback, and did not run: ${FIXES}`,
     )
-  if (!context.maybeAdopt(kind, consistency === 'local')) return null
+  if (!context.shouldNest(kind, consistency === 'local')) return null
   store.warn(
     `the call ${findCaller(entryPoint)} implicitly joined a running ${context.kind}. If a shared queue or ` +
       `loader started it for another request, it can lose its writes or read uncommitted rows: ${FIXES}`,

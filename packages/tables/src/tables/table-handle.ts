@@ -4,7 +4,7 @@ import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { parseJson } from '../format/json.ts'
 import {
   contains,
-  encodeBeginning,
+  encodePrefix,
   encodeKey,
   encodeParts,
   type Key,
@@ -107,7 +107,7 @@ export class TableHandle implements TableReader, TableWriter {
     return this.#context.read((buffer) => {
       checkOptions('the options of count', options, ['prefix', ...COUNT_OPTIONS])
       const selection = this.#select(buffer, 'count', options)
-      return buffer.count(planListing(selection.whole, options, selection).range)
+      return buffer.count(planListing(selection.fullRange, options, selection).range)
     })
   }
 
@@ -168,10 +168,10 @@ export class TableHandle implements TableReader, TableWriter {
     const { attempt, store } = buffer
     const [name, space] = [this.#name, this.#space]
     const { prefix } = options
-    const whole = this.#toRange(prefix)
+    const fullRange = this.#toRange(prefix)
     const fixed = Array.isArray(prefix) ? prefix : []
     const check = (stored: string): string => {
-      if (fixed.length > 0 && !contains(whole, stored))
+      if (fixed.length > 0 && !contains(fullRange, stored))
         store.rejectOrWarn(
           `${name}.${verb} has a from, to or after key that does not begin with its prefix, so it selects either all rows under the prefix or none`,
         )
@@ -186,7 +186,7 @@ export class TableHandle implements TableReader, TableWriter {
       store,
       name,
       space,
-      whole,
+      fullRange,
       bound: (bound) =>
         check(space + encodeParts(Array.isArray(bound) ? bound : [...fixed, bound])),
       cursor: (key) => check(this.#locate(key)),
@@ -209,7 +209,7 @@ export class TableHandle implements TableReader, TableWriter {
     if (typeof prefix !== 'string' && !Array.isArray(prefix))
       throw new TypeError('prefix must be a string or an array')
     const space = this.#useSpace()
-    if (typeof prefix === 'string') return prefixRange(space + encodeBeginning(prefix))
+    if (typeof prefix === 'string') return prefixRange(space + encodePrefix(prefix))
     return prefix.length === 0 ? prefixRange(space) : tupleRange(space + encodeParts(prefix))
   }
 

@@ -23,7 +23,7 @@ const MAX_WAITING_BYTES = 4 << 20
  * Number of lines to parse before yielding to the event loop. Without yielding, importing from
  * memory would block a server embedded in this process.
  */
-const LINES_PER_TURN = 500
+const LINES_PER_YIELD = 500
 
 export function checkImport(source: ImportSource, options: ImportOptions): void {
   const isObject = typeof source === 'object' && source !== null && !ArrayBuffer.isView(source)
@@ -90,7 +90,7 @@ export class Import {
       bytes += line.length + 1
       const parsed = parseLine(line)
       if (parsed !== null) this.#waiting.push(toLine(this.#line, await convert(parsed)))
-      if (++this.#line % LINES_PER_TURN === 0) await this.#bulk.store.pacer.yield()
+      if (++this.#line % LINES_PER_YIELD === 0) await this.#bulk.store.pacer.yield()
     }
     return true
   }

@@ -41,24 +41,24 @@ export async function* splitLines(
   fromLine: number,
 ): AsyncGenerator<Buffer, void> {
   let line = 1
-  let begun: Buffer[] = []
-  let begunBytes = 0
+  let partial: Buffer[] = []
+  let partialBytes = 0
   for await (const bytes of toBuffers(source)) {
     let from = 0
     for (let to; (to = bytes.indexOf(NEWLINE, from)) >= 0; from = to + 1) {
       const rest = bytes.subarray(line++ < fromLine ? to : from, to)
-      yield begunBytes === 0 ? rest : Buffer.concat([...begun, rest])
-      begun = []
-      begunBytes = 0
+      yield partialBytes === 0 ? rest : Buffer.concat([...partial, rest])
+      partial = []
+      partialBytes = 0
     }
     if (line < fromLine) continue
     // Copy the bytes, because the source may reuse its buffer.
-    begun.push(Buffer.from(bytes.subarray(from)))
-    begunBytes += bytes.length - from
-    if (begunBytes > MAX_LINE_BYTES)
+    partial.push(Buffer.from(bytes.subarray(from)))
+    partialBytes += bytes.length - from
+    if (partialBytes > MAX_LINE_BYTES)
       throw new RangeError(`the line exceeds ${MAX_LINE_BYTES} bytes; put each row on its own line`)
   }
-  if (begunBytes > 0) yield Buffer.concat(begun)
+  if (partialBytes > 0) yield Buffer.concat(partial)
 }
 
 /**
@@ -109,18 +109,18 @@ function toDigits(number: string): string {
 /** Converts chunks to buffers, preserving surrogate pairs that are split across chunks. */
 async function* toBuffers(source: ImportSource): AsyncGenerator<Buffer, void> {
   let half = ''
-  for await (const piece of source) {
-    if (typeof piece === 'string') {
-      const text = half + piece
+  for await (const chunk of source) {
+    if (typeof chunk === 'string') {
+      const text = half + chunk
       half = /[\ud800-\udbff]/.test(text.slice(-1)) ? text.slice(-1) : ''
       yield Buffer.from(text.slice(0, text.length - half.length))
-    } else yield toBuffer(piece)
+    } else yield toBuffer(chunk)
   }
   yield Buffer.from(half)
 }
 
-function toBuffer(piece: Uint8Array): Buffer {
-  if (ArrayBuffer.isView(piece))
-    return Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength)
-  throw new TypeError(`the source must yield strings or bytes, not ${typeof piece}`)
+function toBuffer(chunk: Uint8Array): Buffer {
+  if (ArrayBuffer.isView(chunk))
+    return Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)
+  throw new TypeError(`the source must yield strings or bytes, not ${typeof chunk}`)
 }
