@@ -131,7 +131,7 @@ export function fenced(held: Condition, run: Run): Run {
         `${key} was acquired after the outer transaction began, so the nested transaction did not run: ` +
           'hold the lock around the outer transaction, or pass { nested: false } to commit independently',
       )
-    throw new LockLostError(`${key} is no longer held, so the transaction has written nothing`)
+    throw new LockLostError(`${key} is no longer held, so nothing was written`)
   }
 }
 

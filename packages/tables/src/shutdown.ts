@@ -78,13 +78,13 @@ export class Shutdown {
     )
     const haltIfUnresponsive = async (): Promise<void> => {
       await link.untilUnresponsive(signal)
-      if (!signal.aborted) halt(closedError(' while the cluster did not answer', link.failure))
+      if (!signal.aborted) halt(closedError(' while the cluster was unresponsive', link.failure))
     }
     tasks.add(haltIfUnresponsive())
     await Promise.race([this.#drain(), whenAborted(signal)])
     stopTimer()
     if (!this.#workers.isEmpty || !this.#calls.isEmpty)
-      report(`close has stopped waiting for ${this.#describeWait()}`)
+      report(`close stopped waiting for ${this.#describeWait()}`)
     this.#over.abort()
     this.#isAccepting = false
     halt(closedError())

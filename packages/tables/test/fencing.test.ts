@@ -20,7 +20,7 @@ test('commits a transaction guarded by a lock only while the lock is held', asyn
   })
   const late = db.transaction(({ rows }) => rows.put('a', 2), { held })
   await expect(late).rejects.toThrow(LockLostError)
-  await expect(late).rejects.toThrow(/has written nothing/)
+  await expect(late).rejects.toThrow(/nothing was written/)
   expect(await db.read(({ rows }) => rows.get('a'))).toBe(1)
 })
 

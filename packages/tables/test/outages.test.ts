@@ -139,7 +139,7 @@ test("close() releases a stuck handler's job when its timeout expires", async ()
   await Promise.all([db.close({ timeoutMs: 100 }), closed, hanging])
   await until(() => attempts.length === 2)
   expect(clock.now - began).toBeLessThan(500)
-  expect(reported[1]).toContain('close has stopped waiting')
+  expect(reported[1]).toContain('close stopped waiting')
   await Promise.all([other.close(), working])
 })
 

@@ -313,9 +313,9 @@ export function testTables(start: () => Promise<Server>): void {
     )
     await until(() => reported.length === 3)
     expect(reported.map((line) => line.split('mails ')[1])).toEqual([
-      'runs again in 5 ms after attempt 1: no mailbox',
-      'runs again in 10 ms after attempt 2: no mailbox',
-      'is dead after attempt 3: no mailbox',
+      'will be retried in 5 ms after attempt 1: no mailbox',
+      'will be retried in 10 ms after attempt 2: no mailbox',
+      'was moved to the dead-letter queue after attempt 3: no mailbox',
     ])
     expect(await db.read(({ mails }) => mails.listDead())).toEqual([
       { id, payload: 'soon', attempts: 3, error: 'no mailbox', failedAt: expect.any(Number) },

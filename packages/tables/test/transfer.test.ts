@@ -110,7 +110,9 @@ test.each<[string | Uint8Array, RegExp]>([
   const error = await failureOf(db.importRows('users', source))
   expect(error).toMatchObject({ line: 42, imported: 40 })
   expect(error.message).toMatch(why)
-  expect(error.message).toMatch(/line 42: .*40 rows before that line and none after; fromLine: 42/)
+  expect(error.message).toMatch(
+    /line 42: .*40 rows before that line and none after; to resume, pass fromLine: 42/,
+  )
   expect(await db.read(({ users }) => users.count())).toBe(40)
   expect(await db.importRows('users', source, { fromLine: 43 })).toBe(1)
 })

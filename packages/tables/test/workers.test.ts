@@ -49,7 +49,7 @@ test('counts an attempt as failed if the worker loses its lease', async () => {
   )
   await until(() => reported.length === 3 || attempts.length > 3)
   expect(attempts).toEqual([1, 2, 3])
-  expect(reported[2]).toContain('is dead after attempt 3')
+  expect(reported[2]).toContain('was moved to the dead-letter queue after attempt 3')
   await Promise.all([db.close(), working])
 })
 

@@ -173,7 +173,7 @@ export class Call {
     const cause = this.#deps.store.link.failure ?? this.#lastFailure
     if (this.#state === 'sent') return this.fail(cause)
     const reason = cause === undefined ? '' : `: ${formatError(cause)}`
-    const message = `the call timed out after ${this.timeoutMs} ms, and has written nothing${reason}`
+    const message = `the call timed out after ${this.timeoutMs} ms; nothing was written${reason}`
     this.fail(new TablesError('TIMEOUT', message, { cause }))
   }
 

@@ -28,7 +28,7 @@ export async function commitDeletions(
   await attempt.listCounted(store.maxTxnOps)
   const batch = new Batch(store, snapshot, { mayPut: false })
   const excess = await batch.add(attempt)
-  if (excess !== null) throw tooLarge(`in a full database it needs ${excess}`)
+  if (excess !== null) throw tooLarge(`while the storage quota is exceeded, it needs ${excess}`)
   await Promise.all(Array.from(writes.keys(), (key) => snapshot.load(key)))
   const guard = [...writes.keys()]
     .map((key) => snapshot.peek(key))

@@ -165,7 +165,8 @@ async function fail<Tables>(
     ),
   )
   counts[isStored && delayMs === null ? 'dead' : 'failed']++
-  const outcome = delayMs === null ? 'is dead' : `runs again in ${delayMs} ms`
+  const outcome =
+    delayMs === null ? 'was moved to the dead-letter queue' : `will be retried in ${delayMs} ms`
   const status = isStored ? outcome : 'is no longer owned by this worker'
   report(`the job ${job.id} of ${jobs.name} ${status} after attempt ${job.attempts}`, error)
   return isStored

@@ -121,7 +121,7 @@ export class BatchScan {
     // make the caller run it again.
     await this.#clearMarkers().catch((error: unknown) =>
       this.#bulk.store.report(
-        'each completed, but its markers remain until its name is used again',
+        'each() completed, but could not delete its progress records; the next scan with this name will delete them',
         error,
       ),
     )

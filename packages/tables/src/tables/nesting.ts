@@ -99,7 +99,7 @@ async function runOnce(context: Context, run: Run, signal?: AbortSignal): Promis
 }
 
 function startTimer({ store }: Context, timeoutMs: number, scope: Scope): () => void {
-  const message = `the nested call timed out after ${timeoutMs} ms, and has written nothing`
+  const message = `the nested call timed out after ${timeoutMs} ms; nothing was written`
   return store.clock.after(timeoutMs, () => scope.abort(new TablesError('TIMEOUT', message)))
 }
 

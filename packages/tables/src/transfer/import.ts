@@ -141,8 +141,8 @@ export class Import {
     const imported = this.#imported
     const rest = isTablesError(cause, 'OUTCOME_UNKNOWN') ? 'possibly some after' : 'none after'
     const message =
-      `the import into ${this.#table} has stopped at line ${line}: ${formatError(cause)}. ` +
-      `It has imported ${imported} rows before that line and ${rest}; fromLine: ${line} continues there`
+      `the import into ${this.#table} stopped at line ${line}: ${formatError(cause)}. ` +
+      `It imported ${imported} rows before that line and ${rest}; to resume, pass fromLine: ${line}`
     return new ImportError(message, { line, imported, cause })
   }
 }
