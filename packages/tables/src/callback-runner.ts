@@ -124,8 +124,8 @@ export function fenced(held: Condition, run: Run): Run {
   return async (context) => {
     const { attempt } = context.buffer
     if ((await attempt.getCreation(key)) === createRevision) return await run(context)
-    // Reject a lock that was acquired inside the outer callback. It would be released before the
-    // outer transaction commits.
+    // Reject a lock that was acquired after the outer transaction began. Such a lock would be
+    // released before the commit, so it would not protect the writes.
     if (context.isNested && createRevision > attempt.snapshot.revision)
       throw new TypeError(
         `${key} was acquired after the outer transaction began, so the nested transaction did not run: ` +

@@ -28,7 +28,10 @@ export declare class MadeFrom<Definition> {
   protected readonly _definition?: Definition | object
 }
 
-/** Always evaluates to `never`. The unused branch exists only for type inference. */
+/**
+ * A helper that lets TypeScript infer `Definition` in generic functions. It always evaluates to
+ * `never`, but the compiler also infers from the branch that is not taken.
+ */
 type Inferring<Definition> = Definition extends object
   ? never
   : Table & Queue & MadeFrom<Definition>

@@ -232,7 +232,8 @@ export class DatabaseImpl {
         isExplicit: within !== undefined,
       })
     this.#shutdown.checkOpen()
-    // Local reads do not wait for index registration, which requires a quorum.
+    // Wait until the declared indexes are stored in the catalog. Local reads skip this wait,
+    // because they must work without a quorum.
     const after = isLocal ? null : this.#declarations.opening
     timeoutMs ??= this.#store.timeoutMs
     const options = { signal, timeoutMs, after, isAdmitted, isLocal, site }

@@ -56,7 +56,7 @@ export class History {
     })
     const run: Process['run'] = async (input, pause = tick) => {
       const calledAt = this.#clock++
-      // Every call must have a known outcome, because a quorum is always reachable.
+      // OUTCOME_UNKNOWN is not expected here, because these tests always keep a quorum reachable.
       const output = await db
         .transaction((tables) => runSteps(tables, input, { db, pause }))
         .catch(toOutput)

@@ -30,7 +30,7 @@ const MIN_OVERLOAD_FRACTION = 0.1
 
 export class AdmissionControl {
   readonly #clock: Clock
-  /** Start of the current saturation period, or null if not saturated. */
+  /** When the process became overloaded, or null if it is not overloaded. */
   #saturatedSince: number | null = null
   #samples: Sample[] = []
   #sampledAt = 0

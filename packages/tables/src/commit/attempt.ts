@@ -21,7 +21,7 @@ export interface Scan {
 interface Count {
   /** Keys in the range that had uncommitted writes when it was counted. */
   readonly written: readonly string[]
-  /** Number of snapshot keys in the range, excluding the keys in `written`. */
+  /** Number of keys in the range, not counting keys with uncommitted writes. */
   readonly others: number
 }
 
@@ -34,7 +34,7 @@ export type AttemptCallback = (attempt: Attempt) => unknown
 export type Invalidated =
   /** A read failed. */
   | { readonly type: 'failed'; readonly error: unknown }
-  /** The attempt must be retried once `until` resolves. */
+  /** The transaction cannot run yet. It is retried when the promise resolves. */
   | { readonly type: 'postponed'; readonly until: Promise<unknown>; readonly cause?: unknown }
 
 export type Outcome =
@@ -189,7 +189,8 @@ export class Attempt {
   }
 
   /**
-   * Returns the create revision of a key outside the database prefix, or 0 if it does not exist.
+   * Reads an external key, such as a lock, and returns its create revision. Returns 0 if the key
+   * does not exist.
    */
   async getCreation(key: string): Promise<number> {
     await this.get(key)
@@ -267,8 +268,8 @@ export class Attempt {
   }
 
   /**
-   * Revalidates the read set against a newer snapshot. If nothing changed, rebases the attempt onto
-   * that snapshot and returns true, so the callback need not run again.
+   * Checks whether the data that this attempt read is unchanged in a newer snapshot. If so,
+   * switches to that snapshot and returns true, and the callback does not have to run again.
    */
   async moveTo(snapshot: Snapshot): Promise<boolean> {
     if ([...this.#earlier.keys()].some((key) => this.hasScanned(key))) return false

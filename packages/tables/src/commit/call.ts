@@ -79,7 +79,8 @@ export class Call {
   /** The signal must not already be aborted. */
   constructor(body: AttemptCallback, deps: CallDeps) {
     const { store, signal, timeoutMs } = deps
-    // Preserve the caller's async context, because all callbacks run from a shared loop.
+    // Capture the caller's async context. The callback would otherwise run in the scheduler's
+    // context.
     const inContext = captureContext()
     this.promise = this.#result.promise
     this.timeoutMs = timeoutMs

@@ -83,8 +83,8 @@ export class ChangeWatcher {
     }
     for (const { listeners } of feeds) listeners.add(listener)
     const forget = this.#readers.add(listener, keys, ranges)
-    // If a watch has already delivered events newer than the snapshot, this listener missed those
-    // events. Re-read the data to check for changes.
+    // The data may have changed between the query and the registration of this listener. If that is
+    // possible, read the data again to check.
     if (!isNewer || feeds.some((feed) => feed.revision > revision)) this.#maybeCompare(listener)
     const release = onAbort(signal, () => listener.changed.resolve(true))
     try {

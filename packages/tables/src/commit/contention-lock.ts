@@ -70,8 +70,8 @@ export class ContentionLock {
   }
 
   /**
-   * Records whether a commit succeeded. `isContended` is true if the batch read data that another
-   * process changed since this process last committed.
+   * Updates the contention statistics after a commit attempt. `isContended` means that the batch
+   * read rows recently written by another process.
    */
   count(isCommitted: boolean, isContended: boolean): void {
     if (this.#hold === null) {

@@ -81,8 +81,8 @@ export class Limits {
   }
 
   /**
-   * Fetches the server's limits. Errors are ignored and the current limits are kept, because the
-   * next commit will report the same error.
+   * Fetches the server's limits. If the request fails, the cached limits are kept. The error is not
+   * reported here, because the next commit will run into it too.
    */
   async #fetch(): Promise<void> {
     const { etcd, closed } = this.#deps

@@ -1,7 +1,10 @@
 /** An interval tree for finding the subscribers whose keys or ranges contain a given key. */
 import { compareKeys, type Range } from '../format/keys.ts'
 
-/** A treap node, sorted by `from` and `serial`, and max-heap ordered by `priority`. */
+/**
+ * A node of a treap (a randomised binary search tree). Nodes are sorted by range start, with ties
+ * broken by insertion order.
+ */
 interface Node<Subscriber> extends Range {
   readonly subscriber: Subscriber
   readonly serial: number

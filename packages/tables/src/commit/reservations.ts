@@ -25,7 +25,10 @@ const TOO_LATE = 'more slow transactions wait for the same rows than can commit 
 interface Reservation {
   readonly position: number
   readonly released: Deferred<void>
-  /** The attempt that conflicted. */
+  /**
+   * The transaction attempt that failed with a conflict. Its read set defines which keys are
+   * locked.
+   */
   conflicted: Attempt
   /** Whether the transaction has been retried since it took this reservation. */
   hasRun: boolean
@@ -101,7 +104,7 @@ export class Reservations {
     return own.publication.isVisible.then(() => this.#pause())
   }
 
-  /** Releases the call's reservation, if any. */
+  /** Releases the call's advisory lock, if it has one. */
   release(call: Call, { isServed }: { readonly isServed: boolean }): void {
     const own = this.#own.get(call)
     if (own === undefined) return

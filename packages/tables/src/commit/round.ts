@@ -25,7 +25,7 @@ import type { Store } from './store.ts'
 export interface Host {
   /** Returns a linearizable snapshot. */
   takeSnapshot(): Snapshot
-  /** Queues the call for a later round. */
+  /** Queues the transaction for a later batch. */
   requeue(call: Call): void
   /** Requeues the call once the promise resolves. */
   hold(call: Call, until: Promise<unknown>): void
@@ -34,8 +34,8 @@ export interface Host {
 }
 
 /**
- * Minimum length of a timer tick. A tick also lasts at least one network round trip. The timeout
- * for transaction callbacks is measured in ticks, so that event-loop lag does not count against it.
+ * The timeout for transaction callbacks is measured in timer ticks, so that event-loop lag does not
+ * count against it. A tick lasts this long or one network round trip, whichever is longer.
  */
 const MIN_TICK_MS = 5
 /**
@@ -45,9 +45,9 @@ const MIN_TICK_MS = 5
 const MIN_TICKS = 4
 const MAX_TICKS = 24
 /**
- * Transactions that conflict within a batch are retried one at a time. These retries may take this
- * many times as long as the initial concurrent run. A fixed time limit would allow too few retries
- * per batch when many transactions write the same row.
+ * Time budget for retrying conflicting transactions within a batch, as a multiple of the time that
+ * their first run took. A fixed budget would allow too few retries when many transactions write the
+ * same row.
  */
 const RERUNS_FACTOR = 2
 const MIN_RERUNS_MS = 20
@@ -95,8 +95,8 @@ export class Round {
   }
 
   /**
-   * Runs the calls and builds the commit batch. Calls that do not join the batch are either settled
-   * or returned to the scheduler.
+   * Runs the transactions and builds the commit batch. Transactions that need no commit are
+   * completed, and those that cannot commit yet are rescheduled.
    */
   async gather(calls: readonly Call[]): Promise<void> {
     const { clock } = this.#store

@@ -25,7 +25,10 @@ const TOO_LATE = 'more transactions are waiting than this process can commit wit
 export interface CallOptions extends Deadline {
   /** Delays the callback until this promise resolves. The delay counts towards the timeout. */
   readonly after?: Promise<unknown> | null
-  /** Bypasses admission control. Used for calls that complete work already in progress. */
+  /**
+   * Bypasses admission control. Used when completing a job, so that finished work is not lost under
+   * overload.
+   */
   readonly isAdmitted?: boolean
   /** The user's call site. Defaults to the current stack. */
   readonly site?: CallSite | undefined
@@ -49,7 +52,7 @@ export class Scheduler implements Host {
    */
   #batchSize: number
   #isRunning = false
-  /** Whether a request has failed since the latest round began. */
+  /** Whether a request failed with a transient error during the current batch. */
   #hasFailed = false
   /**
    * The most recent snapshots, keyed by `isLocal`. Weak references allow their row caches to be

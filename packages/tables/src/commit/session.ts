@@ -96,7 +96,8 @@ export class Session {
     } catch (error) {
       if (error instanceof ClientError && error.outcome === 'not-applied') {
         if (!hasCode(error, Code.NOT_FOUND)) throw error
-        // A lease was revoked, or the cluster was restored from a backup.
+        // The lease no longer exists, because it was revoked or the cluster was restored from a
+        // backup. Open a new session on the next attempt.
         this.#own = this.#results = null
         return false
       }

@@ -52,7 +52,7 @@ export class Snapshot {
   readonly #requested = new Map<string, Promise<void>>()
   readonly #scans = new Map<string, Promise<readonly Stored[]>>()
   readonly #counts = new Map<string, Promise<number>>()
-  /** Unsent requests. New keys are appended to the last request. */
+  /** Batched read requests that have not been sent yet. New keys are added to the last request. */
   readonly #unsent: Request[] = []
   #first: Promise<void> | null = null
 

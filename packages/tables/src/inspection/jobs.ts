@@ -129,7 +129,7 @@ async function fetchClaims(
 ): Promise<{ count: number; isClaimed: (job: Uint8Array) => boolean }> {
   const keys = await listKeys(reader, prefixRange(claims), MAX_CLAIMS)
   const ids = new Set(keys.map((key) => toKeyText(key).slice(claims.length)))
-  // A job key ends with the job id.
+  // Match jobs to claims by job id, which is the last component of a job's key.
   return {
     count: ids.size,
     isClaimed: (job) => ids.has(toKeyText(job).split(SEPARATOR).at(-1) ?? ''),

@@ -31,8 +31,8 @@ export interface TracedCall {
 }
 
 /**
- * The outcome of a call. `refused` means that the library or cluster returned an error that fits no
- * other category.
+ * The outcome of a transaction or query. `threw` means that the callback threw. `refused` covers
+ * all other database errors, such as a unique constraint violation.
  */
 export type CallOutcome = 'ok' | 'threw' | 'refused' | 'busy' | 'timeout' | 'unknown' | 'aborted'
 

@@ -20,8 +20,8 @@ export interface Job<Payload = unknown> {
   /** The error message from the most recent failure. */
   readonly error?: string
   /**
-   * Messages from the error's `cause` chain, if any. These explain generic errors such as
-   * `fetch failed`.
+   * The messages of the error's `cause` chain, if any. For example, if `error` is `fetch failed`,
+   * this contains the underlying network error.
    */
   readonly cause?: string
   /** Time of the most recent failure, in milliseconds since the Unix epoch. */
@@ -39,8 +39,8 @@ export interface Job<Payload = unknown> {
 /** Read-only access to a queue. */
 export interface ReadonlyQueue<Payload = unknown> {
   /**
-   * Lists waiting and running jobs by due time. Grouped jobs come first, ordered by group. There is
-   * no limit by default.
+   * Lists waiting and running jobs. Jobs that belong to a group come first, sorted by group and due
+   * time. The other jobs follow, sorted by due time. There is no limit by default.
    */
   list(options?: { readonly limit?: number }): Promise<Job<Payload>[]>
   /**

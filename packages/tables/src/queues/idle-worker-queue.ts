@@ -9,8 +9,8 @@ import type { Store } from '../commit/store.ts'
 import { encodeKey } from '../format/keys.ts'
 
 /**
- * Idle workers also poll for jobs, in case the worker that is watching the queue is down or cannot
- * run them. A worker with n idle workers ahead of it polls every n times this interval.
+ * Base polling interval for idle workers. It is multiplied by the worker's position in the idle
+ * queue. Polling is a fallback in case the first idle worker is down or cannot run the jobs.
  */
 const POLL_MS = 1_000
 /** How long an idle worker stays at the head of the queue before the next worker takes over. */

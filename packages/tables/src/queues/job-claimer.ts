@@ -33,8 +33,8 @@ export interface JobClaimerDeps {
  */
 const SWEEP_MS = 60_000
 /**
- * After a failed request, the worker scans the entire queue for this long. The request may still
- * have claimed a job, and only a full scan finds that job.
+ * How long to use full queue scans instead of incremental scans after a request fails. The failed
+ * request may still have claimed a job, which an incremental scan would miss.
  */
 const FULL_SCAN_WINDOW_MS = 3_000
 
@@ -102,7 +102,7 @@ export class JobClaimer {
   }
 
   /**
-   * Writes the pending changes to job groups' scheduling state. Returns true if any write
+   * Saves the changes to the job groups' ready flags and timers. Returns true if any write
    * succeeded.
    */
   async updateGroups({ groupUpdates }: JobScan): Promise<boolean> {
@@ -204,7 +204,7 @@ export class JobClaimer {
       { put: layout.deletionMarker(this.#layout.jobs), value: '' },
       { put: this.#layout.deadJob(job.id), value: JSON.stringify(job) },
     ]
-    // Another worker may have moved the entry first.
+    // Report the entry only if this worker moved it. Another worker may have done so first.
     if ((await link.txn({ compare, success })).succeeded)
       report(
         `the job ${job.id} of ${this.#layout.name} is malformed and was moved to the dead-letter queue`,

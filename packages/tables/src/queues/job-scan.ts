@@ -43,7 +43,10 @@ export class MalformedEntryError extends Error {
   }
 }
 
-/** Use only half of `maxTxnOps`, because nested `txn` operations count towards the same limit. */
+/**
+ * Fraction of `maxTxnOps` that limits how many jobs one request claims. The rest is reserved for
+ * the operations nested inside each claim.
+ */
 const SHARE_OF_OPERATIONS = 0.5
 const MAX_JOBS = 64
 /** Upper bound on the number of keys sent to claim one job. Used to estimate the request size. */
@@ -84,7 +87,7 @@ export class JobScan {
     )
   }
 
-  /** Number of additional jobs that the scan can accept. */
+  /** How many more jobs can be added to the result. */
   get capacity(): number {
     return this.#capacity
   }

@@ -66,7 +66,10 @@ export class Worker<Tables> {
   readonly #delivery: DeliveryDeps<Tables>
   readonly #settings: WorkSettings
   readonly #newClaimer: (lease: Lease) => JobClaimer
-  /** Ids of running jobs, including jobs claimed under earlier leases. */
+  /**
+   * Ids of this worker's running jobs. Includes jobs whose handlers are still running after their
+   * lease expired.
+   */
   readonly #running = new Set<string>()
   /** Background tasks that revoke old leases once their job handlers finish. */
   readonly #sessions = new Tasks()

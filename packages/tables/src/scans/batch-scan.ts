@@ -133,8 +133,8 @@ export class BatchScan {
   }
 
   /**
-   * Runs the next batch. If the database is full, retries without a checkpoint so that delete-only
-   * scans can proceed.
+   * Runs the next batch. If the storage quota is exceeded, retries the batch without saving a
+   * checkpoint, so that a scan that only deletes rows can still free space.
    */
   async #advance(from: Position): Promise<Progress> {
     const step = (mayPut: boolean): Promise<Progress> =>

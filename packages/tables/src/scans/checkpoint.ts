@@ -107,7 +107,8 @@ export class Checkpoint {
     const { over, cursor, done, bounds } = isPlainObject(value) ? value : {}
     if (typeof done !== 'boolean' || typeof cursor !== (done ? 'undefined' : 'string'))
       throw new TablesError('UNREADABLE', `the value of the key ${key} is not a scan checkpoint`)
-    // Resuming from a different scan's checkpoint would silently skip rows.
+    // Reject a checkpoint that was saved for a different table, index or prefix. Resuming from it
+    // would skip rows.
     if (JSON.stringify(over) !== JSON.stringify(this.#over))
       throw new TablesError(
         'INCOMPATIBLE',
@@ -120,9 +121,9 @@ export class Checkpoint {
   }
 
   /**
-   * Checks whether a scan is being resumed with different `from` or `to` options. Strict mode
-   * rejects any change. Otherwise, a higher value only causes a warning, because bounds are often
-   * computed from the current time. So does a lower `to`, if the scan only deletes rows.
+   * Checks that a resumed scan has the same range as its checkpoint. Strict mode rejects any
+   * change. Non-strict mode allows higher bounds with a warning, because bounds are often computed
+   * from the current time. It also allows a lower upper bound if the scan only deletes rows.
    */
   #checkBounds(stored: ScanBounds, isDone: boolean): void {
     const given = this.#bounds

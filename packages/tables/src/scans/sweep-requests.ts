@@ -123,7 +123,8 @@ function toDeletion(
   })
   const width = deletes.length > MAX_FLAT_OPERATIONS ? Math.ceil(Math.sqrt(deletes.length)) : 0
   const success = width === 0 ? deletes : toGroups(deletes, width)
-  // Add one operation for the conditional delete in the innermost `txn`.
+  // Count the operations as the server does, by adding up the size of each nesting level. The final
+  // 1 allows for a conditional delete at the deepest level.
   const operations = Math.max(compare.length, success.length) + width + 1
   const size = measureDeletion(store, keys[0] as string, [...keys.slice(1), ...compared])
   return { keys, txn: { compare, success }, operations, bytes: size.maxRequestBytes }

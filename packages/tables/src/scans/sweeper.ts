@@ -114,8 +114,8 @@ export class Sweeper {
   }
 
   /**
-   * Deletes a page of expired rows and returns the next page, if any. Skipped rows are retried in
-   * the next sweep.
+   * Deletes one page of expired rows. Returns the range and size of the next page, or null at the
+   * end. Rows that could not be deleted are retried in the next run.
    */
   async #deletePage({ range, limit }: Page, signal: AbortSignal): Promise<Page | null> {
     const store = this.#store

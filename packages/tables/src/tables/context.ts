@@ -196,7 +196,10 @@ export class Context {
     this.findWriter().buffer.set(key, value)
   }
 
-  /** Returns the context that should receive a write. Throws if writing is not allowed. */
+  /**
+   * Returns the context of the transaction that a write belongs to. Throws in a query, or if the
+   * callback has already returned.
+   */
   findWriter(): Context {
     const { current } = this
     // Detect a write to the outer transaction's tables from inside a nested transaction. This can

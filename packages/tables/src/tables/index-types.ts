@@ -1,8 +1,10 @@
 /**
- * Compile-time checks for lookup values and bounds, based on index field and key types.
+ * Compile-time checks for query arguments, based on the types of the indexed fields and primary
+ * key.
  *
- * Only values that can never match are rejected, such as `'opne'` for an `'open' | 'closed'` field,
- * or a string for a numeric field. Wider types, such as a `string` URL parameter, are accepted.
+ * Only values that can never match are rejected, such as a misspelt string literal, or a string for
+ * a numeric field. Wider types are accepted, such as `string` for a field of type
+ * `'open' | 'closed'`.
  */
 import type { Scalar } from '../format/keys.ts'
 

@@ -2,7 +2,10 @@
 
 const PAGE_BYTES = 1 << 20
 const MAX_PAGE_ROWS = 1_000
-/** Maximum growth factor per page, because later rows may be much larger than the first rows. */
+/**
+ * Each page has at most this many times as many rows as the previous page. This limits memory use
+ * if later rows are much larger.
+ */
 const GROWTH = 4
 
 export const FIRST_PAGE_ROWS = 4

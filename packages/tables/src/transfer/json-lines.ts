@@ -13,7 +13,7 @@ const MAX_LINE_BYTES = 32 << 20
 /** Quick test for numbers that might lose precision. */
 const MANY_DIGITS = /[\d.]{16}|\de-\d{3}/i
 const ESCAPE = /\\./g
-/** Matches JSON string and number tokens. Escapes must be removed first. */
+/** Matches JSON strings and numbers. The input must not contain backslash escapes. */
 const STRING_OR_NUMBER = /"[^"]*"|[\d.]+(?:e[+-]?\d+)?/gi
 /**
  * A double needs at most 17 significant digits. Some programs always print all 17, so a number of
