@@ -24,15 +24,12 @@ test.each([
     0,
     'TypeError',
   ]),
-])(
-  'validates expiry time %s on put (default mode: %s, warnings: %i, strict mode: %s)',
-  async (exp, ...expected) => {
-    const bench = await startBench()
-    const put = (strict: boolean) =>
-      toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
-    expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
-  },
-)
+])('put() validates the expiry time %s', async (exp, ...expected) => {
+  const bench = await startBench()
+  const put = (strict: boolean) =>
+    toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
+  expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
+})
 
 test('strict mode accepts small timestamps when a fake clock starts at 0', async () => {
   const db = (await startBench()).open(TABLES, { strict: true })
@@ -80,7 +77,7 @@ test('does not validate stored expiry times again on the next startup', async ()
 })
 
 test.each(['a', '\x80'])(
-  'a corrupt row does not fail ready() if the index is already built',
+  'ready() succeeds despite a corrupt row if the expiry index already exists',
   async (key) => {
     const bench = await startBench()
     await openIn2030(bench).ready()

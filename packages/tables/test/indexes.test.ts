@@ -77,7 +77,7 @@ test.for([
   [{ prefix: undefined }, 2, 'has undefined as its prefix'],
   [{ prefix: ['a'], to: ['b'] }, 1, 'does not begin with its prefix'],
 ] as const)(
-  'list() warns once about the ambiguous options %o',
+  'list() warns about options that are probably a mistake (%o)',
   async ([options, length, warning]) => {
     const db = server.open({ events: table<null, [string, number]>() })
     await db.transaction(({ events }) =>

@@ -76,7 +76,7 @@ test('one transaction can cancel many jobs by key', async () => {
 })
 
 test.each(['count', 'page'] as const)(
-  '%s() with an undefined group throws in strict mode and warns otherwise',
+  '%s() rejects group: undefined in strict mode',
   async (verb) => {
     const { open, reported } = await startBench()
     const select = (strict: boolean, options: object) =>

@@ -191,7 +191,7 @@ test("retries a crashed worker's job before other jobs in its group", async () =
 })
 
 test.each([{ key: 'k' }, { group: 'g' }])(
-  'upgrades the storage format to version 2 when a job is added with the options %j',
+  'job groups and deduplication keys upgrade the storage format to version 2 (%j)',
   async (options) => {
     const { open, cluster } = await startBench()
     const db = open(TABLES)

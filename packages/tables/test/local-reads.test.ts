@@ -35,7 +35,7 @@ async function startThree(connect = (client: EtcdClient): EtcdClient => client) 
 describe.for([
   ['with direct reads', undefined],
   ['with RPC reads', byRequests],
-] as const)('%s', ([, connect]) => {
+] as const)('local consistency %s', ([, connect]) => {
   test('a member without a quorum serves only local reads', async () => {
     const { cluster, follower, near, far, open } = await startThree(connect)
     await near.transaction(({ rows }) => rows.put('a', { n: 1 }))
@@ -134,7 +134,7 @@ describe('with an embedded member', () => {
     expect(await beforeTurn).toBeLessThan(500)
   })
 
-  test("includes the awaiting caller in a read error's stack trace", async () => {
+  test("a read error includes the caller's stack trace", async () => {
     const db = server.open(tables)
     await db.ready()
     const lookUp = async () => void (await db.read(() => new Promise(() => {}), { timeoutMs: 1 }))

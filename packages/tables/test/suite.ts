@@ -204,7 +204,7 @@ export function testTables(start: () => Promise<Server>): void {
     ).toEqual(['bob', 'ada'])
   })
 
-  test('lists an index by leading fields, with bounds and pagination', async () => {
+  test('queries a composite index by prefix and range', async () => {
     const db = open()
     await db.transaction(({ seats }) => {
       for (const price of [100, 9, -1, 20]) seats.put(`p${price}`, { buyer: 'ada', price })
