@@ -31,7 +31,7 @@ async function startFive() {
   return { a, b, c, d, e, network }
 }
 
-test('a cluster that was bootstrapped again detects a member that starts later with recovered data', async () => {
+test('a newly bootstrapped cluster becomes unready when a member with recovered data contacts it', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -39,7 +39,9 @@ test('a cluster that was bootstrapped again detects a member that starts later w
   await startAll([a, b, c])
   for (let calls = 0; calls < 50; calls += 1) await count(a)
   await expect(d.start()).rejects.toThrow(/stop all of a, b, c, then move .* before them/)
-  expect(a.warnings).toMatch(/has recovered data of another cluster. This one began empty/)
+  expect(a.warnings).toMatch(
+    /has recovered data from another cluster. This cluster was bootstrapped empty/,
+  )
   expect([a, b, c].map(({ member }) => member.health().isReady)).toEqual([false, false, false])
 
   await closeAll([a, b, c])
@@ -48,7 +50,7 @@ test('a cluster that was bootstrapped again detects a member that starts later w
   expect(await count(a)).toBe(21)
 })
 
-test('an initial member that is given the recovered data can start after the other members', async () => {
+test('members with empty disks wait for the initial member that has the recovered data', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   await recoverMember({ storage: d.open() })
@@ -60,7 +62,7 @@ test('an initial member that is given the recovered data can start after the oth
   expect(await count(d)).toBe(21)
 })
 
-test('initial members that start later join the recovered member', async () => {
+test('initial members with empty disks join a recovered member instead of bootstrapping', async () => {
   const { a, b, c, d, e, network } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -71,7 +73,7 @@ test('initial members that start later join the recovered member', async () => {
   expect(await count(a)).toBe(21)
 })
 
-test('a restored cluster stays ready when contacted by a recovered member with older data', async () => {
+test('a cluster restored from a backup stays ready when a member of the old cluster contacts it', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (let calls = 0; calls < 20; calls += 1) await count(a)
@@ -81,14 +83,14 @@ test('a restored cluster stays ready when contacted by a recovered member with o
   await restoreBackup(backup, { storage: a.open() })
   await startAll([a, b, c])
   await expect(d.start()).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
-  const warnings = [expect.stringMatching(/^d names this member/)]
+  const warnings = [expect.stringMatching(/^d lists this member/)]
   expect(b.member.health()).toMatchObject({ isReady: true, warnings })
   d.wipe()
   await d.start()
   expect(b.member.health().warnings).toEqual([])
 })
 
-test('a restored member reports peers that still run the original cluster', async () => {
+test('a restored member does not start until the original cluster has stopped', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (const founder of [a, b, c]) {
@@ -99,25 +101,28 @@ test('a restored member reports peers that still run the original cluster', asyn
   const restored = a.start()
   await warns(
     a,
-    /the end of .*, where this deployment runs .* stop all of [b-e](, [b-e])+, then move/,
+    / to stop, because another cluster is running .* stop all of [b-e](, [b-e])+, then move/,
   )
   await closeAll([d, e])
   await Promise.all([restored, startAll([b, c])])
   expect(await count(b)).toBe(21)
 })
 
-test('two members that were restored separately detect the conflict, even if neither is in founders', async () => {
+test('two members restored from the same backup both report a cluster conflict', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   await closeAll([a, b, c, d, e])
   for (const machine of [a, b, c, d, e]) machine.wipe()
   for (const machine of [d, e]) await restoreBackup(backup, { storage: machine.open() })
   const starts = [a, b, c, d, e].map((machine) => machine.start())
-  await Promise.race([Promise.all([warns(d, /the end of e/), warns(e, /the end of d/)]), ...starts])
+  await Promise.race([
+    Promise.all([warns(d, /waiting for e to stop/), warns(e, /waiting for d to stop/)]),
+    ...starts,
+  ])
   expect([d, e].map(({ member }) => member.health().isReady)).toEqual([false, false])
 })
 
-test('a recovered member reports a peer with a longer log', async () => {
+test('a recovered member does not start while a peer with a longer log is running', async () => {
   const { a, b, c, d, e } = await startFive()
   await e.member.close()
   await count(a)
@@ -125,7 +130,7 @@ test('a recovered member reports a peer with a longer log', async () => {
   await Promise.all([a, b, c].map(({ member }) => member.node[Symbol.asyncDispose]()))
   for (let calls = 0; calls < 2; calls += 1) await recoverMember({ storage: e.open() })
   const recovered = e.start()
-  await warns(e, /that have more than it: the log of d ends in term \d+ at index \d+/)
+  await warns(e, /they have newer logs: the log of d ends in term \d+ at index \d+/)
   await d.member.close()
   await recovered
   expect(await count(e)).toBe(21)

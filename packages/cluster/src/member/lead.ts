@@ -1,4 +1,5 @@
-import { RaftError, type RaftNode, type Term } from '@coracle/raft-core'
+import { RaftError, type RaftNode, type Term, type Waiting } from '@coracle/raft-core'
+import { checkFunction } from '@coracle/raft-core/checks'
 import { type MemberContext, succeeds } from './context.ts'
 
 /** Context passed to the `lead` callback for one leadership term. */
@@ -12,13 +13,28 @@ export interface Leadership {
   readonly term: Term
 }
 
-/**
- * Runs `work` each time this node becomes leader. Returns once `work` completes without a loss of
- * leadership. Calls to `work` never overlap.
- */
-export async function lead(
+type Context = Pick<MemberContext, 'settings' | 'lifetime'>
+
+/** Creates a member's `lead` method. */
+export function leadOperation(
   node: RaftNode,
-  { settings, lifetime }: MemberContext,
+  context: Context,
+  closing: AbortSignal,
+): (work: (leadership: Leadership) => unknown, waiting?: Waiting) => Promise<void> {
+  return async (work, waiting = {}) => {
+    checkFunction('work', work)
+    const ends = [context.lifetime.signal, closing, ...(waiting.signal ? [waiting.signal] : [])]
+    await lead(node, context, work, AbortSignal.any(ends))
+  }
+}
+
+/**
+ * Runs `work` each time this node becomes leader. Returns once `work` finishes while the node is
+ * still leader. Calls to `work` never overlap.
+ */
+async function lead(
+  node: RaftNode,
+  { settings, lifetime }: Context,
   work: (leadership: Leadership) => unknown,
   signal: AbortSignal,
 ): Promise<void> {
@@ -32,7 +48,8 @@ export async function lead(
     try {
       // Read barrier: the callback must see all entries committed by earlier leaders (§8).
       if (!(await succeeds(node.read({ signal: ended.signal })))) {
-        // A full read queue rejects immediately, so yield to let it drain.
+        // Wait before retrying. A read fails immediately if too many reads are pending, so the loop
+        // would otherwise spin.
         await lifetime.sleep(settings.node.tickMs)
         continue
       }
@@ -69,8 +86,8 @@ async function endWithTerm(node: RaftNode, term: Term, ended: AbortController): 
 }
 
 /**
- * Checks the status directly, because the callback may fail on leadership loss before the signal
- * aborts.
+ * Whether this node is no longer the leader of `term`. Checking the signal is not enough, because
+ * it aborts slightly after leadership is lost.
  */
 function hasEnded(node: RaftNode, term: Term, signal: AbortSignal): boolean {
   const status = node.status()

@@ -6,9 +6,9 @@ import {
   type Request,
 } from '../protocol/messages.ts'
 import {
-  awaitedByReturning,
+  checkRejoin,
   isConfirmed,
-  listAsked,
+  listProbeTargets,
   type RejoinState,
   toClaim,
 } from '../protocol/rejoin.ts'
@@ -17,11 +17,14 @@ import type { MemberContext } from './context.ts'
 import { URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** Validates a restarting member's data against its contacts and peers before the node starts. */
+/**
+ * Queries the peers of a restarting member to verify that it can safely start with its existing
+ * data.
+ */
 export class RejoinCheck {
   readonly #context: MemberContext
   readonly #sinceMs: number
-  /** Addresses of peers that have data and contacted this member, but are not in its membership. */
+  /** Addresses of non-members that contacted this member and have data of their own. */
   readonly #callers = new Set<string>()
 
   constructor(context: MemberContext) {
@@ -47,38 +50,39 @@ export class RejoinCheck {
     let replies: Replies = new Map()
     for (;;) {
       await contacts.resolve()
-      const before = this.#situate(replies)
-      const asked = [...listAsked(before), ...this.#callers]
-      replies = await this.#ask(asked, toClaim(before))
-      const awaited = awaitedByReturning(this.#situate(replies))
+      const before = this.#toState(replies)
+      const asked = [...listProbeTargets(before), ...this.#callers]
+      replies = await this.#pollPeers(asked, toClaim(before))
+      const awaited = checkRejoin(this.#toState(replies))
       if (awaited !== null) waiting.report(awaited)
       else if ([...this.#callers].every((address) => asked.includes(address))) break
       await lifetime.sleep(waiting.backoffMs)
     }
-    // Change the phase in the same tick as the check, so that a conflicting member that probes
-    // later sees it and does not start.
+    // Set the phase synchronously after the last check. A conflicting member that probes this
+    // member from now on sees it as running, so the two cannot both start.
     presence.phase = 'starting'
     return replies
   }
 
-  async #ask(addresses: readonly string[], claim: Claim): Promise<Replies> {
+  async #pollPeers(addresses: readonly string[], claim: Claim): Promise<Replies> {
     const { settings, contacts, lifetime } = this.#context
     const ask = (address: string): OutgoingRequest => ({
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // Resend periodically instead of waiting for a timeout. Otherwise a peer that comes back with
-    // an empty disk could bootstrap a new cluster before it is contacted.
+    // A recovered or restored member keeps probing its peers while earlier requests are pending.
+    // Otherwise a peer that starts with an empty disk could bootstrap a new cluster before the
+    // pending request times out.
     const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
       if (claim.origin === undefined) return
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))
     })
     return await contacts
-      .broadcast(addresses, ask, (early) => isConfirmed(this.#situate(early)))
+      .broadcast(addresses, ask, (early) => isConfirmed(this.#toState(early)))
       .finally(stopCalling)
   }
 
-  #situate(replies: Replies): RejoinState {
+  #toState(replies: Replies): RejoinState {
     const { self, settings, contacts, presence, data } = this.#context
     return {
       self,

@@ -28,7 +28,9 @@ export const RECORD_VERSION = 1
 /** The size of an encoded entry without its data, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 22
 
-/** Minimum encoded size of a peer: the length prefixes of its id and address. */
+/**
+ * The encoded size of a peer with an empty id and address, which is just the two length prefixes.
+ */
 const LEAST_PEER_BYTES = 5
 
 const ENTRY_TYPES: readonly EntryType[] = ['command', 'no-op', 'membership']
@@ -70,7 +72,7 @@ export function decodeSnapshotMeta(bytes: Uint8Array): SnapshotMeta {
   return decode(bytes, readSnapshotMeta, { isForwardCompatible: true })
 }
 
-/** Encodes a cluster id, as stored in the cluster's first no-op entry. */
+/** Encodes a cluster id. The first leader of a cluster stores the result in its no-op log entry. */
 export function encodeClusterId(clusterId: ClusterId): Uint8Array {
   return encode(clusterId, (writer, id) => writer.u64(id), 16)
 }
@@ -105,7 +107,7 @@ export function writeEntry(writer: Writer, entry: Entry): void {
 
 export function readEntry(reader: Reader): Entry {
   const index = reader.u64()
-  if (index === 0) throw new CodecError('no entry has index 0')
+  if (index === 0) throw new CodecError('an entry index must not be 0')
   const term = reader.u64()
   const type = ENTRY_TYPES[reader.u8()]
   if (type === undefined) throw new CodecError('an entry has an unknown type')
@@ -168,7 +170,7 @@ export function readSnapshotMeta(reader: Reader): SnapshotMeta {
   const membership = readMembership(reader)
   const membershipIndex = reader.u64()
   if (membershipIndex > position.index)
-    throw new CodecError('the membership of a snapshot has a later index than the snapshot')
+    throw new CodecError("the snapshot's membership index is greater than its last index")
   return { position, membership, membershipIndex }
 }
 
@@ -255,7 +257,7 @@ function validateMembership({
 }: Membership): string | null {
   const ids = peers.map((peer) => peer.id)
   if (![voters, outgoing, learners, ids].every(areSorted))
-    return 'a list of a membership is not sorted or contains a duplicate'
+    return 'a member list is unsorted or contains a duplicate'
   const named = new Set([...voters, ...outgoing, ...learners])
   if (named.size !== ids.length || !ids.every((id) => named.has(id)))
     return 'the members and the addresses of a membership do not match'
@@ -269,7 +271,7 @@ function areSorted(ids: readonly NodeId[]): boolean {
   return ids.every((id, i) => i === 0 || (ids[i - 1] as NodeId) < id)
 }
 
-/** Checks that both the start index and the term increase from each run to the next (§5.3). */
+/** Checks that the runs are in strictly ascending order of both start index and term (§5.3). */
 function areAscending(runs: readonly TermRun[]): boolean {
   return runs.every((run, i) => {
     const previous = runs[i - 1]

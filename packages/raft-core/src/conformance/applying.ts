@@ -13,9 +13,11 @@ export interface ApplyBench<Machine extends Applying> {
   /** Creates a state machine and applies the first `count` commands one at a time. */
   after(count: number): Promise<Machine>
   /**
-   * Asserts that both state machines have the same state and return the same results for the
-   * remaining commands. `from` is the offset of the first remaining command. `last` is the log
-   * position of the preceding entry, whose index defaults to `from`.
+   * Asserts that two state machines are equivalent. Compares their states, then applies more
+   * commands to both and compares the results.
+   *
+   * `from` is the offset in `commands` at which to continue. `last` is the log position of the last
+   * applied entry; its index defaults to `from`.
    */
   checkEquivalent(actual: Machine, expected: Machine, from: number, last?: Position): Promise<void>
 }
@@ -68,7 +70,8 @@ export async function applyEach(
 /** Registers the `apply` tests. */
 export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): void {
   const { commands } = bench
-  // Copy the commands before any test runs, so that a modification by any test is detected.
+  // Keep a copy of the original commands, to check later that the state machine did not modify
+  // them.
   const copies = commands.map((command) => command.data.slice())
 
   test('applies committed commands in order and returns one result for each', async () => {
@@ -79,7 +82,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     checkEqual(together, alone, 'the results')
   })
 
-  test('the result does not depend on how commands are grouped into calls', async () => {
+  test('results do not depend on how commands are batched', async () => {
     const expected = await applyEach(await bench.after(0), commands)
     for (const size of [2, 3, 5, commands.length]) {
       const machine = await bench.after(0)
@@ -105,7 +108,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(a, b, commands.length)
   })
 
-  test('state machines share no state', async () => {
+  test('separate state machine instances do not share state', async () => {
     const a = await bench.after(bench.half)
     await bench.after(commands.length)
     await bench.checkEquivalent(a, await bench.after(bench.half), bench.half)
@@ -124,7 +127,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(a, b, bench.half, { index, term: 1 })
   })
 
-  test('the data of a command may be a view into a larger buffer', async () => {
+  test('accepts command data that is a view into a larger buffer', async () => {
     const machine = await bench.after(0)
     const expected = await bench.after(0)
     const views = commands.map((command) => ({ ...command, data: embedded(command.data) }))
@@ -132,7 +135,7 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     await bench.checkEquivalent(machine, expected, commands.length)
   })
 
-  test('commands are not modified', async () => {
+  test('apply does not modify the commands', async () => {
     await bench.after(commands.length)
     checkEqual(
       commands.map((command) => command.data),
@@ -143,8 +146,8 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
 }
 
 /**
- * Takes a snapshot as a node would. If the snapshot reads live state, buffers all chunks before
- * returning.
+ * Takes a snapshot of the state machine. If the chunks are generated from its live state, reads
+ * them all immediately, so that later commands cannot affect the snapshot.
  */
 export async function snapshotOf(machine: StateMachine): Promise<AsyncIterable<Uint8Array>> {
   await machine.prepareSnapshot?.()

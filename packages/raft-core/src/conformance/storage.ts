@@ -16,7 +16,10 @@ import { NODE_IDS } from './transport-cluster.ts'
 export interface StorageConformance<Disk> {
   /** Registers a test. Compatible with `test` from Vitest, `node:test` and similar runners. */
   readonly test: TestFunction
-  /** Creates an empty disk. Called once per test, unless `multipleDisks` is set. */
+  /**
+   * Creates an empty disk. Each test creates one disk, except that the cluster test creates three
+   * if `multipleDisks` is set.
+   */
   readonly createDisk: () => Promise<Disk>
   /**
    * Opens a storage on the disk. Any storage previously opened on that disk has already been
@@ -26,19 +29,21 @@ export interface StorageConformance<Disk> {
   /** Deletes the disk. Called after each test, once all storage instances are disposed. */
   readonly removeDisk?: (disk: Disk) => Promise<void>
   /**
-   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
-   * disposes the open storage again. Pending calls need not settle.
+   * Simulates a power loss by discarding all unsynced data. The suite then abandons the open
+   * storage without disposing it, so its pending calls may stay pending.
    */
   readonly crash?: (disk: Disk) => Promise<void>
   /** Corrupts at least one byte of the latest snapshot's data. Called while no storage is open. */
   readonly damageSnapshot?: (disk: Disk) => Promise<void>
   /**
-   * Set to true if opening a second storage on a disk that is already in use fails. Default false.
+   * Set to true if the storage locks its disk, so that a second instance fails to open it. Default
+   * false.
    */
   readonly exclusive?: boolean
   /**
-   * Set to true if several disks can exist at once. The cluster test then uses this storage on all
-   * three nodes instead of only one. Default false.
+   * Set to true if `createDisk` can create several independent disks. The three-node cluster test
+   * then runs every node on the storage under test. Otherwise, two of the nodes use a fake storage.
+   * Default false.
    */
   readonly multipleDisks?: boolean
 }
@@ -55,8 +60,8 @@ export interface StorageConformance<Disk> {
  * })
  */
 export function storageConformance<Disk>(suite: StorageConformance<Disk>): void {
-  const test: BenchTest = (sentence, body) => {
-    suite.test(sentence, async () => {
+  const test: BenchTest = (title, body) => {
+    suite.test(title, async () => {
       const disk = await suite.createDisk()
       try {
         await body(benchOn(suite, disk))

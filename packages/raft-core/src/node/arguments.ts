@@ -1,6 +1,7 @@
 /**
- * Validates and copies arguments before they reach the run loop. An exception inside the loop would
- * stop the node, and the caller could mutate an argument while it is queued.
+ * Validates and copies the arguments of node methods. Validation happens before a request is
+ * queued, because an exception in the run loop would stop the node. Copying prevents the caller
+ * from modifying a queued request.
  */
 import {
   checkArray,
@@ -20,6 +21,7 @@ import type { Waiting } from './requests.ts'
 
 const MAX_ID_BYTES = 255
 
+/** @internal */
 export function checkWaiting(options: Waiting): void {
   checkObject('options', options)
   if ('aborted' in options) throw wrongType('options', '{ signal }', options)
@@ -31,6 +33,7 @@ export function checkStorage(storage: Storage): void {
   checkMethods('storage', storage, ['writeSnapshot', 'dropUnfinished', 'readSnapshot'])
 }
 
+/** @internal */
 export function checkStateMachine(machine: StateMachine | DurableStateMachine): void {
   const name = 'stateMachine'
   checkMethods(name, machine, ['apply'])

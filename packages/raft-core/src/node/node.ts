@@ -22,6 +22,7 @@ import type {
   NodeId,
   Peer,
   SnapshotMeta,
+  Term,
 } from '../types.ts'
 import {
   changesFrom,
@@ -204,6 +205,13 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
    * advance.
    */
   readonly handOver?: boolean
+  /**
+   * Called before queued proposals are appended or forwarded. They stay queued if it returns false,
+   * which allows time to evaluate `isWanted` in another thread.
+   *
+   * @internal
+   */
+  readonly maySendProposals?: ((term: Term) => boolean) | undefined
 }
 
 /**
@@ -265,6 +273,7 @@ export async function startNode<Result>(parts: StartOptions<Result>): Promise<St
     trace,
     newest: { meta: snapshot, interval },
     contacts,
+    maySendProposals: parts.maySendProposals,
   })
   await loop.start()
   return nodeOf(loop, parts)
@@ -297,7 +306,10 @@ function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): Sta
   const handOver = parts.handOver ?? !parts.environment
   const close = (): Promise<void> => loop.close({ handOver })
 
-  /** Avoids `async`, which would allocate an extra promise per proposal. */
+  /**
+   * Checks the options and the node state, then calls `send`. It is not declared `async`, to save
+   * one promise allocation per proposal.
+   */
   function request<Value>(options: Waiting, send: () => Promise<Value>): Promise<Value> {
     try {
       checkWaiting(options)

@@ -23,9 +23,8 @@ export interface Batch<Result> {
   /** The tick at which the batch times out. */
   deadline: number
   /**
-   * True if this node can determine whether the batch committed, even after a leader change.
-   * Requires a leader that rejects batches from other terms and replicates each batch's log
-   * position.
+   * True if this node can find out after a leader change whether the batch was committed. Only then
+   * is a retry safe. This requires deduplication records from the leader (see receipts.ts).
    */
   isTraceable: boolean
   /**
@@ -41,9 +40,10 @@ type Limits = Pick<
 >
 
 /**
- * Tracks a node's pending proposals by stage. The stage determines the error on timeout: a queued
- * proposal did not take effect, whereas a forwarded or appended proposal may have. Proposals that
- * can no longer commit are requeued.
+ * Tracks a node's pending proposals. Each is queued, forwarded to the leader, or appended to the
+ * log. On timeout, a queued proposal fails with `PROPOSAL_DROPPED`. The others fail with
+ * `OUTCOME_UNKNOWN`, because they may still commit. Proposals known to be lost in a leader change
+ * are requeued.
  */
 export class Proposals<Result> {
   readonly #options: Limits
@@ -57,22 +57,20 @@ export class Proposals<Result> {
    * Proposals that were appended to the log, keyed by index. A new leader may still overwrite their
    * entries.
    */
-  readonly #placed = new Map<LogIndex, Proposal<Result>>()
-  /** Total size of the appended commands that are retained for retries. */
-  #placedBytes = 0
-  /**
-   * Proposals whose log index was taken by a different entry. Cleared after each batch of entries
-   * is applied.
-   */
+  readonly #appendedByIndex = new Map<LogIndex, Proposal<Result>>()
+  /** Total size of the commands that were appended but are kept in memory for retries. */
+  #appendedBytes = 0
+  /** Proposals that were lost in a leader change. `appliedTerm` requeues or rejects them. */
   readonly #overwritten: Proposal<Result>[] = []
   /** The term in which proposals were last forwarded or appended. */
   #sentTerm: Term = 0
   #appliedTerm: Term = 0
   #serial = 0
   /**
-   * Set when the leader rejects proposals, to pause sending until the next tick or leader change.
+   * True if the leader has just rejected proposals. Sending is then paused until the next tick or
+   * leader change.
    */
-  #isRefused = false
+  #isPaused = false
   #batchId: number
   #forwardedCount = 0
 
@@ -86,11 +84,11 @@ export class Proposals<Result> {
    * until all proposals from earlier terms are resolved.
    */
   canSend(term: Term): boolean {
-    return this.#queue.length > 0 && !this.#isRefused && this.#maySendIn(term)
+    return this.#queue.length > 0 && !this.#isPaused && this.#maySendIn(term)
   }
 
   #maySendIn(term: Term): boolean {
-    return term === this.#sentTerm || this.#forwarded.size + this.#placed.size === 0
+    return term === this.#sentTerm || this.#forwarded.size + this.#appendedByIndex.size === 0
   }
 
   /** Unacknowledged batches by id, oldest first. */
@@ -108,7 +106,7 @@ export class Proposals<Result> {
   }
 
   get #count(): number {
-    return this.#queue.length + this.#forwardedCount + this.#placed.size
+    return this.#queue.length + this.#forwardedCount + this.#appendedByIndex.size
   }
 
   propose(
@@ -136,8 +134,9 @@ export class Proposals<Result> {
   }
 
   /**
-   * Returns an error if the command is too large or the queue is full (backpressure), otherwise
-   * null. An empty queue always has capacity for one command.
+   * Returns an error if the command is too large or too many proposals are pending, otherwise null.
+   * The limit on pending bytes does not apply to the first command, so that a large command is not
+   * rejected forever.
    */
   #refusal({ length: size }: Uint8Array): RaftError | null {
     const { maxCommandBytes, maxPendingProposals, maxPendingProposalBytes } = this.#options
@@ -160,7 +159,10 @@ export class Proposals<Result> {
     return null
   }
 
-  /** Drains the queue. The caller must `requeue` any proposals that it does not use. */
+  /**
+   * Removes and returns all queued proposals. The caller must `requeue` any that it does not
+   * forward or append.
+   */
   takeQueue(): readonly Proposal<Result>[] {
     const queue = this.#queue.filter(isStillWanted)
     for (const proposal of queue) leaveStage(proposal, 'queued')
@@ -179,8 +181,11 @@ export class Proposals<Result> {
     this.#queuedBytes += bytesOf(proposals)
   }
 
-  /** Rejects a command that is within this node's size limit but exceeds the leader's. */
-  refusedAsTooLarge(proposal: Proposal<Result>): void {
+  /**
+   * Rejects a proposal that exceeds the leader's `maxCommandBytes`, which may be lower than this
+   * node's limit.
+   */
+  rejectAsTooLarge(proposal: Proposal<Result>): void {
     const size = proposal.command.length
     fail(
       proposal,
@@ -192,17 +197,17 @@ export class Proposals<Result> {
   }
 
   /**
-   * Requeues proposals that the leader rejected. Sending pauses briefly, unless a new term has
-   * started.
+   * Requeues proposals that the leader rejected. If the term is unchanged, waits until the next
+   * tick before sending them again.
    */
   refused(proposals: readonly Proposal<Result>[], term: Term): void {
-    if (proposals[0]?.term === term) this.#isRefused = true
+    if (proposals[0]?.term === term) this.#isPaused = true
     this.requeue(proposals)
   }
 
   /** Resumes sending after a tick or a leader change. */
   retry(): void {
-    this.#isRefused = false
+    this.#isPaused = false
   }
 
   /** Records that the proposals were appended at consecutive indexes, starting at `first`. */
@@ -213,8 +218,8 @@ export class Proposals<Result> {
       proposal.term = first.term
       this.#sentTerm = first.term
       const { length } = proposal.command
-      if (this.#placedBytes + length <= this.#options.maxPendingProposalBytes)
-        this.#placedBytes += length
+      if (this.#appendedBytes + length <= this.#options.maxPendingProposalBytes)
+        this.#appendedBytes += length
       else proposal.command = NO_COMMAND
       this.#replace(index, proposal)
       index += 1
@@ -222,22 +227,23 @@ export class Proposals<Result> {
   }
 
   /**
-   * Registers the proposal at `index`. Any earlier proposal at that index fails with
-   * `OUTCOME_UNKNOWN`, because its entry may survive on another node and still commit.
+   * Records that the proposal was appended at `index`. If an older proposal had the same index, it
+   * fails with `OUTCOME_UNKNOWN`: its entry was overwritten here, but may still exist on another
+   * node and commit later.
    */
   #replace(index: LogIndex, proposal: Proposal<Result>): void {
-    const earlier = this.#placed.get(index)
+    const earlier = this.#appendedByIndex.get(index)
     if (earlier !== undefined) {
-      this.#unplace(index, earlier)
+      this.#removeAppended(index, earlier)
       failAsUnknown(earlier, `another entry replaced the proposal at index ${index}`)
     }
-    this.#placed.set(index, proposal)
+    this.#appendedByIndex.set(index, proposal)
   }
 
-  #unplace(index: LogIndex, proposal: Proposal<Result>): void {
+  #removeAppended(index: LogIndex, proposal: Proposal<Result>): void {
     leaveStage(proposal, 'placed')
-    this.#placed.delete(index)
-    this.#placedBytes -= proposal.command.length
+    this.#appendedByIndex.delete(index)
+    this.#appendedBytes -= proposal.command.length
   }
 
   /** Records a batch that is forwarded to the leader. Returns its id. */
@@ -274,8 +280,9 @@ export class Proposals<Result> {
   }
 
   /**
-   * Marks batches forwarded in these terms as unsafe to retry. Called when entries arrive without
-   * deduplication records, because those entries might already contain the batches.
+   * Disables retries for the batches forwarded in these terms. Called when log entries arrive
+   * without deduplication records. Those entries may be the forwarded commands, so a retry could
+   * apply them twice.
    */
   markUntraceable(terms: ReadonlySet<Term>): void {
     for (const batch of this.#forwarded.values())
@@ -283,8 +290,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Shortens the timeout of batches forwarded in `term` to `deadline`. Batches that can be resent
-   * keep their timeout.
+   * Makes the batches forwarded in `term` time out by `deadline` at the latest. Does not affect
+   * batches that can be resent safely.
    */
   expectReplies(term: Term, deadline: number): void {
     for (const batch of this.#forwarded.values())
@@ -293,20 +300,21 @@ export class Proposals<Result> {
   }
 
   /**
-   * Resolves the proposal at `index` if the applied entry has the same term. Otherwise the proposal
-   * was overwritten.
+   * Handles an applied entry. If the proposal at `index` has the entry's term, resolves it with
+   * `result`. A different term means that another leader overwrote the proposal.
    */
   applied(index: LogIndex, term: Term, result: Result | undefined): void {
-    const proposal = this.#placed.get(index)
+    const proposal = this.#appendedByIndex.get(index)
     if (proposal === undefined) return
-    this.#unplace(index, proposal)
+    this.#removeAppended(index, proposal)
     if (proposal.term === term) fulfill(proposal, { index, term, result: result as Result })
     else this.#overwritten.push(proposal)
   }
 
   /**
-   * Requeues lost proposals after entries up to `term` were applied. Terms never decrease along the
-   * log (§5.3), so an unapplied proposal from an earlier term can no longer commit.
+   * Requeues the proposals that were lost in a leader change. `term` is the term of the last
+   * applied entry. All later entries have at least that term (§5.3), so a pending proposal from an
+   * earlier term can never commit.
    */
   appliedTerm(term: Term): void {
     if (term > this.#appliedTerm) this.#endTermsBefore(term)
@@ -320,9 +328,9 @@ export class Proposals<Result> {
   }
 
   #endTermsBefore(term: Term): void {
-    for (const [index, proposal] of this.#placed) {
+    for (const [index, proposal] of this.#appendedByIndex) {
       if (proposal.term >= term) continue
-      this.#unplace(index, proposal)
+      this.#removeAppended(index, proposal)
       this.#overwritten.push(proposal)
     }
     for (const [id, batch] of this.#forwarded) {
@@ -335,7 +343,7 @@ export class Proposals<Result> {
   }
 
   get hasPlaced(): boolean {
-    return this.#placed.size > 0
+    return this.#appendedByIndex.size > 0
   }
 
   /**
@@ -349,13 +357,13 @@ export class Proposals<Result> {
   }
 
   /**
-   * Fails pending proposals up to `index` with an unknown outcome, because their results are
-   * unavailable.
+   * Rejects the proposals at or before `index` with `OUTCOME_UNKNOWN`. Used when this node has no
+   * results for those entries, for example after installing a snapshot.
    */
   skipped(index: LogIndex): void {
-    for (const [at, proposal] of this.#placed) {
+    for (const [at, proposal] of this.#appendedByIndex) {
       if (at > index) continue
-      this.#unplace(at, proposal)
+      this.#removeAppended(at, proposal)
       failAsUnknown(proposal, `a snapshot replaced the log up to index ${index}`)
     }
   }
@@ -384,9 +392,9 @@ export class Proposals<Result> {
       for (const proposal of proposals)
         failAsUnknown(proposal, 'the leader did not reply to the proposal in time', leader)
     }
-    for (const [index, proposal] of this.#placed) {
+    for (const [index, proposal] of this.#appendedByIndex) {
       if (!isDue(proposal)) break
-      this.#unplace(index, proposal)
+      this.#removeAppended(index, proposal)
       failAsUnknown(proposal, `index ${index} was not committed within the request timeout`, leader)
     }
   }
@@ -394,7 +402,7 @@ export class Proposals<Result> {
   #checkQuotas(): void {
     assert(this.#queue.length > 0 || this.#queuedBytes === 0, 'the queue quota drains')
     assert(
-      this.#placed.size > 0 || this.#placedBytes === 0,
+      this.#appendedByIndex.size > 0 || this.#appendedBytes === 0,
       'the quota of appended commands drains',
     )
     assert(
@@ -405,14 +413,14 @@ export class Proposals<Result> {
 
   stop(reason: RaftError): void {
     const forwarded = [...this.#forwarded.values()].flatMap((batch) => batch.proposals)
-    const all = [...this.#queue, ...forwarded, ...this.#placed.values()]
+    const all = [...this.#queue, ...forwarded, ...this.#appendedByIndex.values()]
     this.#queue = []
     this.#forwarded.clear()
-    this.#placed.clear()
+    this.#appendedByIndex.clear()
     this.#forwardedCount = 0
     this.#forwardedBytes = 0
     this.#queuedBytes = 0
-    this.#placedBytes = 0
+    this.#appendedBytes = 0
     for (const proposal of all) fail(proposal, reason)
   }
 }

@@ -42,12 +42,13 @@ export interface RunLoopDependencies<Result> {
    */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
+  readonly maySendProposals: ((term: Term) => boolean) | undefined
 }
 
 /**
- * Drives the protocol. Each iteration processes all queued input, then executes the resulting
- * effects. Many messages can therefore share one write (group commit), and new input never
- * interrupts an iteration.
+ * The node's main loop. Each iteration passes all queued input to the Raft protocol, then sends the
+ * resulting messages and starts the resulting disk write. Many requests can thus share one write
+ * (group commit).
  */
 export class RunLoop<Result> {
   readonly #raft: Raft
@@ -57,6 +58,7 @@ export class RunLoop<Result> {
   /** Shared by all node components, and modified only by `reconfigure`. */
   readonly #options: NodeOptions
   readonly #trace: Trace | null
+  readonly #maySendProposals: ((term: Term) => boolean) | undefined
 
   readonly lifetime: Lifetime
   readonly #scheduler: Scheduler
@@ -85,6 +87,7 @@ export class RunLoop<Result> {
     this.#environment = environment
     this.#options = options
     this.#trace = trace
+    this.#maySendProposals = parts.maySendProposals
     this.#known = { term: raft.term, leader: raft.leader }
     const lifetime = new Lifetime({
       end: (refusal) => this.#end(refusal),
@@ -116,7 +119,8 @@ export class RunLoop<Result> {
     await this.#transport.start({
       acceptsReordering: true,
       onMessage: (message) => this.#inbox.receive(message),
-      // Snapshots are stored outside the run loop, so bind the async context here.
+      // This handler runs outside the run loop, so it must be bound to the node's async context
+      // separately.
       onSnapshot: bindContext((message, open) => this.#snapshots.receive(message, open)),
       onUnreachable: (peer) => this.#inbox.noteUnreachable(peer),
       onDown: (peer) => this.#inbox.noteDown(peer),
@@ -257,6 +261,7 @@ export class RunLoop<Result> {
   #sendProposals(): void {
     const raft = this.#raft
     if (!this.#proposals.canSend(raft.term) || raft.transferring) return
+    if (raft.leader !== null && this.#maySendProposals?.(raft.term) === false) return
     if (raft.role === 'leader') {
       const queue = this.#proposals.takeQueue()
       const { accepted, first } = raft.propose(queue.map((proposal) => proposal.command))
@@ -268,7 +273,8 @@ export class RunLoop<Result> {
   #requestReadIndex(): void {
     const nowMs = this.#environment.now()
     this.#reads.sendRequest(this.#raft, { tick: this.#ticker.now, nowMs })
-    // Refresh the clock for the lease check, because reads may have arrived during this iteration.
+    // Update the protocol's clock, so that the leader lease is checked against the current time.
+    // The lease may have expired since this iteration began.
     this.#raft.clock(nowMs)
   }
 
@@ -293,12 +299,13 @@ export class RunLoop<Result> {
   }
 
   /**
-   * Resolves once the transport has flushed this iteration's messages. This lets the leader and
-   * followers write to disk in parallel (thesis 10.2.1), even if the leader's write blocks the
-   * event loop.
+   * Resolves once the transport has flushed this iteration's messages. The leader waits for this
+   * before its own disk write, which may block the event loop. The followers can then write in
+   * parallel with the leader (thesis 10.2.1).
    */
   #messagesSent(): Promise<void> {
-    // Sockets are flushed after the current callback, before the next microtask.
+    // In a normal iteration, the transport flushes its sockets before microtasks run, so waiting
+    // for one microtask is enough.
     if (!this.#scheduler.isImmediate) return Promise.resolve()
     // This iteration is running in a microtask. Wait for a macrotask, because sockets are flushed
     // only after all microtasks have run.
@@ -328,9 +335,8 @@ export class RunLoop<Result> {
   /** Applies one batch of committed entries per iteration, so that heartbeats are not starved. */
   #applyCommitted(): void {
     if (this.#applier.isBehind) {
-      // Check whether a snapshot is due before applying, because under load an asynchronous state
-      // machine is idle only between batches. If a snapshot starts, defer the batch to the next
-      // iteration.
+      // Start any due snapshot before applying the next batch. A snapshot needs an idle state
+      // machine, and under load the state machine is idle only at this point.
       if (this.#snapshots.takeIfDue()) return this.#scheduler.request()
       const working = this.#applier.applyNext()
       if (working === null) this.#afterApply()
@@ -356,8 +362,9 @@ export class RunLoop<Result> {
     if (this.#known.term === term && this.#known.leader === leader) return
     this.#known = { term, leader }
     if (leader === null) return
-    // Lost proposal batches are normally detected by a term change. There is no term change if the
-    // same leader reconnects, so shorten the timeout of unacknowledged batches instead.
+    // Messages may have been lost while the leader was unreachable. If the term is unchanged,
+    // nothing else reveals the loss, so give unacknowledged proposals only one more election
+    // timeout.
     this.#proposals.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()

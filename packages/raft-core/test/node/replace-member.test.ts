@@ -16,7 +16,7 @@ async function missingC(): Promise<World> {
 }
 
 describe('replaceMember', () => {
-  test('adds the new node as a learner, then swaps it for the old member in one joint change', async () => {
+  test('adds the new node as a learner, then replaces the old member through joint consensus', async () => {
     await using world = await missingC()
     const { node, events } = world.at('a')
     const outcome = watchOutcome(node.replaceMember({ old: 'c', replacement: d }))
@@ -98,13 +98,13 @@ describe('replaceMember', () => {
   })
 
   test.each([
-    ['x', d, 'x is no member'],
-    ['c', { id: 'b', address: '' }, 'promoted'],
-  ])('rejects replacing %s with %o', async (old, replacement) => {
+    ['if the old member is unknown', 'a', 'x', 'MEMBERSHIP_CHANGE_REFUSED'],
+    ['on a follower', 'b', 'c', 'NOT_LEADER'],
+  ])('is rejected %s', async (_, at, old, code) => {
     await using world = await missingC()
-    const outcome = watchOutcome(world.at('b').node.replaceMember({ old, replacement }))
+    const outcome = watchOutcome(world.at(at).node.replaceMember({ old, replacement: d }))
     await world.tick(3)
-    expect(outcome.state()).toBe('failed')
+    expect(outcome.error()).toMatchObject({ code })
   })
 })
 

@@ -4,8 +4,8 @@ interface Source {
 }
 
 /**
- * Combines successive sources into one stream. If a source fails, the reader waits for the next
- * source, which resumes at the same offset.
+ * Presents an interrupted and resumed transfer as one continuous stream. When the current source
+ * fails, the reader blocks until `continueWith` supplies the remaining data.
  */
 export class ResumableChunks implements AsyncIterable<Uint8Array> {
   #next: Source | null = null
@@ -13,8 +13,8 @@ export class ResumableChunks implements AsyncIterable<Uint8Array> {
   #wake: () => void = () => {}
 
   /**
-   * Continues the stream from a new source. The returned promise never resolves, and rejects if
-   * that source fails.
+   * Supplies the remaining data for the stream. The returned promise only reports errors: it
+   * rejects if reading `chunks` fails, and never resolves.
    */
   continueWith(chunks: AsyncIterable<Uint8Array>): Promise<never> {
     return new Promise((_, interrupted) => {
@@ -23,7 +23,7 @@ export class ResumableChunks implements AsyncIterable<Uint8Array> {
     })
   }
 
-  /** Fails the stream, instead of waiting for another source. */
+  /** Makes the reader throw `reason` instead of waiting for the transfer to resume. */
   fail(reason: unknown): void {
     this.#failure ??= { reason }
     this.#wake()

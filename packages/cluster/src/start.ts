@@ -1,0 +1,26 @@
+import type { RunningMember } from './member/member.ts'
+import { startInThisThread } from './member/start-member.ts'
+import type { MemberOptions } from './options.ts'
+import { startInWorker } from './thread/main/start-in-worker.ts'
+
+/**
+ * Starts a member, which bootstraps, joins or rejoins a cluster. Resolves once the member has
+ * caught up with the leader. If the cluster needs another voter, also waits until the member is
+ * promoted. Waits for peers indefinitely unless `signal` aborts, and logs the reason for waiting.
+ *
+ * Rejects with:
+ *
+ * - A TypeError or RangeError if an option is unknown or invalid.
+ * - `REMOVED` if the member was removed from the cluster.
+ * - `WRONG_STORAGE` if the storage was copied from a running member, or belongs to another cluster.
+ * - Any error from `startNode`.
+ *
+ * @example
+ * await using member = await startMember({ stateMachine, address, founders, secret, location })
+ * await member.node.propose(command)
+ */
+export function startMember<Result>(
+  options: MemberOptions<Result>,
+): Promise<RunningMember<Result>> {
+  return options?.workerThread === true ? startInWorker(options) : startInThisThread(options)
+}

@@ -1,0 +1,78 @@
+import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
+
+/** A thrown value in a form that can be sent to another thread. */
+export interface SentError {
+  readonly id: number
+  /**
+   * If this error is being sent back to the thread that created it, the `id` that it had when it
+   * was first sent.
+   */
+  readonly originalId: number | undefined
+  readonly name: string
+  readonly message: string
+  readonly stack: string | undefined
+  readonly fields: object
+  readonly cause: SentError | undefined
+  readonly errors: readonly SentError[] | undefined
+}
+
+const CLASSES = new Map<string, { readonly prototype: Error }>(
+  Object.entries({
+    RaftError,
+    StorageError,
+    InvariantError,
+    TypeError,
+    RangeError,
+    AggregateError,
+  }),
+)
+const MAX_ORIGINALS = 64
+/** Maximum nesting depth of `cause`, which guards against cycles. */
+const MAX_DEPTH = 8
+
+/**
+ * Copies errors between threads, preserving their class and `code`, which structured cloning would
+ * lose. Callers need both to determine whether a request took effect.
+ *
+ * If a recent error is sent back to the thread that created it, the original object is used. For
+ * example, `stopped` resolves with the same error object that the state machine threw.
+ */
+export class ErrorCodec {
+  readonly #originals = new Map<number, unknown>()
+  readonly #copies = new WeakMap<Error, number>()
+  #lastId = 0
+
+  encode(thrown: unknown, depth = 0): SentError {
+    const id = ++this.#lastId
+    const isError = typeof (thrown as Partial<Error> | null)?.message === 'string'
+    const error = isError ? (thrown as Error) : new Error(String(thrown))
+    this.#originals.set(id, error).delete(id - MAX_ORIGINALS)
+    const { name, message, stack, cause } = error
+    const nested = (inner: unknown): SentError => this.encode(inner, depth + 1)
+    const mayNest = depth < MAX_DEPTH
+    return {
+      id,
+      originalId: this.#copies.get(error),
+      name,
+      message,
+      stack,
+      fields: Object.fromEntries(Object.entries(error).filter(([, value]) => isScalar(value))),
+      cause: mayNest && cause !== undefined ? nested(cause) : undefined,
+      errors: mayNest && error instanceof AggregateError ? error.errors.map(nested) : undefined,
+    }
+  }
+
+  decode({ id, originalId = 0, name, message, stack, fields, cause, errors }: SentError): Error {
+    if (this.#originals.has(originalId)) return this.#originals.get(originalId) as Error
+    const error = new Error(message, cause && { cause: this.decode(cause) })
+    Object.setPrototypeOf(error, (CLASSES.get(name) ?? Error).prototype)
+    Object.assign(error, fields, { name, stack })
+    if (errors) Object.assign(error, { errors: errors.map((each) => this.decode(each)) })
+    this.#copies.set(error, id)
+    return error
+  }
+}
+
+function isScalar(value: unknown): boolean {
+  return value === null || ['string', 'number', 'boolean'].includes(typeof value)
+}
