@@ -41,9 +41,9 @@ export class CallbackRunner {
     )
       return result
     for (const feature of context.shared.features) await declareFeature(context.buffer, feature)
-    await this.#followIndexes(context)
-    // Check again for unawaited operations. The first check misses code that had no read in flight
-    // at that moment.
+    await this.#updateIndexes(context)
+    // Check once more for operations that the callback forgot to await. They may have started while
+    // the indexes were being updated.
     await context.drain()
     return result
   }
@@ -59,10 +59,10 @@ export class CallbackRunner {
   }
 
   /**
-   * Updates index entries in a top-level transaction. A nested transaction only checks unique
-   * constraints.
+   * Updates the indexes for the rows that the transaction wrote. For a nested transaction, only
+   * unique constraints are checked, because the top-level transaction writes the index entries.
    */
-  async #followIndexes({ buffer, shared: { tables }, isNested }: Context): Promise<void> {
+  async #updateIndexes({ buffer, shared: { tables }, isNested }: Context): Promise<void> {
     const catalog = await readCatalog(buffer)
     const indexes = catalog.indexes.filter(({ table }) => tables.has(table))
     this.#declarations.checkUse(catalog, tables)
@@ -94,8 +94,9 @@ export class CallbackRunner {
 }
 
 /**
- * Runs the callback at most once per idempotency key. The result is stored like a row, so
- * concurrent transactions with the same key conflict.
+ * Makes a transaction idempotent. Its result is stored under the idempotency key, and later calls
+ * with that key return the stored result. Concurrent calls conflict on the key, so only one
+ * commits.
  */
 export function idempotent(idempotencyKey: string, run: Run): Run {
   checkType('idempotencyKey', idempotencyKey, 'string')
@@ -113,8 +114,8 @@ export function idempotent(idempotencyKey: string, run: Run): Run {
 }
 
 /**
- * Fences a transaction with a lock. The lock key joins the read set, so the commit fails if the
- * lock is lost.
+ * Makes a transaction conditional on holding a lock (fencing). The lock's key is added to the read
+ * set, so the commit fails if the lock is lost.
  */
 export function fenced(held: Condition, run: Run): Run {
   const { key, createRevision, is = '=' } = { createRevision: 0, ...held }
@@ -123,14 +124,14 @@ export function fenced(held: Condition, run: Run): Run {
   return async (context) => {
     const { attempt } = context.buffer
     if ((await attempt.getCreation(key)) === createRevision) return await run(context)
-    // Reject a lock that was acquired inside the outer callback. It would be released before the
-    // outer transaction commits.
+    // Reject a lock that was acquired after the outer transaction began. Such a lock would be
+    // released before the commit, so it would not protect the writes.
     if (context.isNested && createRevision > attempt.snapshot.revision)
       throw new TypeError(
         `${key} was acquired after the outer transaction began, so the nested transaction did not run: ` +
           'hold the lock around the outer transaction, or pass { nested: false } to commit independently',
       )
-    throw new LockLostError(`${key} is no longer held, so the transaction has written nothing`)
+    throw new LockLostError(`${key} is no longer held, so nothing was written`)
   }
 }
 

@@ -50,7 +50,10 @@ export class Shutdown {
     this.#calls.add(call)
   }
 
-  /** Ignores unexpected arguments, because `close` is often used directly as an event listener. */
+  /**
+   * Closes the database. Unknown options are ignored, so that `process.on('SIGTERM', db.close)`
+   * works.
+   */
   async close(options: CloseOptions | undefined): Promise<void> {
     const { timeoutMs = Infinity, signal } = options ?? {}
     checkLimit('timeoutMs', timeoutMs, 0)
@@ -73,15 +76,15 @@ export class Shutdown {
         `close is waiting for ${this.#describeWait()}; use close({ timeoutMs }) to limit the wait`,
       ),
     )
-    const giveUpInSilence = async (): Promise<void> => {
+    const haltIfUnresponsive = async (): Promise<void> => {
       await link.untilUnresponsive(signal)
-      if (!signal.aborted) halt(closedError(' while the cluster did not answer', link.failure))
+      if (!signal.aborted) halt(closedError(' while the cluster was unresponsive', link.failure))
     }
-    tasks.add(giveUpInSilence())
+    tasks.add(haltIfUnresponsive())
     await Promise.race([this.#drain(), whenAborted(signal)])
     stopTimer()
     if (!this.#workers.isEmpty || !this.#calls.isEmpty)
-      report(`close has stopped waiting for ${this.#describeWait()}`)
+      report(`close stopped waiting for ${this.#describeWait()}`)
     this.#over.abort()
     this.#isAccepting = false
     halt(closedError())

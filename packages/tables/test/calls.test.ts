@@ -35,11 +35,12 @@ test('batches requests from concurrent transactions', async () => {
   const txn = vi.fn(server.etcd.txn)
   const db = server.open(TABLES, { txn })
   await Promise.all(Array.from({ length: 100 }, (_, at) => increment(db, `k${at}`)))
-  // Normally two requests, but a busy machine may split the batch.
+  // Expect about two requests (one read and one commit). The limit is higher because a slow machine
+  // may use several batches.
   expect(txn.mock.calls.length).toBeLessThan(10)
 })
 
-test('a slow transaction does not block others and is retried only on conflict', async () => {
+test('a slow transaction does not block other transactions', async () => {
   const db = server.open(TABLES)
   const gate = deferred()
   const wait = vi.fn(() => gate.promise)
@@ -50,8 +51,8 @@ test('a slow transaction does not block others and is retried only on conflict',
   expect([await read(db, 'a'), await read(db, 'b'), wait.mock.calls.length]).toEqual([1, 2, 3])
 })
 
-test.for(['its own', 'another'])(
-  'a slow transaction is not starved by fast transactions in %s process',
+test.for(['same', 'another'])(
+  'fast transactions do not starve a slow transaction (%s process)',
   async (which) => {
     const db = server.open(TABLES)
     const rival = which === 'another' ? server.open(TABLES) : db
@@ -68,23 +69,23 @@ test.for(['its own', 'another'])(
   },
 )
 
-test('a slow transaction blocks other processes from writing only the rows it has reserved', async () => {
+test("a slow transaction's advisory lock blocks writes only to the rows it read", async () => {
   const [db, rival] = [server.open(TABLES), server.open(TABLES)]
   const countReservations = async () =>
     (await server.etcd.range({ prefix: 'db/.reservations/' })).count
-  let heldUp: Promise<void> | undefined
+  let blocked: Promise<void> | undefined
   await increment(db, 'hot', async () => {
     if ((await countReservations()) === 0) return await increment(rival, 'hot')
-    heldUp ??= rival.transaction(({ counts }) => counts.put('hot', -1))
+    blocked ??= rival.transaction(({ counts }) => counts.put('hot', -1))
     for (let count = 0; count < 5; count++) await increment(rival, 'other')
   })
-  await heldUp
+  await blocked
   expect([await read(db, 'hot'), await read(db, 'other')]).toEqual([-1, 5])
   await until(async () => (await countReservations()) === 0)
 })
 
-test.for(['its own', 'other'])(
-  'a fast transaction is not starved by slow transactions in %s processes',
+test.for(['same', 'other'])(
+  'slow transactions do not starve a fast transaction (%s process)',
   async (which) => {
     const db = server.open(TABLES)
     const stop = new AbortController()
@@ -118,7 +119,7 @@ test('a stale advisory lock delays a commit only briefly', async () => {
   expect(await read(db, 'a')).toBe(1)
 })
 
-test('retries after a compaction error, even if the callback catches it', async () => {
+test('retries a transaction whose snapshot revision was compacted', async () => {
   const db = server.open(TABLES)
   let attempts = 0
   const result = await db.transaction(async ({ counts }) => {
@@ -146,7 +147,7 @@ test('writes nothing if a call times out or aborts before its commit', async () 
   expect(await read(db, 'a')).toBeUndefined()
 })
 
-test('reports OUTCOME_UNKNOWN if the commit response is lost and the session key is deleted', async () => {
+test('rejects with OUTCOME_UNKNOWN if the result of a commit cannot be recovered', async () => {
   let isFirst = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -163,7 +164,7 @@ test('reports OUTCOME_UNKNOWN if the commit response is lost and the session key
 })
 
 test.for([true, false])(
-  'determines the commit outcome after a quota error (applied: %s)',
+  'detects whether a commit that returned a quota error was applied (applied: %s)',
   async (isApplied) => {
     const message = 'etcdserver: mvcc: database space exceeded'
     const db = openSending(async (txn) => {
@@ -175,7 +176,7 @@ test.for([true, false])(
   },
 )
 
-test('a live query sees changes despite a slow consumer or compaction', async () => {
+test('a live query does not miss changes when its consumer is slow', async () => {
   const db = server.open(TABLES)
   const follow = (key: string) => db.watch(({ counts }) => counts.get(key))[Symbol.asyncIterator]()
   const [a, b, c] = [follow('a'), follow('b'), follow('c')]
@@ -184,11 +185,11 @@ test('a live query sees changes despite a slow consumer or compaction', async ()
   await server.etcd.compact((await server.etcd.put('other', '')).revision)
   expect((await a.next()).value).toBe(1)
   await Promise.all([a.next(), increment(db, 'a')])
-  // The shared watch is now past the revision that changed `b`.
+  // The watch event for `b` was delivered while its consumer was not listening.
   expect([(await b.next()).value, (await c.next()).value]).toEqual([1, 1])
 })
 
-test('close drains calls and handlers, and requeues an interrupted job', async () => {
+test('close() waits for in-flight transactions and job handlers', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('long'))
   const started = deferred()
@@ -211,7 +212,7 @@ test('close drains calls and handlers, and requeues an interrupted job', async (
   expect([await server.etcd.leases.list(), server.reported]).toEqual([[], []])
 })
 
-test("runs a job even if the response to the worker's claim request is lost", async () => {
+test('a worker still runs a job if the response to its claim request is lost', async () => {
   let isLost = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)
@@ -269,7 +270,7 @@ test.for<[string, unknown]>([
   expect(server.reported.map(({ cause }) => cause === error)).toEqual([true])
 })
 
-test('rejects a job whose size leaves no space for error details', async () => {
+test('rejects a job that is too close to the request size limit', async () => {
   const add = server.open(TABLES).transaction(({ jobs }) => jobs.add('x'.repeat(1_571_000)))
   await expect(add).rejects.toMatchObject({ code: 'TOO_LARGE' })
 })

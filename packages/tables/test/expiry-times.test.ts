@@ -1,4 +1,4 @@
-/** Expiry times in the wrong unit or format. */
+/** Tests the validation of expiry times that have the wrong unit or format. */
 import { expect, test } from 'vitest'
 import { encodeKey } from '../src/format/keys.ts'
 import { table } from '../src/index.ts'
@@ -24,15 +24,12 @@ test.each([
     0,
     'TypeError',
   ]),
-])(
-  'validates expiry time %s on put (default mode: %s, warnings: %i, strict mode: %s)',
-  async (exp, ...expected) => {
-    const bench = await startBench()
-    const put = (strict: boolean) =>
-      toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
-    expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
-  },
-)
+])('put() validates the expiry time %s', async (exp, ...expected) => {
+  const bench = await startBench()
+  const put = (strict: boolean) =>
+    toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
+  expect([await put(false), bench.reported.length, await put(true)]).toEqual(expected)
+})
 
 test('strict mode accepts small timestamps when a fake clock starts at 0', async () => {
   const db = (await startBench()).open(TABLES, { strict: true })
@@ -47,7 +44,7 @@ test.each(
     { isReady, exp: 3_600, strict: true },
   ]),
 )(
-  'ready() rejects and keeps the row if a stored expiry time is invalid (%j)',
+  'ready() rejects if an existing row has an invalid expiry time (%j)',
   async ({ isReady, exp, strict }) => {
     const bench = await startBench()
     if (isReady) {
@@ -69,7 +66,7 @@ test.each(
   },
 )
 
-test('only the first process scans a table for invalid expiry times', async () => {
+test('does not validate stored expiry times again on the next startup', async () => {
   const bench = await startBench()
   await bench
     .open({ tokens: table() })
@@ -80,7 +77,7 @@ test('only the first process scans a table for invalid expiry times', async () =
 })
 
 test.each(['a', '\x80'])(
-  'a corrupt row does not fail ready() if the index is already built',
+  'ready() succeeds despite a corrupt row if the expiry index already exists',
   async (key) => {
     const bench = await startBench()
     await openIn2030(bench).ready()

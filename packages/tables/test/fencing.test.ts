@@ -6,7 +6,7 @@ import { useServer } from './support.ts'
 const server = useServer()
 const tables = { rows: table<number>() }
 
-/** Simulates a lock grant. */
+/** Creates a fake lock key and returns the `held` option for it. */
 async function grant(): Promise<Pick<Grant, 'held'>> {
   const { revision } = await server.etcd.put('lock', '')
   return { held: { key: 'lock', createRevision: revision } }
@@ -20,12 +20,12 @@ test('commits a transaction guarded by a lock only while the lock is held', asyn
   })
   const late = db.transaction(({ rows }) => rows.put('a', 2), { held })
   await expect(late).rejects.toThrow(LockLostError)
-  await expect(late).rejects.toThrow(/has written nothing/)
+  await expect(late).rejects.toThrow(/nothing was written/)
   expect(await db.read(({ rows }) => rows.get('a'))).toBe(1)
 })
 
 test.for(['lost', 'reacquired'])(
-  'a transaction fails without affecting other transactions if its lock is %s',
+  'rejects a lock-guarded transaction if its lock is %s before the commit',
   async (how) => {
     const db = server.open(tables)
     const { held } = await grant()
@@ -65,7 +65,7 @@ test('an idempotent retry returns the stored result after the lock is released',
 })
 
 test.for([null, true, {}, { key: 'a', version: 1 }, { key: 'a', createRevision: 0 }])(
-  'rejects the invalid held option %j',
+  'rejects %j as the `held` option',
   async (held) => {
     const call = server.open(tables).transaction(() => {}, { held: held as never })
     await expect(call).rejects.toThrow(/held must be/)

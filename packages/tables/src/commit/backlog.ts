@@ -4,30 +4,30 @@ import type { Call } from './call.ts'
 export class Backlog {
   #fresh: Call[] = []
   /** Calls that were dequeued but could not commit, and are waiting for a retry. */
-  readonly #returned: Call[] = []
+  readonly #retries: Call[] = []
   #prefersNewest = false
 
   get isEmpty(): boolean {
-    return this.#fresh.length + this.#returned.length === 0
+    return this.#fresh.length + this.#retries.length === 0
   }
 
   add(call: Call): void {
     this.#fresh.push(call)
   }
 
-  putBack(call: Call): void {
-    this.#returned.push(call)
+  requeue(call: Call): void {
+    this.#retries.push(call)
   }
 
   /**
-   * Dequeues the newest calls first in the next round. Aborts suggest that callers are timing out,
-   * so the oldest calls are likely to be aborted too.
+   * Switches to LIFO order for the next batch after a caller aborts. An abort usually means that
+   * the caller timed out, so other old calls will probably be aborted soon too.
    */
   noteAbort(): void {
     this.#prefersNewest = true
   }
 
-  /** Dequeues up to `count` calls, dropping any that fail `isWanted`. */
+  /** Dequeues up to `count` calls. Calls for which `isWanted` returns false are discarded. */
   take(count: number, isWanted: (call: Call) => boolean): Call[] {
     const taken: Call[] = []
     const takeFrom = (calls: Call[], fromEnd: boolean): void => {
@@ -37,13 +37,16 @@ export class Backlog {
       }
     }
     if (this.#prefersNewest) this.#fresh = this.#fresh.filter(({ isSettled }) => !isSettled)
-    takeFrom(this.#returned, false)
+    takeFrom(this.#retries, false)
     takeFrom(this.#fresh, this.#prefersNewest)
     this.#prefersNewest = false
     return taken
   }
 
-  /** Drops calls from the tail of the queue until a call passes `isWanted`. */
+  /**
+   * Removes calls from the tail of the queue, stopping at the first for which `isWanted` returns
+   * true.
+   */
   trim(isWanted: (call: Call) => boolean): void {
     this.#fresh.length = this.#fresh.findLastIndex(isWanted) + 1
   }

@@ -1,6 +1,6 @@
 /**
- * Commit size limits. Coracle servers report their limits. For etcd, they come from the options or
- * etcd's defaults.
+ * Size limits for commit requests. The limits are fetched from the server if it is Coracle. etcd
+ * does not expose its limits, so its defaults are assumed unless the `limits` option is set.
  */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import type { Clock } from '@coracle/etcd-client/carrier'
@@ -15,7 +15,7 @@ export interface Sizes {
 export type GivenSizes = { readonly [Name in keyof Sizes]?: number | undefined }
 
 export const ETCD_SIZES: Sizes = { maxTxnOps: 128, maxRequestBytes: 1_572_864 }
-export const LEAST_SIZES: Sizes = { maxTxnOps: 16, maxRequestBytes: 16_384 }
+export const MIN_SIZES: Sizes = { maxTxnOps: 16, maxRequestBytes: 16_384 }
 const TIMEOUT_MS = 2_000
 const MAX_AGE_MS = 60_000
 const AFTER_FAILURE_MS = 1_000
@@ -24,7 +24,7 @@ export interface LimitsDeps {
   readonly etcd: EtcdClient
   readonly clock: Clock
   readonly closed: AbortSignal
-  /** Performs a read that waits until the cluster is available. */
+  /** Sends a read request that blocks until the cluster is available. */
   readonly probe: () => Promise<unknown>
 }
 
@@ -44,26 +44,32 @@ export class Limits {
   }
 
   get(name: keyof Sizes): number {
-    return this.#given[name] ?? Math.max(this.#reported[name], LEAST_SIZES[name])
+    return this.#given[name] ?? Math.max(this.#reported[name], MIN_SIZES[name])
   }
 
   /**
-   * Refreshes the limits if they are stale. Returns a promise only for the first fetch, because
-   * size checks must wait until the server's limits are known.
+   * Refreshes the cached limits in the background if they are stale. If the limits have never been
+   * fetched, returns a promise that the caller must await.
    */
   keepFresh(): Promise<void> | null {
     const fetching = this.refresh(this.#hasFailed ? AFTER_FAILURE_MS : MAX_AGE_MS)
     return this.#fetchedAt === -Infinity ? fetching : null
   }
 
-  /** Fetches the limits, or returns null if they were fetched within `maxAgeMs`. Never rejects. */
+  /**
+   * Fetches the server's limits. Returns null without fetching if the cached limits are newer than
+   * `maxAgeMs`. Never rejects.
+   */
   refresh(maxAgeMs: number): Promise<void> | null {
     if (this.#fetching === null && this.#deps.clock.now() - this.#fetchedAt > maxAgeMs)
       this.#fetching = this.#load().finally(() => (this.#fetching = null))
     return this.#fetching
   }
 
-  /** At startup, waits for the cluster instead of falling back to etcd's lower limits. */
+  /**
+   * Loads the server's limits. If the cluster is unavailable at startup, waits and tries again,
+   * because the fallback limits (etcd's defaults) may be too low.
+   */
   async #load(): Promise<void> {
     await this.#fetch()
     if (this.#hasFailed && this.#fetchedAt === -Infinity) {
@@ -75,16 +81,19 @@ export class Limits {
   }
 
   /**
-   * Fetches the server's limits. Errors are ignored and the current limits are kept, because the
-   * next commit will report the same error.
+   * Fetches the server's limits. If the request fails, the cached limits are kept. The error is not
+   * reported here, because the next commit will run into it too.
    */
   async #fetch(): Promise<void> {
     const { etcd, closed } = this.#deps
     this.#hasFailed = false
     try {
       const options = { signal: closed, timeoutMs: TIMEOUT_MS, ...FAIL_FAST }
-      const answer = await etcd.raw.call('coracle.Inspection/Limits', {}, options)
-      this.#reported = { maxTxnOps: answer.max_txn_ops, maxRequestBytes: answer.max_request_bytes }
+      const response = await etcd.raw.call('coracle.Inspection/Limits', {}, options)
+      this.#reported = {
+        maxTxnOps: response.max_txn_ops,
+        maxRequestBytes: response.max_request_bytes,
+      }
     } catch (error) {
       if (hasCode(error, Code.UNIMPLEMENTED)) this.#reported = ETCD_SIZES
       this.#hasFailed = isOutage(error)

@@ -1,10 +1,10 @@
 /**
  * Prevents fast transactions from starving slow transactions. After a conflict, a slow transaction
- * reserves its read set, and conflicting writers wait for it to finish. Reservations are advisory:
- * every commit is still validated.
+ * takes a reservation, which is an advisory lock on the keys it read. Transactions that write those
+ * keys wait until the slow transaction finishes. Commits are still checked for conflicts.
  *
- * A reservation starts out local to the process, which needs no request. A second conflict probably
- * involves another process, so the reservation is then published.
+ * At first, the reservation is kept in memory and affects only this process. If the transaction
+ * conflicts again, the reservation is stored in the cluster so that other processes respect it too.
  */
 import { busy } from '../base/errors.ts'
 import { type Deferred, deferred } from '../base/waiting.ts'
@@ -16,18 +16,21 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * How often to poll other processes' reservations (advisory locks on key ranges). Also how long to
- * wait after publishing a reservation.
+ * Polling interval while waiting for another process to release an advisory lock. A transaction
+ * also waits this long between storing its own lock and retrying.
  */
 const POLL_MS = 20
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
 
 interface Reservation {
-  readonly place: number
-  readonly ended: Deferred<void>
-  /** The attempt that conflicted. */
-  lost: Attempt
-  /** Whether the callback has been retried since the keys it read were reserved. */
+  readonly position: number
+  readonly released: Deferred<void>
+  /**
+   * The transaction attempt that failed with a conflict. Its read set defines which keys are
+   * locked.
+   */
+  conflicted: Attempt
+  /** Whether the transaction has been retried since it took this reservation. */
   hasRun: boolean
   publication: PublishedReservation | null
 }
@@ -38,16 +41,17 @@ export class Reservations {
   readonly #slow = new WeakSet<Attempt>()
   readonly #own = new Map<Call, Reservation>()
   /**
-   * Queue positions. Calls wait only for earlier reservations, which prevents deadlock. Blocked
-   * writers also get a position, so that a stream of slow transactions cannot starve them.
+   * Each call's position in the wait queue. To prevent deadlock, a call waits only for calls ahead
+   * of it. Fast transactions also join the queue when blocked, so that slow transactions cannot
+   * starve them.
    */
-  readonly #places = new WeakMap<Call, number>()
+  readonly #positions = new WeakMap<Call, number>()
   /**
-   * Separate admission control, because slow transactions can pile up on one row while the main
-   * backlog is empty.
+   * Admission control for calls waiting on a locked row. The scheduler cannot detect this kind of
+   * overload, because these calls are not in its queue.
    */
   readonly #admission: AdmissionControl
-  #nextPlace = 0
+  #nextPosition = 0
 
   constructor(store: Store) {
     this.#store = store
@@ -63,21 +67,21 @@ export class Reservations {
   }
 
   /**
-   * If a slow transaction has reserved keys that this call writes, returns a promise to await
-   * before committing. Otherwise returns null.
+   * Checks whether a slow transaction has locked any key that this call writes. Returns a promise
+   * to await before trying again, or null if the call can commit now.
    */
   findWait(call: Call, snapshot: Snapshot): Promise<void> | null {
     if (this.#own.size + snapshot.reservations.length === 0) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]
     const publication = this.#own.get(call)?.publication
-    // A reservation stored in the cluster is ordered by its revision, so the in-process queue does
-    // not apply.
+    // Skip the in-process wait queue if this call's lock is stored in the cluster. Stored locks are
+    // granted in revision order instead.
     const ahead = publication ? [] : this.#listAhead(call, keys)
     if (ahead.length > 0) {
       if (!this.#admission.admits(ahead.length + 1, call)) return Promise.reject(busy(TOO_LATE))
-      this.#lineUp(call)
+      this.#enqueue(call)
       // Wait only for the immediate predecessor, to avoid a thundering herd.
-      return ahead.reduce((a, b) => (a.place > b.place ? a : b)).ended.promise
+      return ahead.reduce((a, b) => (a.position > b.position ? a : b)).released.promise
     }
     const before = publication?.revision ?? Infinity
     return this.#published.cover(snapshot, keys, before) ? this.#pause() : null
@@ -87,36 +91,36 @@ export class Reservations {
    * Records a conflict. Returns a promise to await before retrying, or null to retry immediately.
    */
   recordConflict(call: Call, snapshot: Snapshot): Promise<void> | null {
-    const lost = call.attempt
-    if (lost === null || !this.#slow.has(lost)) return null
-    const own = this.#own.get(call) ?? this.#reserve(call, lost)
-    own.lost = lost
+    const conflicted = call.attempt
+    if (conflicted === null || !this.#slow.has(conflicted)) return null
+    const own = this.#own.get(call) ?? this.#reserve(call, conflicted)
+    own.conflicted = conflicted
     const wait = this.findWait(call, snapshot)
     if (wait !== null) return wait
     own.hasRun = !own.hasRun
     if (own.hasRun) return null
     own.publication?.end()
-    own.publication = new PublishedReservation(this.#store, lost)
+    own.publication = new PublishedReservation(this.#store, conflicted)
     return own.publication.isVisible.then(() => this.#pause())
   }
 
-  /** Releases the call's reservation, if any. */
+  /** Releases the call's advisory lock, if it has one. */
   release(call: Call, { isServed }: { readonly isServed: boolean }): void {
     const own = this.#own.get(call)
     if (own === undefined) return
     this.#own.delete(call)
     own.publication?.end()
-    own.ended.resolve()
+    own.released.resolve()
     if (isServed) this.#admission.noteServed()
     if (this.#own.size === 0) this.#admission.forget()
     else this.#admission.noteSaturated()
   }
 
-  #reserve(call: Call, lost: Attempt): Reservation {
+  #reserve(call: Call, conflicted: Attempt): Reservation {
     const own = {
-      place: this.#lineUp(call),
-      ended: deferred(),
-      lost,
+      position: this.#enqueue(call),
+      released: deferred(),
+      conflicted,
       hasRun: false,
       publication: null,
     }
@@ -124,18 +128,20 @@ export class Reservations {
     return own
   }
 
-  /** Lists the earlier reservations that cover any of the keys. */
+  /**
+   * Returns the reservations that are ahead of this call in the queue and include any of the keys.
+   */
   #listAhead(call: Call, keys: readonly string[]): Reservation[] {
-    const place = this.#places.get(call) ?? Infinity
+    const position = this.#positions.get(call) ?? Infinity
     return [...this.#own.values()].filter(
-      (other) => other.place < place && keys.some((key) => other.lost.dependsOn(key)),
+      (other) => other.position < position && keys.some((key) => other.conflicted.dependsOn(key)),
     )
   }
 
-  #lineUp(call: Call): number {
-    const place = this.#places.get(call) ?? this.#nextPlace++
-    this.#places.set(call, place)
-    return place
+  #enqueue(call: Call): number {
+    const position = this.#positions.get(call) ?? this.#nextPosition++
+    this.#positions.set(call, position)
+    return position
   }
 
   #pause(): Promise<void> {

@@ -1,4 +1,6 @@
-/** Schedules transactions and reads. At most one commit round is active at a time. */
+/**
+ * Schedules transactions and queries. Transactions are committed in batches, one batch at a time.
+ */
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import { InvariantError } from '../base/assert.ts'
 import { CallSite } from '../base/call-site.ts'
@@ -17,13 +19,16 @@ import type { Store } from './store.ts'
 import { ContentionLock } from './contention-lock.ts'
 
 const MAX_CALLS = 100_000
-const MAX_WIDTH = 1_024
+const MAX_BATCH_SIZE = 1_024
 const TOO_LATE = 'more transactions are waiting than this process can commit within timeoutMs'
 
 export interface CallOptions extends Deadline {
   /** Delays the callback until this promise resolves. The delay counts towards the timeout. */
   readonly after?: Promise<unknown> | null
-  /** Bypasses admission control. Used for calls that complete work already in progress. */
+  /**
+   * Bypasses admission control. Used when completing a job, so that finished work is not lost under
+   * overload.
+   */
   readonly isAdmitted?: boolean
   /** The user's call site. Defaults to the current stack. */
   readonly site?: CallSite | undefined
@@ -45,17 +50,18 @@ export class Scheduler implements Host {
   /**
    * Maximum number of transactions to run together. Adjusted to match how many fit in one commit.
    */
-  #width: number
+  #batchSize: number
   #isRunning = false
-  /** Whether a request has failed since the latest round began. */
+  /** Whether a request failed with a transient error during the current batch. */
   #hasFailed = false
   /**
-   * The latest linearizable and local snapshots. Held weakly, because they cache every row read.
+   * The most recent snapshots, keyed by `isLocal`. Weak references allow their row caches to be
+   * garbage-collected.
    */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
   /**
-   * The pending snapshot for concurrent queries. Resolves once the embedded member has caught up
-   * with the leader.
+   * Resolves to a snapshot once the embedded member has caught up with the leader. Concurrent
+   * queries share this promise.
    */
   #catchingUp: Promise<Snapshot> | null = null
 
@@ -66,7 +72,7 @@ export class Scheduler implements Host {
     this.#reservations = new Reservations(store)
     this.#contentionLock = new ContentionLock(store)
     this.#committer = new Committer(store, this.#contentionLock)
-    this.#width = Math.min(store.maxTxnOps, MAX_WIDTH)
+    this.#batchSize = Math.min(store.maxTxnOps, MAX_BATCH_SIZE)
     onAbort(store.closed, () => {
       for (const call of [...this.#transactions, ...this.#queries]) call.fail(store.closed.reason)
     })
@@ -87,7 +93,7 @@ export class Scheduler implements Host {
     return call.promise
   }
 
-  /** Runs a read-only callback, independently of commit rounds. */
+  /** Runs a read-only query. Queries do not wait in the transaction queue. */
   read(body: AttemptCallback, options: CallOptions): Promise<unknown> {
     const call = this.#accept(this.#queries, body, options)
     const query = (): void => this.#query(call, options.isLocal ?? false)
@@ -97,8 +103,8 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Returns a snapshot, which is linearizable unless `isLocal` is set. Concurrent callers share it
-   * until its first read.
+   * Returns a snapshot, which is linearizable unless `isLocal` is set. The previous snapshot is
+   * reused if nothing has been read from it yet.
    */
   takeSnapshot(isLocal = false): Snapshot {
     const shared = this.#snapshots.get(isLocal)?.deref()
@@ -108,13 +114,13 @@ export class Scheduler implements Host {
     return snapshot
   }
 
-  /** Must be called only after all calls have settled. */
+  /** Closes the session. All calls must have settled first. */
   close(): Promise<void> {
     return this.#committer.close()
   }
 
   requeue(call: Call, cause?: unknown): void {
-    if (call.enter('queued', cause)) this.#backlog.putBack(call)
+    if (call.enter('queued', cause)) this.#backlog.requeue(call)
     this.#wake()
   }
 
@@ -124,7 +130,8 @@ export class Scheduler implements Host {
 
   recover(call: Call, outcome: Invalidated): void {
     if (outcome.type === 'postponed') {
-      // Release the reservation, because the awaited operation may need to write the reserved keys.
+      // Release the call's advisory lock to avoid a deadlock. The operation that the call is
+      // waiting for may need to write the locked keys.
       this.#reservations.release(call, { isServed: false })
       this.#holdThen(call, outcome.until, () => this.requeue(call), outcome.cause)
     } else if (isTransient(outcome.error)) {
@@ -187,8 +194,8 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Returns a snapshot for a query. An embedded member catches up first, so that the query's reads
-   * are synchronous.
+   * Returns a snapshot for a query. With an embedded member, first waits for the member to catch up
+   * with the leader, so that the query can read synchronously.
    */
   #takeForQuery(isLocal: boolean): Snapshot | Promise<Snapshot> {
     const store = this.#store
@@ -196,7 +203,7 @@ export class Scheduler implements Host {
     if (!directReader.isOpen || link.failure !== undefined) return this.takeSnapshot(isLocal)
     if (isLocal || directReader.findRevision(Infinity) !== null)
       return new Snapshot(store, { isLocal })
-    // Concurrent queries share one catch-up and one snapshot.
+    // Concurrent queries share one snapshot, so the leader is contacted only once.
     return (this.#catchingUp ??= Promise.resolve().then(async () => {
       this.#catchingUp = null
       const latest = await directReader.catchUp()
@@ -232,18 +239,18 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Dequeues calls for a round. Sheds calls at both ends of the backlog that would miss their
-   * deadlines.
+   * Dequeues the transactions for the next batch. Transactions at the head or tail of the queue are
+   * rejected with BUSY if they would miss their deadlines.
    */
   #takeCalls(): Call[] {
     const keep = (call: Call, isInTime: boolean): boolean => {
       if (!isInTime) call.fail(busy(TOO_LATE))
       return !call.isSettled
     }
-    const width = this.#width
+    const batchSize = this.#batchSize
     const calls = this.#backlog.take(
-      width,
-      (call) => keep(call, this.#admission.admits(width, call)) && call.enter('running'),
+      batchSize,
+      (call) => keep(call, this.#admission.admits(batchSize, call)) && call.enter('running'),
     )
     if (this.#backlog.isEmpty) this.#admission.forget()
     else this.#admission.noteSaturated()
@@ -257,9 +264,9 @@ export class Scheduler implements Host {
     const round = new Round(this.#store, this, this.#reservations, snapshot)
     await round.gather(calls)
     const { batch, members } = round
-    if (round.isFull) this.#width = members.length + 1
-    else if (calls.length === this.#width)
-      this.#width = Math.min(Math.ceil(this.#width * 1.25), MAX_WIDTH)
+    if (round.isFull) this.#batchSize = members.length + 1
+    else if (calls.length === this.#batchSize)
+      this.#batchSize = Math.min(Math.ceil(this.#batchSize * 1.25), MAX_BATCH_SIZE)
     try {
       if (members.length > 0 && !this.#contentionLock.mustYield(snapshot))
         await this.#committer.commit(batch, members)
@@ -270,9 +277,10 @@ export class Scheduler implements Host {
   }
 
   /**
-   * Whether the transactions may read from a possibly stale local snapshot. That is safe because
-   * the commit validates all reads. Returns false for retries, and during an outage, when a
-   * commit's outcome would be unknown.
+   * Whether the transactions may run on a local snapshot, which can be stale. This is safe because
+   * stale reads make the commit fail. Retries always use a linearizable snapshot. So do
+   * transactions during an outage, which then block on the read instead of sending a commit with an
+   * unknown outcome.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
     const { directReader, link } = this.#store
@@ -284,7 +292,7 @@ export class Scheduler implements Host {
     if (error instanceof InvariantError) throw error
     if (isTransient(error)) this.#hasFailed = true
     // A single call may have caused the error. Halve the batch size to isolate it.
-    else if (members.length > 1) this.#width = Math.ceil(members.length / 2)
+    else if (members.length > 1) this.#batchSize = Math.ceil(members.length / 2)
     else members[0]?.fail(isTooLarge(error) ? tooLarge(formatError(error), error) : error)
     for (const call of members) this.requeue(call, error)
   }

@@ -26,7 +26,7 @@ const MAX_CLAIMS = 10_000
  * Stop looking for running jobs after skipping this many waiting jobs. Running jobs are normally at
  * the head of the queue.
  */
-const MAX_PASSED_JOBS = 1_000
+const MAX_SKIPPED_JOBS = 1_000
 const MAX_GROUPS = 100
 const DEAD_PER_STEP = 200
 
@@ -55,8 +55,8 @@ export function countByState(
 }
 
 /**
- * Returns the earliest due time of any waiting job. The result is approximate if there are too many
- * groups.
+ * Returns the due time of the oldest waiting job. At most `MAX_GROUPS` job groups are examined, and
+ * `isExact` is false if there are more.
  */
 export async function fetchOldest(
   reader: Reader,
@@ -67,20 +67,24 @@ export async function fetchOldest(
   const plain = (await listKeys(reader, layout.claimable, count + 1)).filter(
     (key) => !isClaimed(key),
   )
-  const firsts = plain.map((key) => layout.findPlace(toKeyText(key)))
+  const firsts = plain.map((key) => layout.parseJobKey(toKeyText(key)))
   const pending = { from: layout.jobs, to: layout.claimable.from }
   let [key] = await listKeys(reader, pending, 1)
   for (let groups = 0; key !== undefined && groups < MAX_GROUPS; groups++) {
-    const place = layout.findPlace(toKeyText(key))
-    firsts.push(place)
-    const after = place?.group === undefined ? key : Buffer.from(layout.pendingIn(place.group).to)
+    const position = layout.parseJobKey(toKeyText(key))
+    firsts.push(position)
+    const after =
+      position?.group === undefined ? key : Buffer.from(layout.pendingIn(position.group).to)
     key = (await listKeys(reader, toRest(pending, { after }), 1))[0]
   }
-  const dueAt = Math.min(...firsts.map((place) => place?.dueAt ?? Infinity))
+  const dueAt = Math.min(...firsts.map((position) => position?.dueAt ?? Infinity))
   return dueAt === Infinity ? null : { dueAt, isExact: key === undefined }
 }
 
-/** Returns the next page of dead-letter job ids, excluding jobs added after `revision`. */
+/**
+ * Returns a page of job ids from the dead-letter queue. Jobs that were added after `revision` are
+ * omitted.
+ */
 export async function fetchDeadIds(
   reader: Reader,
   { queue, after, revision }: Omit<JobQuery, 'state'> & { readonly revision: number },
@@ -95,7 +99,10 @@ export async function fetchDeadIds(
   return { ids, next: pairs.length < count ? (pairs.at(-1) as Pair).key : null }
 }
 
-/** Returns job keys for one page, plus at least one extra key if more pages follow. */
+/**
+ * Returns the job keys for one page. If there is a next page, the result has more than `PAGE_ROWS`
+ * keys.
+ */
 async function findKeys(
   reader: Reader,
   layout: QueueLayout,
@@ -105,7 +112,7 @@ async function findKeys(
     return listKeys(reader, toRest(prefixRange(layout.dead), query), PAGE_ROWS + 1)
   const { count, isClaimed } = await fetchClaims(reader, layout)
   if (query.state === 'running') {
-    const keys = await listKeys(reader, toRest(layout.claimable, query), count + MAX_PASSED_JOBS)
+    const keys = await listKeys(reader, toRest(layout.claimable, query), count + MAX_SKIPPED_JOBS)
     return keys.filter(isClaimed)
   }
   const keys = await listKeys(
@@ -122,7 +129,7 @@ async function fetchClaims(
 ): Promise<{ count: number; isClaimed: (job: Uint8Array) => boolean }> {
   const keys = await listKeys(reader, prefixRange(claims), MAX_CLAIMS)
   const ids = new Set(keys.map((key) => toKeyText(key).slice(claims.length)))
-  // A job key ends with the job id.
+  // Match jobs to claims by job id, which is the last component of a job's key.
   return {
     count: ids.size,
     isClaimed: (job) => ids.has(toKeyText(job).split(SEPARATOR).at(-1) ?? ''),
@@ -135,9 +142,9 @@ async function listKeys(reader: Reader, range: ByteRange, limit: number): Promis
 
 function toFoundJob(layout: QueueLayout, pair: Pair): FoundJob {
   const [key, text] = [toKeyText(pair.key), toText(pair.value)]
-  const place = key.startsWith(layout.jobs) ? layout.findPlace(key) : null
+  const position = key.startsWith(layout.jobs) ? layout.parseJobKey(key) : null
   try {
-    const job = { ...parseJob(key, text), ...(place && { dueAt: place.dueAt }) }
+    const job = { ...parseJob(key, text), ...(position && { dueAt: position.dueAt }) }
     return { stored: pair.key, text, job }
   } catch {
     return { stored: pair.key, text, job: null }

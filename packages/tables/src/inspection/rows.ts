@@ -7,7 +7,7 @@ import { type StoredField, toIndexed, toTime } from '../format/fields.ts'
 import { isPlainObject } from '../format/json.ts'
 import {
   decodeKey,
-  encodeBeginning,
+  encodePrefix,
   encodeKey,
   encodeParts,
   type Key,
@@ -24,7 +24,10 @@ import { maybeParse, PAGE_ROWS, type Paging, type Reader, toRest } from './reade
 export interface RowQuery extends Paging {
   readonly table: string
   readonly index?: string | undefined
-  /** Leading key components or index values, as entered by the user. */
+  /**
+   * The search terms entered by the user. They are matched against the leading components of the
+   * primary key or index.
+   */
   readonly values: readonly string[]
 }
 
@@ -32,7 +35,7 @@ export interface RowPage {
   readonly rows: readonly StoredRow[]
   /** Total count across all pages. */
   readonly count: number
-  /** True if the last value had no exact match and was used as a string prefix. */
+  /** True if the last search term had no exact match, so a prefix search was used instead. */
   readonly isByBeginning: boolean
   readonly next: Uint8Array | null
 }
@@ -83,8 +86,8 @@ export async function fetchRows(reader: Reader, query: RowQuery): Promise<RowPag
 }
 
 /**
- * Resolves user input to a key range. Without a schema, `42` could be a number or a string, so both
- * are tried.
+ * Converts the user's search terms to a key range. The field types are unknown, so a term such as
+ * `42` is tried first as a number and then as a string.
  */
 async function select(
   reader: Reader,
@@ -95,13 +98,15 @@ async function select(
   let range = prefixRange(space)
   let start = space
   for (const [at, typed] of values.entries()) {
-    const readings = listReadings(typed, fields[at]).map((value) => toIndexed(fields[at], value))
+    const readings = listInterpretations(typed, fields[at]).map((value) =>
+      toIndexed(fields[at], value),
+    )
     const ranges = readings.map((value) => tupleRange(start + encodeParts([value])))
     const counts = await Promise.all(ranges.map((each) => reader.count(each)))
     const found = ranges.find((_, each) => counts[each] !== 0)
     if (found === undefined && at === values.length - 1) {
       const beginning = readings.find((value) => typeof value === 'string') as string
-      return { range: prefixRange(start + encodeBeginning(beginning)), isByBeginning: true }
+      return { range: prefixRange(start + encodePrefix(beginning)), isByBeginning: true }
     }
     range = found ?? (ranges[0] as Range)
     start = range.from + SEPARATOR
@@ -109,14 +114,17 @@ async function select(
   return { range, isByBeginning: false }
 }
 
-function listReadings(typed: string, field: StoredField | undefined): Scalar[] {
+function listInterpretations(typed: string, field: StoredField | undefined): Scalar[] {
   const isTime = typeof field === 'object' && field.time
   const value = (isTime ? toTime(typed) : undefined) ?? maybeParse(typed)
   const isScalar = typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)
   return isScalar ? [value as Scalar, typed] : [typed]
 }
 
-/** Returns the row key that an index entry points to, or the entry's own key if it is corrupt. */
+/**
+ * Returns the key of the row that an index entry refers to. If the entry is corrupt, returns the
+ * key of the entry instead.
+ */
 function locateOwner(space: string, entry: Pair): Uint8Array {
   try {
     return Buffer.from(space + encodeKey(parseOwner('', entry.text)))

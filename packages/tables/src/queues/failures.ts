@@ -53,7 +53,10 @@ const MAX_CAUSE_LENGTH = 200
 /** Depth limit for `cause` chains, which may be circular. */
 const MAX_CAUSES = 4
 
-/** Negative delays are allowed, because a delay may be computed from a time in the past. */
+/**
+ * Checks that a delay is a finite number. Negative values are valid, because `runAt - Date.now()`
+ * is negative for a time in the past.
+ */
 export function checkDelay(name: string, delayMs: number): void {
   checkType(name, delayMs, 'number')
   if (!Number.isFinite(delayMs)) throw new RangeError(`${name} must be finite, not ${delayMs}`)
@@ -62,9 +65,9 @@ export function checkDelay(name: string, delayMs: number): void {
 /** Returns the retry delay in milliseconds, or null if the job should be dead-lettered. */
 export function findDelay(policy: RetryPolicy, attempts: number, error: unknown): number | null {
   const { maxAttempts, backoffMs } = policy
-  const wish = error instanceof JobError ? error : null
-  if (attempts >= maxAttempts || wish?.retry === false) return null
-  if (wish?.retryAfterMs !== undefined) return Math.max(0, wish.retryAfterMs)
+  const jobError = error instanceof JobError ? error : null
+  if (attempts >= maxAttempts || jobError?.retry === false) return null
+  if (jobError?.retryAfterMs !== undefined) return Math.max(0, jobError.retryAfterMs)
   return Math.min(backoffMs * 2 ** Math.min(attempts - 1, 32), Math.max(backoffMs, MAX_BACKOFF_MS))
 }
 
@@ -86,8 +89,8 @@ function formatCauses(error: unknown): string {
 }
 
 /**
- * Returns the underlying error. Also unwraps AggregateError, because Node.js throws it with an
- * empty message when it cannot connect to any of a host's addresses.
+ * Returns an error's cause. For an AggregateError, falls back to the first inner error, because
+ * Node.js reports connection failures as an AggregateError with no message.
  */
 function findCause(error: unknown): unknown {
   if (error instanceof AggregateError) return error.cause ?? error.errors[0]

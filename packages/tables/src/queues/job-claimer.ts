@@ -1,8 +1,9 @@
 /**
- * Finds and claims jobs under a worker's lease.
+ * Finds runnable jobs and claims them for a worker. A claim is a key, attached to the worker's
+ * lease, that marks the job as taken.
  *
- * Claims bypass the transaction scheduler, so that losing a race for a job does not fail an entire
- * batch.
+ * Claims are not batched with the application's transactions. Workers often race for the same job,
+ * and the conflict would fail the whole batch.
  */
 import type { Lease, Operation, OperationAnswer, TxnOutcome } from '@coracle/etcd-client'
 import { Attempt, BinaryKeyError } from '../commit/attempt.ts'
@@ -27,13 +28,13 @@ export interface JobClaimerDeps {
 }
 
 /**
- * Interval between full queue scans. Incremental scans compare job and claim counts, so a leftover
- * claim can make them miss a job.
+ * Interval between full scans of the queue. They find jobs that the faster incremental scan can
+ * miss when there is an orphaned claim.
  */
 const SWEEP_MS = 60_000
 /**
- * How long to keep doing full queue scans after a request fails. The failed request may still be
- * applied, leaving a job claimed but not running.
+ * How long to use full queue scans instead of incremental scans after a request fails. The failed
+ * request may still have claimed a job, which an incremental scan would miss.
  */
 const FULL_SCAN_WINDOW_MS = 3_000
 
@@ -42,14 +43,14 @@ export class JobClaimer {
   readonly #store: Store
   readonly #layout: QueueLayout
   readonly #lease: Lease
-  /** The worker id stored in claims. */
+  /** This worker's id, which is stored as the value of its claim keys. */
   readonly #name: string
   readonly #groups: GroupScheduler
   /**
-   * Whether grouped jobs get priority in the next scan. Alternates so that neither grouped nor
-   * ungrouped jobs starve.
+   * Whether the next scan looks at job groups first. The order alternates, so that jobs with and
+   * without a group both make progress.
    */
-  #areGroupsNext = false
+  #scanGroupsFirst = false
   #sweepAt = 0
   #fullScansUntil = 0
 
@@ -91,8 +92,8 @@ export class JobClaimer {
     const front = wanted.findLast(({ isFront }) => isFront)
     const claims = wanted.map((each) => this.#planClaim(each, each === front))
     const success = claims.map(({ operation }) => operation)
-    // Claiming a grouped job deletes its old key. Record the deletion, so that concurrent
-    // transactions that listed the queue detect a conflict.
+    // Claiming a job in a group moves the job to a new key. Update the queue's deletion marker, so
+    // that concurrent transactions that read the old key detect the conflict.
     if (wanted.some(({ job }) => job.group !== undefined))
       success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
     const { answers } = await this.#rescanOnError(this.#store.link.txn({ success }, FAIL_FAST))
@@ -101,7 +102,7 @@ export class JobClaimer {
   }
 
   /**
-   * Writes the pending changes to job groups' scheduling state. Returns true if any write
+   * Saves the changes to the job groups' ready flags and timers. Returns true if any write
    * succeeded.
    */
   async updateGroups({ groupUpdates }: JobScan): Promise<boolean> {
@@ -116,8 +117,8 @@ export class JobClaimer {
     const key = this.#layout.claim(job.id)
     const compare = [{ key, value: this.#name }]
     await this.#rescanOnError(this.#store.link.txn({ compare, success: [{ delete: key }] }))
-    // Make workers check the group again. If an external tool deleted the job, the group's ready
-    // flag was not set.
+    // Mark the job's group as ready, so that its next job can run. This normally happens when the
+    // job completes, but an external tool may have deleted the job.
     if (job.group !== undefined)
       await this.#store.link.txn({ success: [{ put: this.#layout.flag(job.group), value: '' }] })
   }
@@ -130,14 +131,14 @@ export class JobClaimer {
     peekCatalog(attempt)
     const scan = new JobScan(attempt, layout, wanted, this.#name)
     const isSweep = startedAt >= this.#sweepAt
-    const areGroupsFirst = this.#areGroupsNext && !isSweep
+    const areGroupsFirst = this.#scanGroupsFirst && !isSweep
     if (areGroupsFirst) await this.#groups.search(scan)
     const [groups] = await Promise.all([
       attempt.count(prefixRange(layout.groups)),
       scan.capacity > 0 ? (isSweep ? sweep : searchFromFront)(scan) : null,
     ])
-    this.#areGroupsNext = groups > 0 && !areGroupsFirst
-    if (this.#areGroupsNext) await this.#groups.search(scan)
+    this.#scanGroupsFirst = groups > 0 && !areGroupsFirst
+    if (this.#scanGroupsFirst) await this.#groups.search(scan)
     if (isSweep && startedAt >= this.#fullScansUntil) this.#sweepAt = startedAt + SWEEP_MS
     return scan
   }
@@ -153,13 +154,13 @@ export class JobClaimer {
       { put: claim, value: this.#name, lease: this.#lease },
     ]
     if (job.key !== undefined)
-      success.push({ put: layout.sibling(job.key, job.id), value: layout.toPointer(key) })
+      success.push({ put: layout.extraDedupEntry(job.key, job.id), value: layout.toPointer(key) })
     if (key !== stored.key) success.push({ delete: stored.key })
     if (isFront) success.push({ put: layout.front, value: pointer })
     if (job.key !== undefined) {
-      const holder = layout.holder(job.key)
-      const compare = [{ key: holder, value: pointer }]
-      success.push({ txn: { compare, success: [{ delete: holder }] } })
+      const dedupEntry = layout.dedupEntry(job.key)
+      const compare = [{ key: dedupEntry, value: pointer }]
+      success.push({ txn: { compare, success: [{ delete: dedupEntry }] } })
     }
     const unchanged = { key: stored.key, modRevision: stored.modRevision }
     const compare = condition === undefined ? [unchanged] : [unchanged, condition]
@@ -169,7 +170,8 @@ export class JobClaimer {
 
   #hasWon(answer: OperationAnswer | undefined): boolean {
     if (answer?.type !== 'txn') return false
-    // This worker already holds the claim, due to a duplicated or delayed request.
+    // If the request failed but this worker owns the job, an earlier or duplicate request must have
+    // claimed it. Force a full scan to find and start the job.
     if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#forceFullScans()
     return answer.succeeded
   }
@@ -192,7 +194,8 @@ export class JobClaimer {
   async #moveUnreadable(stored: Stored, cause: unknown): Promise<void> {
     const { key, keyBytes, value = '', modRevision } = stored
     const { link, layout, clock, maxRequestBytes, report } = this.#store
-    // JSON escaping can expand a character to six bytes.
+    // Truncate the value so that it fits in a request. JSON escaping can expand one character to
+    // six bytes.
     const payload = value.slice(0, maxRequestBytes / 8)
     const job = withFailure({ id: nextJobId(), payload, attempts: 0 }, cause, clock.date())
     const compare = [{ key: keyBytes ?? key, modRevision }]
@@ -201,7 +204,7 @@ export class JobClaimer {
       { put: layout.deletionMarker(this.#layout.jobs), value: '' },
       { put: this.#layout.deadJob(job.id), value: JSON.stringify(job) },
     ]
-    // Another worker may have moved the entry first.
+    // Report the entry only if this worker moved it. Another worker may have done so first.
     if ((await link.txn({ compare, success })).succeeded)
       report(
         `the job ${job.id} of ${this.#layout.name} is malformed and was moved to the dead-letter queue`,

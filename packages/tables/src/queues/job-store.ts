@@ -1,8 +1,8 @@
 /**
- * Persists the outcomes of job attempts.
+ * Completes, reschedules and dead-letters jobs.
  *
- * Claims are advisory. The attempt count acts as a fencing token: each claim increments it, and a
- * worker can complete or reschedule a job only if the count is unchanged.
+ * A job's attempt count serves as a fencing token. It is incremented whenever a worker claims the
+ * job, and that worker can update the job only while the count is unchanged.
  */
 import { TablesError } from '../base/errors.ts'
 import type { AttemptCallback } from '../commit/attempt.ts'
@@ -11,7 +11,7 @@ import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
 import { readCatalog } from '../tables/values.ts'
 import type { Job } from './definition.ts'
-import { listWrites, loadHolder } from './enqueue.ts'
+import { listWrites, prefetchDuplicate } from './enqueue.ts'
 import { QueueLayout, type StoredJob } from './jobs.ts'
 
 export class JobStore {
@@ -35,7 +35,7 @@ export class JobStore {
         `the job ${job.id} is finished, or another worker has taken it`,
       )
     buffer.set(key, undefined)
-    if (job.key !== undefined) buffer.set(this.layout.sibling(job.key, job.id), undefined)
+    if (job.key !== undefined) buffer.set(this.layout.extraDedupEntry(job.key, job.id), undefined)
     buffer.set(this.layout.claim(job.id), undefined)
     // Mark the group as ready, because a concurrency slot is now free.
     if (job.group !== undefined) buffer.set(this.layout.flag(job.group), '')
@@ -45,16 +45,18 @@ export class JobStore {
     return this.#replace(claimed, () => {})
   }
 
-  /** Replaces a claimed job with `job`, scheduled after the delay. */
+  /**
+   * Returns a claimed job to the queue, to run again after `delayMs`. `job` is its updated state.
+   */
   reschedule(claimed: StoredJob, job: Job, delayMs: number): Promise<void> {
     const { layout } = this
     const dueAt = Math.ceil(this.#store.clock.date() + delayMs)
-    // The rescheduled job needs a new key. Workers treat an unclaimed job whose key was overwritten
-    // as having crashed its worker.
+    // Add 1 ms to the due time if the job's key would otherwise stay the same. Reusing the key
+    // would increment its version, which workers interpret as a crashed attempt.
     const isSame = layout.started(layout.job({ ...job, dueAt })) === claimed.key
     const key = layout.job({ ...job, dueAt: isSame ? dueAt + 1 : dueAt })
     return this.#replace(claimed, async (buffer) => {
-      if (job.key !== undefined) await loadHolder(buffer, layout, job.key)
+      if (job.key !== undefined) await prefetchDuplicate(buffer, layout, job.key)
       for (const write of listWrites(buffer, layout, { key, text: JSON.stringify(job), job }))
         buffer.set(...write)
     })

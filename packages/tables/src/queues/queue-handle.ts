@@ -1,4 +1,4 @@
-/** The queue handle passed to a callback. */
+/** Implements the queue API that transaction and query callbacks use. */
 import { checkOptions, checkType } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
@@ -16,15 +16,15 @@ import type {
   QueueDefinition,
   QueueInTransaction,
 } from './definition.ts'
-import { type JobEntry, listWrites, loadHolder, recallHolder } from './enqueue.ts'
+import { type JobEntry, listWrites, prefetchDuplicate, findDuplicate } from './enqueue.ts'
 import { checkDelay } from './failures.ts'
 import { KEYS_AND_GROUPS, nextJobId, parseJob, QueueLayout } from './jobs.ts'
 
 /** Space reserved for the error details that are added to a failed job. */
 const SPARE_BYTES = 8_192
 /**
- * Upper bound on how many times one request repeats a job's deduplication key and group name. Used
- * in the job size check.
+ * A job's deduplication key and group name can each appear up to this many times in a request. The
+ * job size check reserves space for all copies.
  */
 const NAMES_PER_REQUEST = 10
 
@@ -58,9 +58,9 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const entry = this.#toEntry(nextJobId(), { payload, key, group }, delayMs)
     if (key === undefined) return this.#enqueue(entry)
     return this.#context.read(async (buffer) => {
-      await loadHolder(buffer, this.#layout, key)
-      const holder = recallHolder(buffer, this.#layout, key)
-      return holder === null ? this.#enqueue(entry) : this.#resetAttempts(holder)
+      await prefetchDuplicate(buffer, this.#layout, key)
+      const dedupEntry = findDuplicate(buffer, this.#layout, key)
+      return dedupEntry === null ? this.#enqueue(entry) : this.#resetAttempts(dedupEntry)
     })
   }
 
@@ -118,27 +118,27 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   }
 
   retry(id: string): Promise<boolean> {
-    return this.#takeDead(id, async (buffer, [key, text]) => {
+    return this.#removeDeadLetter(id, async (buffer, [key, text]) => {
       const job = parseJob(key, text)
-      if (job.key !== undefined) await loadHolder(buffer, this.#layout, job.key)
+      if (job.key !== undefined) await prefetchDuplicate(buffer, this.#layout, job.key)
       this.#enqueue(this.#toEntry(id, job, 0))
     })
   }
 
   discard(id: string): Promise<boolean> {
-    return this.#takeDead(id, () => {})
+    return this.#removeDeadLetter(id, () => {})
   }
 
   #toEntry(id: string, { payload, key, group }: Contents, delayMs: number): JobEntry {
     const { store } = this.#context
     const job = { id, payload, attempts: 0, key, group } as Job
-    const place = this.#layout.job({ id, dueAt: Math.ceil(store.clock.date() + delayMs), group })
+    const position = this.#layout.job({ id, dueAt: Math.ceil(store.clock.date() + delayMs), group })
     const names = (key === undefined ? '' : encodeKey(key)) + (group ? encodeKey(group) : '')
     const spareBytes = SPARE_BYTES + NAMES_PER_REQUEST * Buffer.byteLength(names)
-    return { key: place, text: formatValue(store, this.#name, job, spareBytes), job }
+    return { key: position, text: formatValue(store, this.#name, job, spareBytes), job }
   }
 
-  /** Returns the job id. */
+  /** Writes a job to the queue and returns its id. */
   #enqueue(entry: JobEntry): string {
     const { current, shared } = this.#context
     const { id, key, group } = entry.job
@@ -154,21 +154,24 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
    */
   #resetAttempts({ key, text }: Omit<JobEntry, 'job'>): string {
     const before = parseJob(key, text)
-    const place = this.#layout.findPlace(key)
-    if (before.attempts === 0 || place === null) return before.id
+    const position = this.#layout.parseJobKey(key)
+    if (before.attempts === 0 || position === null) return before.id
     const job = { ...before, attempts: 0 }
-    // Move the job to a new key. If the key were overwritten in place, workers would assume that
-    // the job had crashed its worker.
-    const moved = this.#layout.job({ ...job, dueAt: place.dueAt + 1 })
+    // Move the job to a new key by adding 1 ms to its due time. Updating it in place would
+    // increment the key's version, which workers interpret as a crashed attempt.
+    const moved = this.#layout.job({ ...job, dueAt: position.dueAt + 1 })
     this.#context.write(key, undefined)
     return this.#enqueue({ key: moved, text: JSON.stringify(job), job })
   }
 
   async #cancelAll(buffer: WriteBuffer, key: Key): Promise<boolean> {
     const layout = this.#layout
-    const pointers = await buffer.scan(layout.pointers(key), { limit: Infinity, reverse: false })
+    const dedupEntries = await buffer.scan(layout.dedupEntries(key), {
+      limit: Infinity,
+      reverse: false,
+    })
     const outcomes = await Promise.all(
-      pointers.map(async ([stored, pointer]) => {
+      dedupEntries.map(async ([stored, pointer]) => {
         const outcome = await this.#cancelAt(buffer, layout.jobs + pointer)
         // Delete the deduplication entry if its job no longer exists. Workers running release 0.4
         // leave such entries behind.
@@ -185,17 +188,21 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     const text = await buffer.get(key)
     if (text === undefined) return 'missing'
     const job = parseJob(key, text)
-    // A grouped job keeps its concurrency slot even if its worker crashed.
+    // Once started, a job in a group counts as running even if its worker crashed.
     if (job.group !== undefined && contains(layout.runningIn(job.group), key)) return 'running'
-    // A job with no attempts cannot be running, so skip the lookup. If a worker claims the job
-    // concurrently, this transaction conflicts and is retried.
+    // Check whether a worker is running the job. The check is unnecessary if the job has never
+    // started: a concurrent start would conflict with this transaction.
     if (job.attempts > 0 && (await buffer.get(layout.claim(job.id))) !== undefined) return 'running'
     if (job.key !== undefined) {
-      const holder = layout.holder(job.key)
-      // Reuse the scanned value, because another read would add a comparison to the commit.
-      const pointer = buffer.recall(holder) ?? (await buffer.get(holder))
+      const dedupEntry = layout.dedupEntry(job.key)
+      // Use the cached value if the key was already read. Reading it again would make the commit
+      // request larger.
+      const pointer = buffer.recall(dedupEntry) ?? (await buffer.get(dedupEntry))
       const isHolder = pointer === layout.toPointer(key)
-      this.#context.write(isHolder ? holder : layout.sibling(job.key, job.id), undefined)
+      this.#context.write(
+        isHolder ? dedupEntry : layout.extraDedupEntry(job.key, job.id),
+        undefined,
+      )
     }
     this.#context.write(key, undefined)
     return 'cancelled'
@@ -211,7 +218,10 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     return group === undefined ? prefixRange(this.#layout.jobs) : this.#layout.pendingIn(group)
   }
 
-  #takeDead(id: string, use: (buffer: WriteBuffer, dead: Found) => unknown): Promise<boolean> {
+  #removeDeadLetter(
+    id: string,
+    use: (buffer: WriteBuffer, dead: Found) => unknown,
+  ): Promise<boolean> {
     return this.#context.read(async (buffer) => {
       checkType('id', id, 'string')
       const key = this.#layout.deadJob(id)
@@ -237,7 +247,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
   async #page(
     buffer: WriteBuffer,
     name: string,
-    whole: Range,
+    fullRange: Range,
     options: JobPageOptions,
   ): Promise<JobPage> {
     const { layout, pacer } = buffer.store
@@ -245,7 +255,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
       store: buffer.store,
       name,
       space: layout.space(name),
-      whole,
+      fullRange,
       bound: String,
       cursor: String,
       scan: (range, scanOptions) => buffer.scan(range, scanOptions),
@@ -257,8 +267,8 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
 
   #toJob([key, text]: Found): Job {
     const job = parseJob(key, text)
-    const place = key.startsWith(this.#layout.jobs) ? this.#layout.findPlace(key) : null
-    return place === null ? job : { ...job, dueAt: place.dueAt }
+    const position = key.startsWith(this.#layout.jobs) ? this.#layout.parseJobKey(key) : null
+    return position === null ? job : { ...job, dueAt: position.dueAt }
   }
 }
 

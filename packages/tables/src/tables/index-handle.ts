@@ -1,4 +1,4 @@
-/** The index handle passed to a callback. */
+/** Implements the index API that transaction and query callbacks use. */
 import { checkOptions } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
@@ -35,7 +35,7 @@ import { readCatalog } from './values.ts'
 
 type Values = Scalar | readonly Scalar[]
 
-/** An index overlaid with the transaction's uncommitted writes. */
+/** An index as the transaction sees it, including its uncommitted writes. */
 interface View extends OwnEntries {
   readonly buffer: WriteBuffer
   readonly index: StoredIndex
@@ -56,8 +56,8 @@ export class IndexHandle {
   }
 
   /**
-   * Whether a row matches the given values and bounds. Static, so that it is not exposed to user
-   * callbacks.
+   * Whether an index query with these values and bounds would return the row. The method is static
+   * to keep it out of the public API.
    */
   static selects(
     handle: IndexHandle,
@@ -73,7 +73,7 @@ export class IndexHandle {
       )
       const view = { buffer, index, own: new Map(), hasDuplicates: false }
       const selection = handle.#select(view, [values].flat(), bounds)
-      const { range } = planListing(selection.whole, bounds, selection)
+      const { range } = planListing(selection.fullRange, bounds, selection)
       const entries = toEntryKeys(buffer.store.layout, index, row.key, row.value)
       return entries.some((entry) => contains(range, entry))
     })
@@ -115,8 +115,9 @@ export class IndexHandle {
       const [parts, options] = readArguments('the options of count', args, COUNT_OPTIONS)
       const view = await this.#open(buffer)
       const selection = this.#select(view, parts, options)
-      const { range } = planListing(selection.whole, options, selection)
-      // A count does not load the rows, so treat any write to the table as a conflict.
+      const { range } = planListing(selection.fullRange, options, selection)
+      // In a nested transaction, a count conflicts with any concurrent write to the table, because
+      // it is unknown which rows were counted.
       const rows = buffer.store.layout.space(view.index.table)
       buffer.dependOn((stored) => stored.startsWith(rows))
       return await buffer.attempt.count(range, view.own)
@@ -132,15 +133,16 @@ export class IndexHandle {
       throw new TypeError(
         `${this.#name} has too few fields for these values and bounds: ${formatFields(index)}`,
       )
-    const whole = parts.length === 0 ? prefixRange(start) : tupleRange(start)
+    const fullRange = parts.length === 0 ? prefixRange(start) : tupleRange(start)
     return {
       store: buffer.store,
       name: this.#name,
       space: this.#space,
-      whole,
+      fullRange,
       bound: (bound) => this.#locate(index, [...parts, bound]),
       cursor: (after) => {
-        if (!index.on.slice(parts.length).some(isEach)) return this.#locateRow(view, after, whole)
+        if (!index.on.slice(parts.length).some(isEach))
+          return this.#locateRow(view, after, fullRange)
         throw new TypeError(
           `after is ambiguous, because ${this.#name} lists a row once per array element: use page`,
         )
@@ -160,8 +162,8 @@ export class IndexHandle {
   }
 
   /**
-   * Loads the rows for index entries. Returns null for expired rows and for entries made stale by
-   * external writes.
+   * Loads the row for each index entry. The result is null if the row has expired or no longer
+   * matches the entry.
    */
   async #readRows({ buffer, index }: View, entries: readonly Found[]): Promise<(Entry | null)[]> {
     const { layout, pacer } = buffer.store
@@ -186,9 +188,11 @@ export class IndexHandle {
     return this.#space + encodeParts(parts.map((part, at) => toIndexed(on[at], part)))
   }
 
-  #locateRow({ buffer, index, own }: View, after: Entry, whole: Range): string {
+  #locateRow({ buffer, index, own }: View, after: Entry, fullRange: Range): string {
     const entries = toEntryKeys(buffer.store.layout, index, after?.key, after?.value)
-    const entry = index.on.some(isEach) ? entries.find((each) => contains(whole, each)) : entries[0]
+    const entry = index.on.some(isEach)
+      ? entries.find((each) => contains(fullRange, each))
+      : entries[0]
     if (entry === undefined) throw new TypeError(`after must be a result of ${this.#name}.list`)
     if (own.size === 0) return entry
     const duplicate = toDuplicateKey(entry, after.key)
@@ -201,7 +205,7 @@ function readArguments<Options extends object>(
   args: readonly [Values?, Options?],
   known: readonly string[],
 ): [parts: Scalar[], options: Partial<Options>] {
-  // Distinguish no arguments from an accidental `undefined`, which must not select every row.
+  // `list()` selects all rows, but `list(undefined)` is probably a bug and must fail.
   const [values, options = {}] = args.length === 0 ? [[]] : args
   checkOptions(subject, options, known)
   return [[values].flat() as Scalar[], options]

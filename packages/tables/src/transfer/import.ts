@@ -16,14 +16,14 @@ import { ImportError, type ImportOptions, type ImportSource, type Line } from '.
 import { parseLine, splitLines } from './json-lines.ts'
 import { SchemaCheck } from './schema-check.ts'
 
-/** Limits on the input buffered before a write. */
+/** Maximum number of rows and bytes to buffer before writing them to the database. */
 const MAX_WAITING_ROWS = 5_000
 const MAX_WAITING_BYTES = 4 << 20
 /**
  * Number of lines to parse before yielding to the event loop. Without yielding, importing from
  * memory would block a server embedded in this process.
  */
-const LINES_PER_TURN = 500
+const LINES_PER_YIELD = 500
 
 export function checkImport(source: ImportSource, options: ImportOptions): void {
   const isObject = typeof source === 'object' && source !== null && !ArrayBuffer.isView(source)
@@ -75,7 +75,8 @@ export class Import {
       this.#options.signal?.throwIfAborted()
       throw this.#explain(error)
     } finally {
-      // Close the source without waiting, because a stalled source would block indefinitely.
+      // Close the input stream. Do not await the result, because a stalled stream may never finish
+      // closing.
       lines.return().catch(() => {})
     }
   }
@@ -89,7 +90,7 @@ export class Import {
       bytes += line.length + 1
       const parsed = parseLine(line)
       if (parsed !== null) this.#waiting.push(toLine(this.#line, await convert(parsed)))
-      if (++this.#line % LINES_PER_TURN === 0) await this.#bulk.store.pacer.yield()
+      if (++this.#line % LINES_PER_YIELD === 0) await this.#bulk.store.pacer.yield()
     }
     return true
   }
@@ -140,8 +141,8 @@ export class Import {
     const imported = this.#imported
     const rest = isTablesError(cause, 'OUTCOME_UNKNOWN') ? 'possibly some after' : 'none after'
     const message =
-      `the import into ${this.#table} has stopped at line ${line}: ${formatError(cause)}. ` +
-      `It has imported ${imported} rows before that line and ${rest}; fromLine: ${line} continues there`
+      `the import into ${this.#table} stopped at line ${line}: ${formatError(cause)}. ` +
+      `It imported ${imported} rows before that line and ${rest}; to resume, pass fromLine: ${line}`
     return new ImportError(message, { line, imported, cause })
   }
 }
