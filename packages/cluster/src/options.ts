@@ -120,7 +120,8 @@ export interface MemberOptions<Result>
    */
   readonly wrapStorage?: (storage: Storage) => Storage
   /**
-   * Replaces `wrapStorage` if `workerThread` is set. Called after each log append.
+   * Called after each Raft log write. Use this hook instead of `wrapStorage` if `workerThread` is
+   * set.
    *
    * @internal
    */
@@ -204,7 +205,10 @@ const OWN_OPTIONS: Record<Exclude<keyof MemberOptions<unknown>, keyof NodeOption
   copyCommands: true,
 }
 
-/** Throws a TypeError or a RangeError that names the invalid option. */
+/**
+ * Validates the options and applies defaults. Throws a TypeError or RangeError that names the
+ * invalid option.
+ */
 export function resolveSettings(options: ClusterOptions): Settings {
   checkOptionNames(options, Object.keys({ ...OWN_OPTIONS, ...resolveOptions({}) }))
   const { name = 'coracle', address = NO_ADDRESS, log = consoleLog, lockTimeoutMs = 0 } = options

@@ -5,7 +5,7 @@ import { Channel } from './thread/shared/channel.ts'
 import { MemberHost } from './thread/worker/member-host.ts'
 
 const main: ToMain = new Channel(parentPort as MessagePort, (error) => {
-  // An uncaught exception ends this thread, and the main thread then stops the member.
+  // Rethrow to terminate the worker thread. The main thread then stops the member.
   throw error
 })
 main.serve({ start: (setup, waiting) => new MemberHost(main, setup).start(waiting) })

@@ -33,7 +33,7 @@ const repair = (roster: MemberStatus[], more: Partial<Policy> = {}) =>
   nextRepair(roster, { ...policy, ...more }).map(
     (change) => `${change.type} ${'id' in change ? change.id : ''}`,
   )
-/** Builds members with the given `voters` options. */
+/** Builds one member per letter in `ids`, each with its own value for the `voters` option. */
 const asking = (ids: string, ...voters: (number | undefined)[]) =>
   ids.split('').map((id, at) => member(id, {}, voters[at]))
 

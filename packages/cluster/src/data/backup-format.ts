@@ -107,8 +107,8 @@ export class BackupReader implements AsyncDisposable {
     this.#peeked = await this.#takeFrame()
     const found = findStateKind(this.#peeked)
     if (found === kind) return
-    // An unknown state machine type may just be corrupt data. Verify the checksum first, so that
-    // corruption is reported correctly.
+    // A corrupt backup can look like an unknown state machine type. Verify the checksum first, so
+    // that the user gets a corruption error instead.
     if (found === 'other') for await (const _ of this.readSnapshot());
     throw wrongKind(found)
   }

@@ -53,7 +53,7 @@ async function* toChunks(source: BackupSource): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** Returns the leading bytes and a stream that still includes them. */
+/** Peeks at the first bytes of a stream. Returns those bytes and the complete stream. */
 async function peek(
   chunks: AsyncGenerator<Uint8Array>,
 ): Promise<[head: Uint8Array, all: AsyncGenerator<Uint8Array>]> {

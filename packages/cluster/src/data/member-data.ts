@@ -21,8 +21,8 @@ import { mayBeSameCluster } from '../protocol/identity.ts'
 type Machine<Result> = StateMachine<Result> | DurableStateMachine<Result>
 
 /**
- * Loads a member's storage before the Raft node starts. It then observes the node's writes to track
- * the cluster ID and the last log position, which `NodeStatus` does not expose.
+ * Loads a member's storage before the Raft node starts. Also tracks the cluster ID and last log
+ * position by intercepting the node's writes, because `NodeStatus` does not expose them.
  */
 export class MemberData {
   /** True if the storage has no term, log entries or snapshot. */
@@ -140,9 +140,11 @@ export class MemberData {
   }
 
   /**
-   * The position of the last log entry before `recoverMember` ran, or null if the current
-   * membership was not written by `recoverMember`. A recovery can be detected because its term
-   * starts with a membership entry. A normal term starts with a no-op entry (§8).
+   * The last log position before `recoverMember` ran, or null if the current membership does not
+   * come from a recovery.
+   *
+   * Recovery is detected from the first entry of the term: `recoverMember` writes a membership
+   * entry, whereas an elected leader writes a no-op (§8).
    */
   get recoveredAt(): Position | null {
     const { termRuns, compacted } = this.#stored

@@ -159,8 +159,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const loaded =
       stateMachine && (await data.loadSnapshot(stateMachine, new AbortController().signal))
     const { membership, membershipIndex } = data.atStart
-    // The member is already recovered. A second recovery would change `recoveredAt`, which the
-    // startup checks need in order to detect peers with newer logs.
+    // Skip recovery if it has already run. Running it again would overwrite `recoveredAt`, which
+    // startup uses to detect peers with newer logs.
     if (data.recoveredAt !== null && membershipIndex === data.last.index)
       return {
         membership,
@@ -195,8 +195,8 @@ function notEmpty(): RaftError {
 }
 
 /**
- * Builds snapshot metadata for a single member without an address. The missing address marks the
- * member as forming a new cluster, so at startup it waits for its configured peers.
+ * Builds snapshot metadata for a single-member cluster. The address is left empty to mark the
+ * cluster as new, which makes the member wait for its configured peers at startup.
  */
 function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
   const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])

@@ -15,22 +15,22 @@ const EPOCH_MS = 1_735_689_600_000
  * until the year 2310.
  */
 const COUNTS_PER_MS = 1_000
-/** Fallback increment if the clock is unavailable or behind. */
+/** The amount added to the backup's term or revision if the wall clock is unavailable or behind. */
 const STEP = 1_000_000_000
 /**
- * The date (1 July 2027) on which revisions switch to `SLOW_COUNTS_PER_MS`. The slower rate keeps
- * revisions below 10^14, where Lua clients lose precision. The switch is delayed so that users have
- * time to upgrade from releases that only use the faster rate.
+ * From this date (1 July 2027), clock-derived revisions grow at the slower `SLOW_COUNTS_PER_MS`
+ * rate, because Lua clients lose precision from 10^14. Older releases always use the faster rate,
+ * so the date leaves users time to upgrade.
  */
 const SLOWDOWN_MS = 1_814_400_000_000
 /**
- * The rate used after `SLOWDOWN_MS`. It keeps the revision of a restored cluster below 10^14 until
- * the year 2061.
+ * The growth rate of clock-derived revisions after `SLOWDOWN_MS`. At this rate, they stay below
+ * 10^14 until the year 2061.
  */
 const SLOW_COUNTS_PER_MS = 20
 /**
- * Threshold for detecting a restore by an older release. If a revision is this far ahead of the
- * value for the current time, it is assumed to come from the older release's faster rate.
+ * A revision that exceeds the clock-derived revision by this much is assumed to come from an older
+ * release, which uses the faster growth rate.
  */
 const MAX_LEAD = 100 * STEP
 

@@ -51,17 +51,17 @@ export class Autopilot {
     const { self, settings, links } = this.#context
     const { id, address, process, phase } = sender
     if (id === self.id && process !== this.#context.presence.process) return
-    // A starting peer may have a new address that is not in the membership yet, so temporarily use
-    // the address that it reports. This is unsafe in earlier phases, when the peer has not yet
-    // verified that its data directory is not a copy.
+    // Temporarily use the address that a starting peer reports, because the membership may still
+    // list its old address. Do not do this before the `starting` phase, when the peer could still
+    // turn out to have a duplicate member ID.
     if (phase === 'starting')
       links.overrideAddress(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
     const { peers } = this.#node.status().membership
     if (!peers.some((peer) => peer.id === id && peer.address === address)) return
     const known = this.#advertised.get(id)
     const isSameProcess = known?.sender?.process === process
-    // Skip the update if the phase is unchanged or already `closing`. A process never leaves
-    // `closing`, so a message with a different phase is stale.
+    // Ignore duplicate and stale phase updates. `closing` is the final phase, so any update
+    // received after it is stale.
     if (isSameProcess && [phase, 'closing'].includes(known.sender.phase)) return
     this.#advertised.set(id, { sender, sinceMs: settings.environment.now() })
   }
@@ -74,7 +74,7 @@ export class Autopilot {
         this.#advertised.set(peer.id, { sender: null, sinceMs })
   }
 
-  /** Returns undefined if the member has not been probed. */
+  /** Returns a member's lifecycle phase, or undefined if the member has not been probed yet. */
   findPhase(id: NodeId): Phase | undefined {
     const statement = this.#advertised.get(id)
     return statement && (statement.sender?.phase ?? 'serving')

@@ -45,13 +45,12 @@ export class Bootstrap {
   readonly #context: MemberContext
   readonly #foundsFromMs: number
   /**
-   * Maps the address of each peer that contacted this member to an expiry time. Such a peer may
-   * belong to the cluster that this member should join, so bootstrap is blocked until the peer is
-   * checked or the entry expires.
+   * The addresses of peers that contacted this member, with expiry times. These peers may belong to
+   * an existing cluster, so bootstrap waits until each entry has been checked or has expired.
    */
   readonly #callers = new Map<string, number>()
   readonly #strangers = new Set<string>()
-  /** Last known state of the cluster to join. */
+  /** The latest reply from the cluster that this member is joining. */
   #cluster: MemberReply | undefined
   /**
    * Addresses of known members of the cluster to join. Unreachable members stay in the set, because
@@ -128,8 +127,8 @@ export class Bootstrap {
   }
 
   /**
-   * Sends a request to every known address. If the address belongs to a known cluster member, a
-   * probe is replaced by a join request. Replies from unrelated clusters are filtered out.
+   * Sends a request to every known peer. Members of the target cluster are sent a join request
+   * instead of a probe. Replies from other clusters are dropped.
    */
   async #pollPeers(outgoingRequest: OutgoingRequest): Promise<Replies> {
     const { self, contacts } = this.#context
@@ -164,7 +163,7 @@ export class Bootstrap {
       (this.#callers.has(address) && isDeployedWith(options, reply)) ||
       (this.#cluster !== undefined && isSameCluster(this.#cluster, reply))
     const intended = new Map([...replies].filter(isIntended))
-    // Prefer the cluster of the peers in `founders` and `join` to that of any other peer.
+    // If several clusters reply, prefer the cluster that is configured in `founders` and `join`.
     const chosen = membersAmong(new Map([...intended].filter(([at]) => named.includes(at))))
     const cluster = chooseCluster(chosen.length > 0 ? chosen : membersAmong(intended))
     for (const [address, reply] of replies) {
@@ -207,9 +206,8 @@ export class Bootstrap {
   }
 
   /**
-   * Whether the check for a duplicate member ID is complete. If the membership lists this member at
-   * a different address, that address must be probed first. A process may be running there from a
-   * copy of the same data directory.
+   * Returns false if this member's previous address still has to be probed. The probe detects
+   * another process that is running with the same member ID, from a copied data directory.
    */
   #hasProbed(listed: string | undefined, replies: Replies): boolean {
     return listed === undefined || listed === this.#context.self.address || replies.has(listed)

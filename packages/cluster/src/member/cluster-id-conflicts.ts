@@ -37,8 +37,8 @@ export class ClusterIdConflicts {
   }
 
   /**
-   * Whether a conflicting peer probably has the data that the operator wants to keep. This is
-   * assumed if the peer was recovered or restored, and this cluster was not.
+   * True if this cluster was probably bootstrapped by mistake. This is assumed if a conflicting
+   * peer has recovered or restored data, and this cluster does not.
    */
   get isOutweighed(): boolean {
     return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)

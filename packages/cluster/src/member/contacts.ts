@@ -96,9 +96,9 @@ export class Contacts {
   }
 
   /**
-   * Whether the peer may be reached through an alias, such as a DNS name, instead of its advertised
-   * address. A joining member may use aliases. Initial members may not use them for each other,
-   * because the addresses in `founders` become the initial membership.
+   * Whether `address` is allowed to differ from the peer's advertised address, as a DNS alias does.
+   * Only joining members may use aliases. Initial members must use exact addresses, because those
+   * are written to the initial membership.
    */
   #mayBeAlias(address: string): boolean {
     const { founders, address: own } = this.#settings

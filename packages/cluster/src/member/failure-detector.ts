@@ -38,8 +38,9 @@ export class FailureDetector {
   }
 
   /**
-   * Takes over the downtimes reported by the previous leader, and adds the time since that report.
-   * The added time is capped, so that a cluster-wide outage does not count as member downtime.
+   * Initialises each member's downtime from the previous leader's last report, plus the time
+   * elapsed since. The elapsed time is capped, so that a cluster-wide outage does not count as
+   * member downtime.
    */
   beginTerm(): void {
     const { environment, electionMs } = this.#context.settings
@@ -51,8 +52,9 @@ export class FailureDetector {
   }
 
   /**
-   * Updates each follower's stall time and downtime. The stall time grows by a fixed `roundMs` per
-   * call, so that followers do not appear stalled after the leader process was paused.
+   * Updates each follower's replication stall time and downtime. Stall time advances by `roundMs`
+   * rather than by elapsed time, so that a pause of the leader process is not mistaken for a
+   * follower stall.
    */
   observe(status: NodeStatus, roundMs: number): void {
     if (status.role !== 'leader') return

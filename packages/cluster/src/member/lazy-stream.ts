@@ -22,8 +22,8 @@ export class LazyStream extends Readable {
   }
 
   /**
-   * Bypasses the `Readable` buffer unless it is already in use. This avoids read-ahead, whose
-   * timing the simulated clock in tests cannot control.
+   * Iterates over the source directly, unless data has already been buffered. This avoids the
+   * read-ahead of `Readable`, which would make simulated tests non-deterministic.
    */
   override async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void> {
     yield* this.#hasReadAhead ? this.iterator() : this.#chunks

@@ -8,8 +8,8 @@ import type { Lifetime } from './lifetime.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * Sets up the handler that makes writes wait while the disk is full. Shutdown cancels those waits,
- * because the node cannot close while a write is pending.
+ * Sets up disk-full handling, which blocks writes until space is available. Blocked writes are
+ * cancelled at shutdown, because they would prevent the node from closing.
  */
 export function openSpace(
   options: Pick<MemberOptions<unknown>, 'space'>,

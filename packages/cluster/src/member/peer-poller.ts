@@ -15,9 +15,8 @@ import type { Autopilot } from './autopilot.ts'
 /** The shortest polling interval, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
 /**
- * Polling interval for peers that may be overloaded, in election timeouts. These peers are polled
- * less often, because every request costs them a handshake. The interval must be shorter than the
- * time that a new member waits before bootstrapping.
+ * Polling interval for peers that may be overloaded, in election timeouts. A longer interval
+ * reduces their handshake load, but it must stay below the bootstrap delay of a new member.
  */
 const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
@@ -160,8 +159,8 @@ export class PeerPoller {
     this.replies.set(address, reply)
     const latest = new Map([[address, reply]])
     throwIfRemoved(self, latest)
-    // Check for a duplicate member ID only if the peer's node is running. A duplicate that is still
-    // in its startup checks detects the conflict itself and stops.
+    // Check only running peers for a duplicate member ID. A peer that is still starting runs the
+    // same check itself, and stops if there is a conflict.
     if (reply.state === 'member')
       throwIfCopy(self, findAddress(self.id, this.#findNewest(presence.reply)), latest)
     this.#autopilot.note(reply.from)
@@ -180,8 +179,8 @@ export class PeerPoller {
   }
 
   /**
-   * Whether the reply comes from another cluster. A leader that has this member's ID also counts as
-   * another cluster: it runs from a copied data directory, and its log has diverged.
+   * Whether the reply comes from another cluster. This includes a leader with the same member ID as
+   * this member, which must have been started from a copied data directory.
    */
   #isOtherCluster(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false

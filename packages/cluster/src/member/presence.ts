@@ -6,7 +6,7 @@ import type { MemberReply, Phase, Sender } from '../protocol/messages.ts'
 /** The state that this process advertises to its peers. */
 export class Presence {
   phase: Phase
-  /** Null until the node starts. */
+  /** The Raft node, or null if it has not started yet. */
   node: Pick<RaftNode, 'status'> | null = null
   readonly process: string
   readonly #self: Peer

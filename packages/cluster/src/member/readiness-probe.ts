@@ -7,10 +7,7 @@ const COMMITS_STALLED =
 const READS_STALLED =
   'this member cannot serve reads: it is too far behind, or the leader has lost its quorum'
 
-/**
- * The durable or commit index while it is behind the end of the log, and the time at which it
- * reached that value.
- */
+/** Records when the durable index or commit index stopped advancing while entries were pending. */
 interface Stall {
   readonly index: LogIndex
   readonly sinceMs: number
@@ -23,10 +20,7 @@ interface Stall {
 export class ReadinessProbe {
   readonly #node: RaftNode
   readonly #context: MemberContext
-  /**
-   * The time since which health-check reads have been pending or failing. Null after a successful
-   * read.
-   */
+  /** When health-check reads started to hang or fail, or null if the last read succeeded. */
   #readingSinceMs: number | null = null
   #durable: Stall | null = null
   #committed: Stall | null = null

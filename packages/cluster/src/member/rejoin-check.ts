@@ -24,7 +24,10 @@ import { WaitingLog } from './waiting-log.ts'
 export class RejoinCheck {
   readonly #context: MemberContext
   readonly #sinceMs: number
-  /** Addresses of non-members that contacted this member and have data of their own. */
+  /**
+   * Addresses of peers outside the membership that contacted this member and have non-empty
+   * storage.
+   */
   readonly #callers = new Set<string>()
 
   constructor(context: MemberContext) {
@@ -58,8 +61,8 @@ export class RejoinCheck {
       else if ([...this.#callers].every((address) => asked.includes(address))) break
       await lifetime.sleep(waiting.backoffMs)
     }
-    // Set the phase synchronously after the last check. A conflicting member that probes this
-    // member from now on sees it as running, so the two cannot both start.
+    // Update the phase immediately after the checks, with no `await` in between. Otherwise, two
+    // conflicting members could both pass their checks and start.
     presence.phase = 'starting'
     return replies
   }
@@ -70,9 +73,9 @@ export class RejoinCheck {
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // A recovered or restored member keeps probing its peers while earlier requests are pending.
-    // Otherwise a peer that starts with an empty disk could bootstrap a new cluster before the
-    // pending request times out.
+    // After a recovery or restore, probe the peers periodically without waiting for replies.
+    // Otherwise, a peer with an empty disk could bootstrap a new cluster while a probe is waiting
+    // to time out.
     const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
       if (claim.origin === undefined) return
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))

@@ -32,7 +32,10 @@ export function shutdownOperations(
   return { remove, leave, ...closeOperations(lifetime, closing, steps) }
 }
 
-/** Creates a `close` that calls `resign`, then `stop`. `stop` must lead to `lifetime.end`. */
+/**
+ * Creates the member's shutdown methods. `close` runs `steps.resign` and then `steps.stop`, which
+ * must eventually call `lifetime.end`.
+ */
 export function closeOperations(
   lifetime: Lifetime,
   closing: AbortController,

@@ -26,7 +26,10 @@ const REQUEST_TIMEOUTS = 3
 /** Connects a member in a worker thread to the main thread. */
 interface Hooks {
   readonly maySendProposals: (term: Term) => boolean
-  /** Called as soon as the node runs, because it can be elected before startup completes. */
+  /**
+   * Called as soon as the Raft node starts. The node may become leader before the rest of member
+   * startup completes.
+   */
   onNode(node: StartedNode, context: MemberContext): void
 }
 

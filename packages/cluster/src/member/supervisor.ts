@@ -102,7 +102,7 @@ export class Supervisor {
     return { ...presence.reply, heard, report: this.autopilot.report(request.from?.id) }
   }
 
-  /** Resolves when the removal is committed. */
+  /** Removes a member, and resolves once the removal is committed. */
   async remove(peer: Peer, { signal }: Waiting): Promise<void> {
     const { self, settings, lifetime, contacts } = this.#context
     const { environment, node, name } = settings
@@ -134,16 +134,16 @@ export class Supervisor {
     if (isChanging(status)) return 'a membership change to complete'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    // Always send the current phase to the leader. The leader may still have this member's
-    // `closing` phase from before the restart, and would then demote the member.
+    // Always notify the leader that this member has restarted. Otherwise, the leader may assume
+    // that the member is still shutting down, and demote it.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
     if (!hasData(reply)) return 'a reply from the leader'
     if (reply.membershipIndex !== status.membershipIndex) return 'a membership change to complete'
     if (reply.from !== undefined)
       return reply.report === undefined ? 'a reply from the leader' : (reply.report.awaited ?? null)
-    // The leader runs release 0.2, which does not report whether it will promote this member.
-    // Predict that from the membership.
+    // A leader running release 0.2 does not report pending promotions, so infer from the membership
+    // whether this member will be promoted.
     const sharesVoterAddress = peers.some(
       (peer) => peer.address === address && voters.includes(peer.id),
     )

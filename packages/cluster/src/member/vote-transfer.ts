@@ -43,8 +43,8 @@ export async function waitForReplacement(
     }
     if (awaited === SUCCESSOR) waiting.report(awaited)
     await lifetime.sleep(settings.node.tickMs)
-    // Count at most one election timeout per iteration, so that the wait does not expire just
-    // because other shutdown work blocked the event loop.
+    // Cap the elapsed time at one election timeout per iteration, so that a blocked event loop does
+    // not cause a premature timeout.
     const timeouts = Math.min(1, (environment.now() - roundAtMs) / electionMs)
     const previous = membershipIndex
     membershipIndex = node.status().membershipIndex

@@ -16,12 +16,9 @@ import type { Endpoint } from './network.ts'
 
 const PATH = '/coracle/cluster/v1'
 
-/**
- * Request size limit. It leaves space for the IDs and addresses in a request even if JSON escapes
- * every byte.
- */
+/** Maximum request size. Large enough for any valid request, even with worst-case JSON escaping. */
 const MAX_REQUEST_BYTES = 16 << 10
-/** Reply size limit. It leaves space for a membership that lists 1024 removed members. */
+/** Maximum reply size. Large enough for a membership that lists 1024 removed members. */
 const MAX_REPLY_BYTES = 1 << 20
 
 /**

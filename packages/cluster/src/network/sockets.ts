@@ -45,7 +45,10 @@ interface Cluster {
   readonly log: Log
 }
 
-/** Rejects with a TypeError or a RangeError for an invalid option or address. */
+/**
+ * Creates a socket-based network. Rejects with a TypeError or RangeError if an option or address is
+ * invalid.
+ */
 export async function socketNetwork(options: SocketOptions, cluster: Cluster): Promise<Network> {
   for (const address of [cluster.address, ...cluster.founders, ...cluster.join])
     parseHostAndPort(address)

@@ -12,21 +12,22 @@ export type Admission = { readonly membership: Membership } | { readonly contact
 const FOUNDING_INDEX = 1
 
 /**
- * Time within which a running cluster contacts a restarted initial member, in election timeouts.
+ * The number of election timeouts that a running cluster needs to contact a restarted initial
+ * member.
  */
 const CALLED_TIMEOUTS = 2
 /**
- * Time within which a cluster elects a leader and contacts every restarted member, in election
- * timeouts.
+ * The number of election timeouts that a cluster needs to elect a leader and contact all restarted
+ * members.
  */
 export const ANNOUNCED_TIMEOUTS = 4
 
 /**
- * Returns how long to wait before bootstrapping. The initial members may be empty because they lost
- * their disks, and the delay gives the rest of their cluster time to contact them.
+ * Returns the bootstrap delay. If the initial members have lost their disks, this delay lets their
+ * existing cluster contact them before they create a new cluster.
  *
- * The delay is longer if the initial members are a minority of the voters, because the other voters
- * may not list them in `founders` or `join`.
+ * The delay is longer if the initial members are a minority of the voters. The other voters may
+ * then not have their addresses in `founders` or `join`, and take longer to contact them.
  */
 export function foundingDelayMs(settings: Settings): number {
   const { address, founders, voters = DEFAULT_VOTERS, electionMs } = settings
@@ -50,8 +51,8 @@ export function foundingMembership(
   for (const address of founders.slice(1)) {
     const reply = replies.get(address)
     if (reply?.state !== 'empty' || !isSameList(reply.founders, founders)) return null
-    // Check for duplicate IDs. Two addresses may refer to the same member, and a member running
-    // release 0.2 does not reject requests sent to an alias.
+    // Do not bootstrap if two addresses resolve to the same member. Members running release 0.2 do
+    // not detect this misconfiguration themselves.
     if (peers.some(({ id }) => id === reply.id)) return null
     peers.push({ id: reply.id, address })
   }
@@ -71,8 +72,8 @@ export function chooseCluster(members: readonly MemberReply[]): MemberReply | un
 export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   for (const { membership, membershipIndex, isCommitted } of membersAmong(replies)) {
     if (!membership.peers.some((peer) => peer.id === id)) continue
-    // The cluster still has its initial membership. Write that entry to the local log, so that this
-    // member can become leader if the member that bootstrapped the cluster fails.
+    // The cluster still has its initial membership, so start with that membership in the local log.
+    // This member can then become leader if the bootstrapping member fails.
     if (membershipIndex === FOUNDING_INDEX) return { membership }
     // A new learner starts only after the entry that adds it is committed, because an uncommitted
     // entry can be lost. A new voter starts immediately, because the leader may need its

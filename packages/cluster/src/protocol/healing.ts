@@ -36,15 +36,14 @@ interface Swap {
   readonly holder: MemberStatus
   readonly spare: MemberStatus
   /**
-   * Positive if the swap would spread the voters more evenly across zones, and negative if less
-   * evenly.
+   * The swap's effect on zone balance. Positive values spread the voters more evenly across zones.
    */
   readonly spread: number
 }
 
 /**
- * How long a voter may be unresponsive before it is replaced during a rolling update, in election
- * timeouts. Applies while a caught-up learner is waiting to finish startup.
+ * During a rolling update, an unresponsive voter is replaced after this many election timeouts.
+ * This timeout applies only while a new learner has caught up and is waiting for promotion.
  */
 const ROLLOUT_TIMEOUTS = 2
 
@@ -86,7 +85,7 @@ export function requestedChange({ type, peer }: Request, roster: Roster): Change
   return type === 'announce' && known.address !== peer.address ? [{ type: 'move', peer }] : []
 }
 
-/** Replaces a voter whose address is now used by a new member. */
+/** Replaces a voter that lost its disk and rejoined with a new ID at the same address. */
 function replaceLostDisk(roster: Roster, { electionMs }: Policy): Changes {
   for (const voter of listVoters(roster).filter((each) => isSilent(each, electionMs))) {
     const successor = roster.find((each) => isReady(each) && each.address === voter.address)
@@ -217,7 +216,10 @@ function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
   )
 }
 
-/** Returns the first swap of a healthy voter and a learner that `isBetter` accepts. */
+/**
+ * Finds a healthy voter and a learner that should swap roles, according to the `isBetter`
+ * predicate.
+ */
 function findSwap(roster: Roster, policy: Policy, isBetter: (move: Swap) => boolean): Changes {
   if (roster.some(isUnprobed)) return []
   const voters = listVoters(roster)
@@ -273,9 +275,8 @@ function wantedVoters(roster: Roster): number {
 }
 
 /**
- * Whether a cluster with exactly two voters is acceptable. It is if the options specify two voters.
- * It is also accepted if a member runs release 0.2, which cannot finish startup until it is
- * promoted.
+ * Whether the cluster may have exactly two voters. This is allowed if two voters are configured, or
+ * if a member runs release 0.2, which cannot finish startup as a learner.
  */
 function allowsTwoVoters(roster: Roster, { founders }: Policy): boolean {
   return (
@@ -287,9 +288,9 @@ function allowsTwoVoters(roster: Roster, { founders }: Policy): boolean {
 }
 
 /**
- * Whether the member has been shutting down for long enough to rule out a shutdown of the entire
- * cluster. Members receive their stop signals at slightly different times, so the others get one
- * election timeout to report that they are stopping too.
+ * Distinguishes a single member's shutdown from a cluster-wide shutdown. Returns true once the
+ * member has been closing for an election timeout, which gives the other members time to report
+ * their own shutdown.
  */
 function closesAlone({ phaseMs }: MemberStatus, { electionMs }: Policy): boolean {
   return phaseMs >= electionMs

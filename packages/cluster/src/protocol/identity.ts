@@ -22,9 +22,9 @@ export function mayBeSameCluster(a: Membership, b: Membership): boolean {
 }
 
 /**
- * Whether `other` is part of the same deployment as this member, based on the addresses in
- * `founders` and `join`. Receiving a request from `other` does not prove this, because an unrelated
- * cluster may once have had a member at this address.
+ * Whether `other` belongs to the same deployment, based on the addresses in `founders` and `join`.
+ * This filters out unrelated clusters that contact this member because they used its address in the
+ * past.
  */
 export function isDeployedWith(contacts: readonly string[], other: MemberReply): boolean {
   const { contacts: theirs = [], membership } = other

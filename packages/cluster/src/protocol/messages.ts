@@ -26,7 +26,7 @@ export interface Sender extends Peer {
    * ID because a data directory was copied.
    */
   readonly process: string
-  /** Undefined until the first leader commits the cluster ID. */
+  /** The cluster ID, or undefined if the first leader has not committed it yet. */
   readonly clusterId: ClusterId | undefined
   readonly phase: Phase
   /** The sender's `voters` option. */
@@ -78,8 +78,8 @@ export interface Absence {
 }
 
 /**
- * A summary of the sender's data. A receiver with a different cluster ID uses it to decide which of
- * the two probably has the data to keep.
+ * A summary of the sender's stored data. If two members have different cluster IDs, it is used to
+ * decide whose data should be kept.
  */
 export interface Claim {
   readonly lastIndex: LogIndex
@@ -104,7 +104,7 @@ interface EmptyReply {
   readonly founders: readonly string[]
   /** True if the member has discovered a cluster and is waiting to join it. */
   readonly isJoining?: boolean | undefined
-  /** Addresses of peers that may belong to the cluster that this member is waiting to join. */
+  /** Addresses of possible cluster members that the sender discovered while waiting to join. */
   readonly callers?: readonly string[] | undefined
 }
 
@@ -124,7 +124,7 @@ export interface MemberReply {
   readonly contacts?: readonly string[] | undefined
   /** Peers from which the sender received a Raft message within the last election timeout. */
   readonly heard?: readonly NodeId[] | undefined
-  /** Present only in the leader's replies. */
+  /** The replication status of all members. Sent only by the leader. */
   readonly report?: Report | undefined
 }
 
@@ -249,9 +249,8 @@ const REPLIES = {
 const STATE = record({ state: oneOf('empty', 'starting', 'checking', 'member') })
 
 /**
- * Serialises a request. For compatibility with release 0.2, which has no `probe` type, a probe is
- * encoded as an `announce` request for a member that does not exist. The sender's random `process`
- * value serves as that member's ID.
+ * Serialises a request. Release 0.2 has no `probe` type, so a probe is encoded as an `announce`
+ * request with a dummy member ID (the sender's random `process` value).
  */
 export function formatRequest(request: Request & { readonly from: Sender }): string {
   if (request.type !== 'probe') return JSON.stringify(request)
@@ -259,7 +258,9 @@ export function formatRequest(request: Request & { readonly from: Sender }): str
   return JSON.stringify({ ...request, type: 'announce', peer: { id, address } })
 }
 
-/** Throws if the request is invalid or has the wrong cluster name or receiver address. */
+/**
+ * Parses a request. Throws if it is malformed or has the wrong cluster name or receiver address.
+ */
 export function parseRequest(
   json: string,
   receiver: { readonly name: string; readonly address: string },
@@ -271,7 +272,7 @@ export function parseRequest(
   return peer.id === from?.process ? { ...request, type: 'probe' } : request
 }
 
-/** Throws if the reply is malformed. */
+/** Parses a reply. Throws if it is malformed. */
 export function parseReply(json: string): Reply {
   const reply: unknown = JSON.parse(json)
   return REPLIES[STATE(reply, 'reply').state](reply, 'reply')

@@ -93,8 +93,8 @@ export function listProbeTargets({
 }
 
 export function toClaim({ self, own, recoveredAt }: RejoinState): Claim {
-  // A member without a recorded address was either restored or ran standalone. The membership index
-  // distinguishes the two: it is always 1 for a standalone member.
+  // Both restored and standalone members have no stored address. Distinguish them by the membership
+  // index, which is always 1 for a standalone member.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
   const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
   return { lastIndex: own.last?.index ?? 0, origin }

@@ -17,8 +17,8 @@ import {
 } from './member-status.ts'
 
 /**
- * The reason given to a voter that is shutting down while its replacement catches up. Do not change
- * this string: the leader sends it to members on other releases, which compare it.
+ * The wait reason sent to a closing voter while its replacement catches up. This string is part of
+ * the wire protocol and must not change.
  */
 export const SUCCESSOR = 'another member to take its vote'
 

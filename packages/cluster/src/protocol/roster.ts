@@ -9,13 +9,16 @@ import type { Phase, Progress, Sender } from './messages.ts'
  */
 export interface AdvertisedState {
   readonly sender: Sender | null
-  /** When the process was first seen in its current phase. */
+  /** When the member's current lifecycle phase was first observed. */
   readonly sinceMs: number
 }
 
 /** A member's downtime and replication stall time, as measured by `FailureDetector`. */
 export interface History {
-  /** Downtime before this leader's election. Reset to 0 when the member responds. */
+  /**
+   * How long the member was down before the current leader was elected. Reset to 0 when the member
+   * responds.
+   */
   readonly earlierSilentMs: number
   /** How long the member has been lagging without progress. */
   readonly stalledMs: number
@@ -47,8 +50,8 @@ export type Roster = readonly MemberStatus[]
 
 const MAX_MISSED_HEARTBEATS = 2
 /**
- * A new leader ignores a member's downtime from earlier terms for this many election timeouts. This
- * gives a member that has just restarted time to respond.
+ * The grace period after an election, in election timeouts. During this period, the new leader
+ * ignores earlier downtime, so that a restarted member has time to respond.
  */
 const CONFIRMING_TIMEOUTS = 4
 
