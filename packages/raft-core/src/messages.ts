@@ -52,8 +52,8 @@ export interface Receipt {
  */
 export interface Receipts {
   /**
-   * The first log index that `batches` is guaranteed to cover. Batches appended before this index
-   * may be missing.
+   * `batches` lists every batch appended at or after this log index. Earlier batches may be
+   * missing.
    */
   readonly completeFrom: LogIndex
   readonly batches: readonly Receipt[]
@@ -168,9 +168,9 @@ export interface Heartbeat extends Header<'heartbeat'>, WithAddress, WithReceipt
 export interface HeartbeatReply extends Header<'heartbeat-reply'>, WithPriority {
   readonly round: number
   /**
-   * How long the follower promises not to vote after receiving the heartbeat, in milliseconds on
-   * its own clock. The leader's lease is based on this promise (thesis 6.4.1). 0 if leases are
-   * disabled.
+   * The lease duration that the follower grants, in milliseconds, or 0 if leases are disabled. The
+   * follower will not vote for this long after receiving the heartbeat, as measured by its own
+   * clock (thesis 6.4.1).
    */
   readonly promiseMs: number
 }
@@ -211,8 +211,8 @@ export interface BatchCopy {
   /** The attempt number, starting at 1. */
   readonly number: number
   /**
-   * The follower's commit index when it first sent the batch. If an earlier attempt reached the
-   * log, its entries must come after this index.
+   * The follower's commit index when it first sent the batch. The leader only needs to search for
+   * duplicates after this index.
    */
   readonly after: LogIndex
 }

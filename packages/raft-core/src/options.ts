@@ -108,7 +108,7 @@ export interface ProtocolOptions {
 }
 
 export const DEFAULT_PRIORITY = 1
-/** Priorities are encoded as one byte. */
+/** The highest leader priority that fits in the one-byte wire field. */
 const MAX_PRIORITY = 255
 
 /** Node options: the protocol options plus run loop settings. */

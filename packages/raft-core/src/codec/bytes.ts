@@ -275,7 +275,8 @@ function isAscii(text: string): boolean {
 }
 
 /**
- * For short ASCII strings, such as most node ids, a loop is several times faster than TextDecoder.
+ * Decodes UTF-8. Short ASCII strings, such as most node ids, use a loop that is several times
+ * faster than TextDecoder.
  */
 function decodeText(bytes: Uint8Array): string {
   if (bytes.byteLength <= SHORT_TEXT_BYTES) {

@@ -2,8 +2,8 @@ import type { HeldSnapshot } from '../contracts/transport.ts'
 import type { Reader, Writer } from './bytes.ts'
 
 /**
- * Encodes the state needed to resume a snapshot transfer. Nothing may be written after it, because
- * the optional `base` field is detected by checking for remaining bytes.
+ * Encodes the resume state of a snapshot transfer. This must be the last item in the buffer,
+ * because the decoder reads any remaining bytes as the optional `base` field.
  */
 export function writeHeldSnapshot(writer: Writer, { bytes, checksum, base }: HeldSnapshot): void {
   writer.u64(bytes)

@@ -271,7 +271,9 @@ function areSorted(ids: readonly NodeId[]): boolean {
   return ids.every((id, i) => i === 0 || (ids[i - 1] as NodeId) < id)
 }
 
-/** Checks that the runs are in strictly ascending order of both start index and term (§5.3). */
+/**
+ * Checks that a run-length encoded term list is strictly ascending in both index and term (§5.3).
+ */
 function areAscending(runs: readonly TermRun[]): boolean {
   return runs.every((run, i) => {
     const previous = runs[i - 1]

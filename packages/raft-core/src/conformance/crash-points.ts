@@ -10,9 +10,9 @@ type CrashPoint = (writing: Promise<unknown> | undefined) => Promise<boolean>
 const MICROTASKS = 40
 
 /**
- * Generates crash points for testing that a write is atomic. Each crash point waits longer after
- * the start of the write than the previous one, first in microtasks and then in event-loop
- * iterations. The sequence ends once the write finishes before the crash point.
+ * Generates increasing delays after which a test crashes a write, to check that the write is
+ * atomic. The delays are counted in microtasks at first, then in event-loop iterations. Stops once
+ * a delay is long enough for the write to finish.
  */
 export function* crashPoints(): Generator<CrashPoint> {
   const { schedule } = systemEnvironment()

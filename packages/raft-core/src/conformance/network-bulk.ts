@@ -80,8 +80,8 @@ function deliveryTests(test: PairTest): void {
     { maxQueuedBytes: 65_536 },
     async (pair) => {
       const { a, b } = pair
-      // Wait for the send queue to drain. Only an empty queue accepts a message larger than its
-      // limit.
+      // Drain the send queue first. The next message exceeds the queue limit, and would be dropped
+      // if the queue were not empty.
       await deliver(pair, 1)
       a.transport.send(proposal(1 << 20))
       a.count('b', 1, 1)

@@ -137,7 +137,7 @@ function traceTests(promise: NetworkTest, vacantAddress: () => Promise<string>):
     )
     const c = await nodes.start('c')
     a.setPeers(nowhere, c)
-    // Wait for a connection to node c. In the meantime, node a keeps retrying the unreachable peer.
+    // Give node a time to retry the unreachable peer, by waiting until it connects to node c.
     await a.reaches(c)
     const reported = a.events.filter(({ type }) => type === 'peer-unreachable')
     checkEqual(

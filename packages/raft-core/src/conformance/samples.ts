@@ -62,8 +62,8 @@ export function sampleMessages(): Message[] {
   const complete = completeMessages()
   const optional = Object.keys(OPTIONAL_FIELDS)
   const omissions = [[], ...optional.map((field) => [field]), optional]
-  // Create no variants of the `other-cluster` message, because its `clusterId` field is not
-  // optional.
+  // Skip the `other-cluster` message when creating variants, because its `clusterId` field is
+  // required.
   const { 'other-cluster': otherCluster, ...others } = complete
   const variants = Object.values(others)
     .flatMap((message) => [message, zeroed(message)])

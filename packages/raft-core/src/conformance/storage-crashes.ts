@@ -148,8 +148,8 @@ function compactionTests(test: BenchTest): void {
     }
 
     /**
-     * Checks that the log is intact. The compaction may have been lost in the crash, but no entries
-     * after the compaction index may be missing.
+     * Checks that no entries after the compaction index were lost. The compaction itself does not
+     * have to survive the crash.
      */
     async function checkSuffix(storage: Storage, stored: Stored): Promise<void> {
       check(

@@ -76,7 +76,7 @@ export class Member<Kind extends Transport = Transport> {
     })
   }
 
-  /** Sends heartbeats with round numbers from `first` to `last`. */
+  /** Sends heartbeats with sequence numbers from `first` to `last`. */
   count(to: NodeId, first: number, last: number): void {
     for (let round = first; round <= last; round++)
       this.transport.send(heartbeat(this.id, to, round))

@@ -5,7 +5,7 @@ import { bootstrapMembership } from '../types.ts'
 import { seededBytes } from './check.ts'
 import { type Member, pause } from './transport-cluster.ts'
 
-/** Describes a receiver that has no part of the snapshot yet. */
+/** The resume state of a snapshot transfer that starts from the beginning. */
 export const NOTHING: HeldSnapshot = { bytes: 0, checksum: 0 }
 
 export function snapshotMessage(): InstallSnapshot {

@@ -12,9 +12,9 @@ import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**
- * The maximum number of replication rounds before a learner is promoted (see `trackCatchUp`). On a
- * slow link, no round may ever be fast enough. After this many rounds, the learner only has to be
- * within `maxPromotionLag` entries of the leader.
+ * Limits the catch-up rounds in `trackCatchUp`, so that a learner on a slow link can still be
+ * promoted. After this many rounds, the learner only has to be within `maxPromotionLag` entries of
+ * the leader.
  */
 const MAX_ROUNDS = 10
 
@@ -48,8 +48,8 @@ export async function addMember(
       'MEMBERSHIP_CHANGE_REFUSED',
       `${id} is already a member at ${existing.address}: move it, or use another id`,
     )
-  // Check this before returning early for an existing voter. The entry that made the node a voter
-  // may be uncommitted, and could still be lost.
+  // Check for a pending membership change even if the node is already a voter, because its
+  // promotion may not be committed yet.
   if (membershipIndex > commitIndex || membership.outgoing.length > 0)
     throw new RaftError('MEMBERSHIP_CHANGE_PENDING', 'another membership change is in progress', {
       leader,
@@ -132,8 +132,8 @@ function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () =>
       if (isFast || round.number === MAX_ROUNDS) return true
       round = { number: round.number + 1, startTick: ticker.now, target: raft.lastIndex }
     }
-    // The learner may have been unresponsive before this call started. Ignore that time, so that a
-    // retried call gets the full timeout.
+    // Count the learner's downtime only from the start of this call, so that each retry gets the
+    // full timeout.
     if (Math.min(progress.silentTicks, ticker.now - startTick) < options.requestTimeoutTicks)
       return null
     throw unknown(

@@ -9,10 +9,7 @@ import type { NodeId, Peer } from '../types.ts'
  */
 const MAX_LEARNED = 64
 
-/**
- * A fallback address for a member. `since` is the tick at which this node last switched addresses
- * for the member.
- */
+/** A member's fallback address, and the tick of the last address switch. */
 interface Alternative {
   readonly address: string
   readonly since: number
@@ -62,9 +59,8 @@ export class Addresses {
   }
 
   /**
-   * Records the sender address in a message. The address is used immediately if the sender is
-   * unknown, or is the leader and therefore has the latest membership. Otherwise it is kept as a
-   * fallback.
+   * Records the sender's advertised address. The address takes effect immediately if the sender is
+   * the leader or has no known address. Otherwise, it is kept as a fallback.
    */
   learn({ from, address }: AddressMessage, { leader, membership }: Raft): void {
     const isLeader = leader === from

@@ -7,8 +7,8 @@ interface Sample {
 }
 
 /**
- * Number of times that the log size is sampled while the log grows by `keepBytes`. With more
- * samples, the size after compaction is closer to `keepBytes`.
+ * The number of size samples per `keepBytes` of log data. More samples make compaction more
+ * precise.
  */
 const SAMPLES_PER_LIMIT = 64
 
@@ -36,7 +36,7 @@ export class AppliedSizes {
     if (bytes === newest.bytes || bytes - newest.bytes < keepBytes / SAMPLES_PER_LIMIT) return
     this.#samples.push({ index, bytes })
     const isKept = this.#samples.findIndex((sample) => bytes - sample.bytes <= keepBytes)
-    // Discard the samples that are more than `keepBytes` behind, except for the newest of them.
+    // Discard old samples, keeping just enough to cover the last `keepBytes` of the log.
     this.#samples.splice(0, isKept - 1)
   }
 

@@ -60,7 +60,10 @@ export class Applier<Result> {
     return this.#bytesApplied
   }
 
-  /** Schedules a restore from the stored snapshot, which replaced the log up to `index`. */
+  /**
+   * Schedules a state machine restore from a newly installed snapshot. `index` is the snapshot's
+   * last log index.
+   */
   restoreUpTo(index: LogIndex): void {
     this.#restoreUpTo = index
     this.#isRestoring = true
@@ -99,8 +102,8 @@ export class Applier<Result> {
     const entries = await this.#storage
       .entries(from, to, { maxBytes: this.#options.maxApplyBytes })
       .catch((error: unknown) => {
-        // The read failed because a received snapshot replaced the log. Skip these entries, since
-        // the snapshot is restored next.
+        // A snapshot was installed during the read. Skip these entries, because the state machine
+        // is about to be restored from that snapshot.
         if (this.#isRestoring && error instanceof RaftError && error.code === 'COMPACTED') return []
         throw error
       })

@@ -48,14 +48,13 @@ export class Forwarding<Result> {
   readonly #receipts: ReceiptTracker
   readonly #appended: AppendedBatches
   /**
-   * The latest term whose leader is known to replicate deduplication records. A leader running an
-   * older release does not, so proposals forwarded to it cannot be retried safely after a leader
-   * change.
+   * The last term in which the leader replicated deduplication records. Older releases do not send
+   * these records, and without them a proposal cannot be retried safely after a leader change.
    */
   #termWithReceipts: Term | null = null
   /**
-   * The latest term whose leader is known to detect duplicate batches. Resending a batch is safe
-   * only in that term.
+   * The last term in which the leader advertised support for deduplication. Batches may be resent
+   * only during that term.
    */
   #termWithDeduplication: Term | null = null
   readonly #losses = new LossDetector()
@@ -93,9 +92,9 @@ export class Forwarding<Result> {
   }
 
   /**
-   * Handles forwarded batches that the leader has not acknowledged. Lost batches are resent. If a
-   * batch is only overdue and resending would be expensive, the leader is probed first. Batches
-   * from earlier terms and cancelled batches are skipped.
+   * Resends forwarded batches that were lost. If a large amount of data is unacknowledged, first
+   * probes the leader to check whether the data is only delayed. Skips cancelled batches and
+   * batches from earlier terms.
    */
   resendOverdue(now: number): void {
     const { leader, term } = this.#raft

@@ -206,8 +206,8 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
    */
   readonly handOver?: boolean
   /**
-   * Called before queued proposals are appended or forwarded. They stay queued if it returns false,
-   * which allows time to evaluate `isWanted` in another thread.
+   * Return false from this hook to keep proposals queued instead of appending or forwarding them.
+   * Used to wait while another thread evaluates their `isWanted` callbacks.
    *
    * @internal
    */

@@ -3,9 +3,9 @@ import { RaftError } from '../errors.ts'
 import type { LogIndex, NodeId } from '../types.ts'
 
 /**
- * The commit index that `copyStorage` writes to its target until the copy is complete. Storing the
- * marker in this field works with every storage implementation. It also stops older releases from
- * using an incomplete copy, because they reject a commit index beyond the end of the log.
+ * A sentinel commit index that marks a `copyStorage` target as incomplete. The commit index is used
+ * because every storage implementation persists it. Older releases also reject this value, because
+ * it is beyond the end of the log.
  */
 export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
 

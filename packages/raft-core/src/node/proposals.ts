@@ -23,8 +23,8 @@ export interface Batch<Result> {
   /** The tick at which the batch times out. */
   deadline: number
   /**
-   * True if this node can find out after a leader change whether the batch was committed. Only then
-   * is a retry safe. This requires deduplication records from the leader (see receipts.ts).
+   * True if the batch can be retried safely after a leader change. This requires the leader's
+   * deduplication records, which show whether the batch was committed (see receipts.ts).
    */
   isTraceable: boolean
   /**
@@ -135,8 +135,8 @@ export class Proposals<Result> {
 
   /**
    * Returns an error if the command is too large or too many proposals are pending, otherwise null.
-   * The limit on pending bytes does not apply to the first command, so that a large command is not
-   * rejected forever.
+   * A single command may exceed `maxPendingProposalBytes`, since it could otherwise never be
+   * proposed.
    */
   #refusal({ length: size }: Uint8Array): RaftError | null {
     const { maxCommandBytes, maxPendingProposals, maxPendingProposalBytes } = this.#options
@@ -290,8 +290,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Makes the batches forwarded in `term` time out by `deadline` at the latest. Does not affect
-   * batches that can be resent safely.
+   * Shortens the timeout of the batches forwarded in `term` to `deadline`. Skips batches that can
+   * be resent safely.
    */
   expectReplies(term: Term, deadline: number): void {
     for (const batch of this.#forwarded.values())
@@ -300,8 +300,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * Handles an applied entry. If the proposal at `index` has the entry's term, resolves it with
-   * `result`. A different term means that another leader overwrote the proposal.
+   * Resolves the proposal for an applied entry. If their terms differ, a new leader overwrote the
+   * proposal, so it is marked as lost instead.
    */
   applied(index: LogIndex, term: Term, result: Result | undefined): void {
     const proposal = this.#appendedByIndex.get(index)

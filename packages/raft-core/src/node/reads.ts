@@ -18,8 +18,8 @@ interface Request {
 }
 
 /**
- * Reads that are waiting for this node to apply `index`. Every write acknowledged before
- * `requestedAtMs` is at or before that index.
+ * A group of reads that have received their read index and are waiting for it to be applied. The
+ * index covers all writes acknowledged before `requestedAtMs`.
  */
 interface ConfirmedReads {
   readonly index: LogIndex
@@ -139,8 +139,8 @@ export class Reads {
     // Ignore responses to requests sent before this node restarted.
     if (id > this.#requestId) return
     if (index < 0) {
-      // The request was rejected. Keep the reads pending and retry on the next tick. A response to
-      // an earlier attempt may also still arrive.
+      // The read index request was rejected, so retry on the next tick. Keep the reads pending,
+      // because an earlier attempt may still succeed.
       if (id === this.#requestId) this.#retryAtTick = 0
       return
     }
@@ -212,7 +212,7 @@ export class Reads {
     this.#count = 0
   }
 
-  /** Returns the reads that are still pending, and subtracts the others from `#count`. */
+  /** Filters out settled reads and updates the pending read count. */
   #keep(reads: readonly Read[]): Read[] {
     const kept = reads.filter((read) => !read.settled)
     this.#count -= reads.length - kept.length

@@ -4,8 +4,8 @@ import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Position } from '../types.ts'
 
 /**
- * The number of deduplication records to keep. Old records are evicted when there are twice this
- * many. The value is large enough that a lagging follower rarely needs an evicted record.
+ * The number of deduplication records to keep, which is enough for most lagging followers. The list
+ * is trimmed when it reaches twice this size.
  */
 const KEPT_RECEIPTS = 2_048
 
@@ -49,9 +49,8 @@ export class ReceiptTracker {
   }
 
   /**
-   * Stores the deduplication records from an AppendEntries message. Must be called after the
-   * message's entries were appended to the log. Returns the entries for which the leader may have
-   * had no record.
+   * Stores the deduplication records from an AppendEntries message. Call this after appending the
+   * message's entries. Returns the entries whose records may be missing.
    */
   copyFrom({ entries, receipts }: AppendEntries): readonly Entry[] {
     const [first] = entries

@@ -9,8 +9,8 @@ import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 
 /**
- * Metadata for an empty snapshot. After a durable state machine has imported the snapshot from the
- * Raft storage, the original is replaced with this empty snapshot.
+ * Metadata for an empty placeholder snapshot. The placeholder overwrites the snapshot in Raft
+ * storage once a durable state machine has imported that snapshot.
  */
 const NO_SNAPSHOT: SnapshotMeta = {
   position: ORIGIN,

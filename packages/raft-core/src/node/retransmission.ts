@@ -28,8 +28,8 @@ export class LossDetector {
   /** The tick at which the transport last reported that it dropped messages to the leader. */
   #reportedAt = -Infinity
   /**
-   * The tick at which the last acknowledged probe was sent. No batch sent before then is still in
-   * flight.
+   * The send time of the last acknowledged probe, in ticks. All earlier batches have either arrived
+   * or been lost.
    */
   #drainedAt = -Infinity
   #probe: { readonly id: number; readonly tick: number } | null = null
@@ -47,9 +47,8 @@ export class LossDetector {
 
   isLost({ number, tick }: SentCopy, now: number, electionTicks: number): boolean {
     if (tick < this.#drainedAt) return true
-    // Assume that the batch was lost if the transport reported dropped messages, and resend it with
-    // exponential backoff. Reports are rate-limited, so a report from one tick before the batch was
-    // sent also counts.
+    // If the transport reported message loss, resend the batch with exponential backoff. Allow one
+    // tick of tolerance, because loss reports are rate-limited.
     return this.#reportedAt >= tick - 1 && now - tick >= Math.min(2 ** (number - 1), electionTicks)
   }
 
@@ -73,8 +72,8 @@ export function isRetransmission(copy: BatchCopy | null | undefined): boolean {
 export class AppendedBatches {
   readonly #receipts: ReceiptTracker
   /**
-   * The log index at which a resent batch was last appended. The original message can arrive after
-   * its retransmission, so messages sent before this index must also be checked for duplicates.
+   * The log index of the most recently appended retransmission. Used to deduplicate an original
+   * message that arrives after its retransmission.
    */
   #lastRetransmissionIndex: LogIndex = 0
 

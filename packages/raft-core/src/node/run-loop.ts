@@ -362,9 +362,8 @@ export class RunLoop<Result> {
     if (this.#known.term === term && this.#known.leader === leader) return
     this.#known = { term, leader }
     if (leader === null) return
-    // Messages may have been lost while the leader was unreachable. If the term is unchanged,
-    // nothing else reveals the loss, so give unacknowledged proposals only one more election
-    // timeout.
+    // Proposals may have been lost while the leader was unreachable, which goes undetected if the
+    // term is unchanged. Shorten their deadline to one election timeout.
     this.#proposals.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()

@@ -53,7 +53,6 @@ export interface SnapshotProgress {
   readonly totalBytes: number
 }
 
-/** Snapshot information used in the node status. */
 interface SnapshotStatus {
   readonly index: LogIndex
   sendingTo(peer: NodeId): SnapshotProgress | null

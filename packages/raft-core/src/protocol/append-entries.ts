@@ -22,7 +22,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 const LOG_CONFLICT =
   'the log of the leader conflicts with committed entries of this node: the two belong to different clusters, or one of them has lost data'
 
-// Leader side.
+// Leader-side functions.
 
 /** Sends zero or more entries starting at `peer.nextIndex`, along with the commit index. */
 export function sendAppend(raft: RaftState, peer: Progress, entries: readonly Entry[]): void {
@@ -76,9 +76,8 @@ function handleAccepted(raft: RaftState, peer: Progress, message: AppendEntriesR
  */
 function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
   const { index, hint } = message
-  // Ignore rejections of outdated requests. In the `probe` state, every request except the latest
-  // is outdated. In other states, a request is outdated if the follower has already acknowledged
-  // its index.
+  // Ignore stale rejections. While probing, only the reply to the latest request is relevant.
+  // Otherwise, a rejection is stale if the follower has already acknowledged that index.
   const late = peer.state === 'probe' ? index !== peer.nextIndex - 1 : index <= peer.matchIndex
   if (late || peer.state === 'snapshot') return ignore(raft, message, 'the rejection is outdated')
   const start = Math.min(hint.index, index - 1)
@@ -98,8 +97,8 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   const { prevLog, entries } = message
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return rejectAppend(raft, message)
-    // The preceding entry is committed, so it must be identical in both logs. The only valid reason
-    // for not finding it is that this node has compacted it.
+    // `prevLog` is committed, so it cannot conflict with the leader's log. The consistency check
+    // may fail only because this node has compacted that entry.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
   const fresh = skipExistingEntries(raft, entries)

@@ -26,9 +26,8 @@ export function isRecentlyActive(raft: RaftState, peer: Progress): boolean {
 }
 
 /**
- * Returns whether the peer replied within the last `ticks` ticks. No ticks are counted while this
- * process is paused, so an old reply can look recent. After a pause, the peer must therefore also
- * have acknowledged a new heartbeat.
+ * Returns whether the peer replied within the given number of ticks. After a process pause, the
+ * peer must also have acknowledged a new heartbeat, because ticks do not advance during a pause.
  */
 function hasRepliedWithin(raft: RaftState, peer: Progress, ticks: number): boolean {
   return peer.silentTicks <= ticks && peer.ackedRound >= raft.confirmingRound

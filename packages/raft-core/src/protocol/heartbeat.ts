@@ -8,7 +8,7 @@ import type { Progress } from './progress.ts'
 import { recoverLostMessage } from './replicate.ts'
 import { ownAddress, type RaftState, reportedPriority } from './state.ts'
 
-// Leader side.
+// Leader-side functions.
 
 /** Sends a heartbeat with the commit index and round number to all followers (§5.2). */
 export function broadcastHeartbeat(raft: RaftState): void {
@@ -45,9 +45,9 @@ export function tickPeer(raft: RaftState, peer: Progress, isHeartbeatDue: boolea
 }
 
 /**
- * Returns whether replication to the follower is running smoothly: entries were sent and
- * acknowledged during the last tick, and little data is in flight. If much data is in flight,
- * heartbeats are still needed, because they deliver the commit index sooner.
+ * Returns whether AppendEntries traffic can replace heartbeats to this follower. Entries must have
+ * been sent and acknowledged in the last tick. The backlog must also be small, or commit index
+ * updates would be delayed.
  */
 function isFlowing({ options }: RaftState, peer: Progress): boolean {
   return (

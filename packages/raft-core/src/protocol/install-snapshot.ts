@@ -8,7 +8,7 @@ import { resetLog } from './log-changes.ts'
 import { becomeProbe, becomeSnapshot, type Progress } from './progress.ts'
 import { progressOf, type RaftState } from './state.ts'
 
-// Leader side.
+// Leader-side functions.
 
 /**
  * Schedules a snapshot transfer to a follower that needs compacted entries (§7). Does nothing while
@@ -59,7 +59,7 @@ export function compactableIndex(raft: RaftState): LogIndex {
   return index
 }
 
-// Follower side.
+// Follower-side functions.
 
 /**
  * Returns whether this node needs the leader's snapshot. If this node has already committed all

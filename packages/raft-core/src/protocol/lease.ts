@@ -14,7 +14,7 @@ import { electionMs, membership, progressOf, type RaftState } from './state.ts'
  * the time of sending. It also shortens the lease to allow for clock drift.
  */
 
-// Leader side.
+// Leader-side functions.
 
 /**
  * Starts a new heartbeat round and records its send time, from which the lease is measured. Does
@@ -73,7 +73,7 @@ export function disableLease(raft: RaftState): void {
   raft.lease.isDisabled = true
 }
 
-// Follower side.
+// Follower-side functions.
 
 /**
  * Records that a message from the leader just arrived. If leases are enabled, this node will not

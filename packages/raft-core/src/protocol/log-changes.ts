@@ -34,9 +34,8 @@ export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
 }
 
 /**
- * Removes the entry at `index` and all later entries. A disk write in progress may include the
- * removed entries. Its `lastIndex` is lowered, so that replacement entries are not mistaken for
- * durable when that write completes.
+ * Truncates the log from `index` onwards. Also excludes those indexes from any disk write in
+ * progress, so that its completion does not mark their replacements as durable.
  */
 export function truncateLog(raft: RaftState, index: LogIndex): void {
   assert(index > raft.commitIndex, 'a committed entry is never truncated')
@@ -49,9 +48,8 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Discards the entire log when a snapshot is installed. The next entry will follow `position`. A
- * disk write that is still in progress contains discarded entries, so it is prevented from
- * advancing the durable index.
+ * Discards the entire log when a snapshot is installed. The next entry will follow `position`. Any
+ * disk write in progress is now obsolete, and will not advance the durable index.
  */
 export function resetLog(raft: RaftState, position: Position): void {
   raft.log.reset(position)

@@ -37,8 +37,8 @@ interface Writing {
   lastIndex: LogIndex
   readonly held: readonly Message[]
   /**
-   * Messages queued after this write started. The state that they report is part of this write, so
-   * they can be sent as soon as it completes.
+   * Messages that were queued during this write but need no further write. They are sent when this
+   * write completes.
    */
   readonly late: Message[]
 }

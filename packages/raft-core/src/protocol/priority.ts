@@ -21,8 +21,8 @@ import { priorityAsSuccessor, rankSuccessors, startTransfer } from './transfer.t
  */
 const PROBATION_TIMEOUTS = 5
 /**
- * Replaces `PROBATION_TIMEOUTS` if the leader has priority 0, so that such a leader gives up
- * leadership sooner.
+ * The number of election timeouts that a leader with priority 0 waits before transferring
+ * leadership. Used instead of `PROBATION_TIMEOUTS`.
  */
 const SHORT_PROBATION_TIMEOUTS = 1
 /**
@@ -41,7 +41,7 @@ const HISTORY_TIMEOUTS = 600
  */
 const SUCCESS_TIMEOUTS = 60
 
-// Leader side.
+// Leader-side functions.
 
 /**
  * Transfers leadership to a higher-priority voter once that voter has been stable for long enough.
@@ -104,12 +104,11 @@ export function tickTransferHistory({ takeOvers, leader, options }: RaftState): 
   }
 }
 
-// Follower side.
+// Follower-side functions.
 
 /**
- * Makes a node with priority 0 campaign on its next tick if it receives a vote request with an
- * outdated log. Such a node normally lets other nodes campaign first. In this case, however, it may
- * be the only node whose log is recent enough to win.
+ * Makes a priority 0 node campaign on its next tick if the candidate's log is behind its own.
+ * Priority 0 normally delays campaigning, but this node may be the only one that can win.
  */
 export function noteOutdatedCandidate(raft: RaftState, { lastLog }: PreVote | RequestVote): void {
   if (ownPriority(raft) > 0 || raft.role === 'candidate' || hasActiveLeader(raft)) return

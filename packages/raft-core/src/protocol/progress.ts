@@ -45,8 +45,9 @@ export interface Progress {
   /** Ticks since `matchIndex` last advanced. */
   stalledTicks: number
   /**
-   * The times of the first and the latest report that messages to this follower were lost, measured
-   * by `stalledTicks`. Reset to null when replication makes progress (see blocked-replication.ts).
+   * When the transport first and last reported message loss for this follower, in ticks since
+   * replication stalled. Reset to null when replication makes progress (see
+   * blocked-replication.ts).
    */
   losses: { readonly first: number; readonly last: number } | null
   /** Ticks since AppendEntries was last sent to the follower. */

@@ -16,7 +16,9 @@ export interface ProposeOutcome {
   readonly why: Refusal | 'too much is uncommitted' | null
 }
 
-/** These strings are part of the public API and must not change. */
+/**
+ * Reasons for rejecting a proposal. These strings are part of the public API and must not change.
+ */
 type Refusal = 'not the leader' | 'leadership is being handed over' | 'leadership is in doubt'
 
 /**

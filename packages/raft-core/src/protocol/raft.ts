@@ -168,8 +168,8 @@ export class Raft {
   }
 
   /**
-   * Proposes a membership change. If `expectedIndex` is not null, the change is rejected unless it
-   * equals `membershipIndex`. Use this compare-and-swap check to detect concurrent changes.
+   * Proposes a membership change. To detect concurrent changes, set `expectedIndex` to the current
+   * `membershipIndex`. The change is rejected if the two differ (compare-and-swap).
    */
   changeMembership(
     changes: readonly MembershipChange[],

@@ -28,8 +28,8 @@ const MAX_REMOVED_SENDERS = 16
  * Returns whether messages from node `id` must be rejected because its removal has been committed.
  */
 export function isRemoved(raft: RaftState, id: NodeId): boolean {
-  // Fast path: the current leader and the followers that it replicates to are never treated as
-  // removed. This also lets a leader that removed itself finish transferring leadership.
+  // Always accept messages from the current leader and from followers that are still being
+  // replicated to. This skips the lookup, and lets a removed leader finish transferring leadership.
   if (raft.leader === id || progressOf(raft, id) !== null) return false
   return names(raft.memberships.committed(raft.commitIndex).removed, id)
 }
@@ -133,8 +133,8 @@ function removedToConnect(raft: RaftState, current: Membership): readonly Peer[]
 }
 
 /**
- * Returns true if there is no need to connect to any removed node. This is a fast path, because the
- * peer list is checked in every run loop iteration.
+ * Returns true if no removed node needs a connection. This check avoids rebuilding the peer list in
+ * every run loop iteration.
  */
 function isSettled(raft: RaftState, current: Membership): boolean {
   if (current.removed.length === 0) return true

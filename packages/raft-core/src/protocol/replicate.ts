@@ -15,14 +15,13 @@ import type { RaftState } from './state.ts'
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([])
 /**
- * The leader collects larger batches as more messages are in flight. With this many messages in
- * flight, it waits for a full batch of `minBatchBytes`.
+ * The number of in-flight messages at which adaptive batching reaches its full batch size,
+ * `minBatchBytes`.
  */
 const FULL_BATCH_MESSAGES = 8
 /**
- * Unacknowledged entries up to this size are simply resent. For larger entries, the sender first
- * checks whether they were really lost. Small entries fit in one packet, so that check would save
- * nothing.
+ * The maximum amount of unacknowledged data that is resent without first probing for loss. This
+ * much data fits in one packet, so a probe would be no cheaper.
  */
 export const MAX_BLIND_RESEND_BYTES = 1_024
 
@@ -70,8 +69,8 @@ function batchThreshold({ options }: RaftState, { inflight, idleTicks }: Progres
 }
 
 /**
- * Returns the entries to send while searching for the follower's match index. Only cached entries
- * are sent. The follower may reject the message, so a disk read could be wasted.
+ * Returns the entries to send while probing for the follower's match index. Uses only cached
+ * entries, to avoid a disk read for a message that may be rejected.
  */
 function probeEntries(raft: RaftState, peer: Progress): readonly Entry[] {
   return peer.nextIndex < raft.log.windowStart ? NO_ENTRIES : nextEntries(raft, peer)

@@ -189,7 +189,7 @@ export function handlePreVoteReply(raft: RaftState, message: PreVoteReply): void
   countPreVotes(raft)
 }
 
-/** Votes are stored per voter, so that a duplicate reply counts once. */
+/** Records a vote by voter id, so that duplicate replies count only once. */
 function recordVote(raft: RaftState, message: RequestVoteReply | PreVoteReply): void {
   if (!isVoter(membership(raft), message.from))
     return ignore(raft, message, 'only voters have a vote')

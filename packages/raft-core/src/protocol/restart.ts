@@ -26,8 +26,8 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
   detectRemoval(raft)
   adoptTermOfLog(raft)
   const neverRan = stored.lastIndex === 0 && snapshot === null && stored.hardState.term === 0
-  // Just before it stopped, this node may have promised a leader not to vote (a lease). Such
-  // promises are not persisted, so assume that one was made just now.
+  // Leases are not persisted, so conservatively assume that this node granted a lease just before
+  // it restarted.
   if (!neverRan) grantLease(raft)
   if (neverRan && bootstrap !== null) bootstrapCluster(raft, bootstrap)
 }

@@ -81,8 +81,8 @@ export interface RaftState {
   readonly reads: Reads
   lease: Lease
   /**
-   * After a process pause, the leader rejects proposals until a majority acknowledges the heartbeat
-   * with this sequence number. 0 during normal operation.
+   * The heartbeat round that must reach a majority before the leader accepts proposals again after
+   * a process pause. 0 during normal operation.
    */
   confirmingRound: number
   /** The leadership transfer in progress (thesis 3.10). */
@@ -167,9 +167,7 @@ export interface PendingRead {
 
 export interface ReadRound {
   readonly round: number
-  /**
-   * The read index for these reads, which is the commit index at the time the heartbeats were sent.
-   */
+  /** The read index: the leader's commit index when this heartbeat round started. */
   readonly index: LogIndex
   readonly reads: readonly PendingRead[]
 }

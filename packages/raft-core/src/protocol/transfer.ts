@@ -6,9 +6,8 @@ import { isResponsive, type Progress } from './progress.ts'
 import { progressOf, membership, type RaftState } from './state.ts'
 
 /**
- * How long a leader with a slow disk waits for its leadership transfer, in election timeouts. Other
- * transfers get only one election timeout. The extra time lets the target receive large entries
- * that are still in flight.
+ * A leadership transfer caused by a slow disk expires after this many election timeouts, instead of
+ * the usual one. The extra time lets the target receive large in-flight entries.
  */
 const FORCED_TIMEOUTS = 3
 

@@ -17,7 +17,7 @@ export class AddressRotation {
     return this.#addresses[this.#at] ?? ''
   }
 
-  /** All addresses, starting with the one in use. */
+  /** Returns all addresses, starting with the current address. */
   inOrder(): readonly string[] {
     return [...this.#addresses.slice(this.#at), ...this.#addresses.slice(0, this.#at)]
   }

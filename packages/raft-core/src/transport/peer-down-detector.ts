@@ -52,9 +52,9 @@ export class PeerDownDetector {
 }
 
 /**
- * Returns whether the error means "connection refused". If a host has several IP addresses, Node.js
- * reports one error per address in an AggregateError. That counts as refused if at least one
- * address refused and none timed out, because the peer may be running at an address that timed out.
+ * Returns whether the error means "connection refused". A host with several IP addresses produces
+ * an AggregateError, which must contain at least one refusal and no timeouts. A timeout could mean
+ * that the peer is still running.
  */
 export function isRefusal(reason: unknown): boolean {
   const failures = (reason instanceof AggregateError ? reason.errors : [reason]).map(String)

@@ -55,7 +55,7 @@ export interface WireInbound<Tls extends object> {
   listen(): Promise<void>
   address(): string
   setSecureContext(tls: Tls): void
-  /** Returns whether the peer has an open connection for sending messages to this node. */
+  /** Returns whether there is an open inbound connection from the peer. */
   isHeard(peer: NodeId): boolean
   /**
    * Closes all listeners and connections. If the transport is closed while `listen` is pending,
@@ -72,8 +72,8 @@ export interface WireInbound<Tls extends object> {
 export interface WireLink {
   readonly reconnector: Reconnector
   /**
-   * True if log entries and proposals are sent to this peer on a separate connection. The value is
-   * only passed on to `Wire.sendSnapshot`, so transports that do not need it there can omit it.
+   * True if log entries and proposals use a separate connection to this peer. Required only if the
+   * transport's `sendSnapshot` reads this flag.
    */
   readonly hasBulk?: boolean
   send(message: Message): void

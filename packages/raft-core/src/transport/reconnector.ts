@@ -27,8 +27,8 @@ export interface PeerReports {
   /** Called when a connection to the peer is established. */
   readonly onUp?: (peer: NodeId) => void
   /**
-   * Returns whether the peer has an open connection for sending messages to this node. If so, the
-   * peer is never reported as down. Treated as false if omitted.
+   * Returns whether there is an open inbound connection from the peer. If so, the peer is never
+   * reported as down. Defaults to false.
    */
   readonly isHeard?: (peer: NodeId) => boolean
 }
@@ -96,7 +96,7 @@ export class Reconnector {
     this.#stopWaiting = null
   }
 
-  /** The peer's addresses, starting with the one in use. */
+  /** Returns the peer's addresses, starting with the current address. */
   addresses(): readonly string[] {
     return this.#addresses.inOrder()
   }

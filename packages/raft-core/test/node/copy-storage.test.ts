@@ -80,8 +80,8 @@ test.each([1, 2, 3, 4])('a partial copy is rejected (completed writes: %i)', asy
     () => copyStorage(from, partial),
   ])
     await expect(use()).rejects.toMatchObject(wrongStorage('incomplete copy.*copyStorage again'))
-  // Older releases do not check for incomplete copies. Verify that the log consistency check at
-  // startup, which they do run, also rejects the copy.
+  // Verify that older releases also reject the copy. They do not recognise the marker, but their
+  // startup consistency check fails.
   expect(() => new Server({ disk: to.disk })).toThrow('lost')
 })
 

@@ -266,9 +266,8 @@ describe('sending and installing snapshots', () => {
     world.breaks = () => (++attempts < 4 ? new Error('cut') : null)
     world.heal()
     await world.tick(12)
-    // Each attempt delivers seven bytes, but only three are stored. The stream ends with a
-    // four-byte checksum, so the receiver always holds back the last four bytes that it has
-    // received.
+    // Each attempt advances by three bytes. Seven bytes arrive, but the receiver buffers the last
+    // four in case they are the trailing checksum.
     expect(world.offsets).toEqual([0, 3, 6, 9])
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
     expect(world.at('c').storage.unfinished).toEqual([])

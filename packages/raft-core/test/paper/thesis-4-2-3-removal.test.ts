@@ -16,10 +16,7 @@ import {
 } from '../support/messages.ts'
 import { type Server, server } from '../support/server.ts'
 
-/**
- * Creates a follower whose log entry at index 2 removes node c. `commit` is the follower's commit
- * index.
- */
+/** Creates a follower with the given commit index. Log entry 2 removes node c from the cluster. */
 function withoutC({ commit }: { readonly commit: number }): Server {
   const a = server()
   const entries = [membershipEntry(2, 1, without('c'))]

@@ -64,8 +64,8 @@ describe('thesis 6.4 read-only queries', () => {
     const sent = a.input((raft) => {
       raft.readIndex(1)
       raft.readIndex(2)
-      // Use an old term so that this follower's read also has to wait for the heartbeats. The
-      // leader would respond immediately to a request with the current term.
+      // Send the follower's read with an old term, to force a heartbeat round. With the current
+      // term, the leader would reply immediately.
       raft.step(readIndex({ from: 'c', term: 1, id: 3 }))
     })
     expect(sent).toBe(undefined)

@@ -303,8 +303,8 @@ export class World implements AsyncDisposable {
   }
 
   /**
-   * Fires a node's timers `times` times without letting the node process the ticks. Several ticks
-   * in a row simulate a process pause.
+   * Fires a node's timers without running its main loop. Firing them several times simulates a
+   * process pause.
    */
   beat(id: NodeId, times: number): void {
     for (let i = 0; i < times; i++) for (const beat of this.#beats.get(id)?.keys() ?? []) beat()

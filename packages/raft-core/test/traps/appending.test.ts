@@ -62,8 +62,8 @@ describe('committing (§5.3, §5.4.2)', () => {
     const next = appendEntries({ from: 'c', term: 3, prev: [3, 3], entries: commands(4, 3) })
     a.receive(next)
     expect([a.raft.durableIndex, a.raft.lastIndex]).toEqual([3, 4])
-    // The first write releases an acknowledgement to the old leader. It must not advance the
-    // durable index of the new log.
+    // Completing the first write sends the queued reply to the old leader, but must not advance the
+    // durable index.
     expect(a.persist()).toMatchObject([{ to: 'b', term: 2 }])
     expect(a.raft.durableIndex).toBe(3)
     expect(a.persist()).toMatchObject([{ to: 'c', index: 4 }])

@@ -142,8 +142,8 @@ describe('reads (thesis 6.4)', () => {
     const settled = a.reads.length
     for (let id = 8; id <= 10; id++) a.readIndex(id)
     expect(a.reads).toHaveLength(settled)
-    // The limit also applies to followers' reads. This request has an old term, so the leader would
-    // have to queue it rather than respond immediately.
+    // The limit also applies to follower reads. Use an old term to bypass the fast path, so that
+    // the request has to be queued.
     const [refusal] = only(a.receive(readIndex({ from: 'b', term: 3, id: 11 })), 'read-index-reply')
     expect(refusal).toMatchObject({ id: 11, index: -1 })
   })

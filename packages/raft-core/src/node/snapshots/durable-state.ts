@@ -6,8 +6,8 @@ import { ResumableChunks } from './resumable-chunks.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
 
 /**
- * The log must grow by this multiple of the previous snapshot's size before the next snapshot is
- * taken.
+ * A new snapshot is taken only after the log has grown by
+ * `LOG_PER_SNAPSHOT * previous snapshot size`.
  */
 const LOG_PER_SNAPSHOT = 2
 
@@ -50,8 +50,8 @@ export class DurableState implements StateSnapshots {
     const { chunks: all, stored } = this.#receiving
     await Promise.race([stored, all.continueWith(chunks)])
     this.#receiving = null
-    // The interval until the next snapshot is unknown. It depends on the size that `persist`
-    // returns, and `persist` is not called for a received snapshot.
+    // Return 0 (unknown) as the snapshot interval. The interval is computed from the result of
+    // `persist`, which is not called for received snapshots.
     return 0
   }
 

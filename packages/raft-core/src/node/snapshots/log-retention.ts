@@ -5,14 +5,13 @@ import type { LogIndex, NodeId } from '../../types.ts'
 import type { WriteQueue } from '../write-queue.ts'
 
 /**
- * Limits how much log the leader retains for a lagging follower, as a multiple of the snapshot
- * size. If the log grows by more than this during one replication round, the leader resumes
- * compaction.
+ * The leader stops retaining entries for a lagging follower if the log grows by more than
+ * `GROWTH_PER_ROUND * snapshot size` in one catch-up round.
  */
 const GROWTH_PER_ROUND = 2
 
 interface Round {
-  /** The round ends when the follower acknowledges this log index. */
+  /** The log index that the follower must acknowledge to complete this catch-up round. */
   readonly target: LogIndex
   readonly bytesAtStart: number
   ticks: number
@@ -48,7 +47,10 @@ interface Dependencies {
 export class LogRetention {
   readonly #parts: Dependencies
   readonly #followers = new Map<NodeId, { readonly transfer: Transfer; round: Round }>()
-  /** The index up to which the log will be compacted once no follower needs the entries. */
+  /**
+   * The target index for log compaction. Compaction is deferred while a follower still needs the
+   * entries.
+   */
   #compactableIndex: LogIndex = 0
 
   constructor(parts: Dependencies) {

@@ -52,8 +52,8 @@ export class MemoryState implements StateSnapshots {
   }
 
   /**
-   * Yields the snapshot chunks, then lets the state machine apply commands again. It does not have
-   * to wait until the snapshot is synced to disk.
+   * Yields the snapshot chunks, then resumes applying commands without waiting for the snapshot to
+   * be synced to disk.
    */
   async *#thenResume(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* chunks

@@ -164,8 +164,8 @@ export class SnapshotReceiver {
         ),
       }
     const counter: Counter = offset === 0 ? { ...NOTHING_HELD } : { ...held }
-    // Apply the abort signal before `verified` counts the bytes. Otherwise an abort could drop a
-    // chunk that was already counted, and the next transfer would resume at the wrong offset.
+    // Check the abort signal before counting each chunk. Otherwise, a chunk could be counted but
+    // not stored, and the next transfer would resume at the wrong offset.
     const { chunks } = watchFailure(rest.chunks, end.signal)
     const stream = watchFailure(verified(chunks, counter), this.#signal)
     try {

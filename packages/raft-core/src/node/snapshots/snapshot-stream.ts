@@ -23,7 +23,6 @@ export interface Counter {
   checksum: number
 }
 
-/** Updates the byte count and checksum, and returns the chunk. */
 function count(counter: Counter, chunk: Uint8Array): Uint8Array {
   counter.checksum = crc32(chunk, counter.checksum)
   counter.bytes += chunk.length
@@ -31,9 +30,9 @@ function count(counter: Counter, chunk: Uint8Array): Uint8Array {
 }
 
 /**
- * Skips the bytes that the receiver already has, and returns the rest of the snapshot. Returns null
- * if the checksum of the skipped bytes differs from the receiver's. The receiver may have got its
- * bytes from a previous leader that encoded the same state differently.
+ * Skips the prefix that the receiver already has, and returns the rest of the snapshot. Returns
+ * null if the prefix checksums differ, for example because a previous leader encoded the snapshot
+ * differently.
  */
 export async function skipHeld(
   chunks: AsyncIterable<Uint8Array>,
@@ -218,7 +217,6 @@ export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal):
   })
 }
 
-/** Whether two log positions are equal. */
 export function isSame(a: Position, b: Position): boolean {
   return a.index === b.index && a.term === b.term
 }

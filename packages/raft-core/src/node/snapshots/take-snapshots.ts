@@ -14,7 +14,6 @@ import type { SnapshotSender } from './send-snapshots.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 import type { StateSnapshots } from './state-snapshots.ts'
 
-/** The progress of the state machine. */
 export interface AppliedState {
   /** True if no state machine call is in progress and no snapshot restore is pending. */
   readonly isIdle: boolean
@@ -38,10 +37,7 @@ export class SnapshotTaker {
   readonly #trace: Trace | null
   #bytesAppliedAtLast = 0
   #takenAtMs: number
-  /**
-   * The applied index when `node.snapshot()` was last called. A snapshot is due until this index is
-   * included in one.
-   */
+  /** The log index that a manually requested snapshot must include. Set by `node.snapshot()`. */
   #requestedIndex: LogIndex = 0
   readonly #sizes: AppliedSizes
   readonly #lastIndexAtStart: LogIndex

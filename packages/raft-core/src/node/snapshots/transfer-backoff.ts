@@ -19,9 +19,9 @@ export class TransferBackoff {
   }
 
   /**
-   * Number of ticks without progress after which a transfer is aborted. It doubles after each such
-   * timeout, because the transfer may just be slow: the sender sees no progress while socket
-   * buffers drain or the receiver syncs its disk.
+   * The idle timeout of a snapshot transfer, in ticks. The timeout doubles each time it expires,
+   * because a slow transfer can look idle while socket buffers drain or the receiver syncs its
+   * disk.
    */
   get stallTicks(): number {
     const factor = 2 ** Math.min(this.#stalls, MAX_STALL_DOUBLINGS)
