@@ -31,7 +31,7 @@ async function startFive() {
   return { a, b, c, d, e, network }
 }
 
-test('a newly bootstrapped cluster becomes unready when a member with recovered data contacts it', async () => {
+test('a new cluster reports not ready if a member with recovered data contacts it', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()

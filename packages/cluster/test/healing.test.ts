@@ -37,7 +37,7 @@ const repair = (roster: MemberStatus[], more: Partial<Policy> = {}) =>
 const asking = (ids: string, ...voters: (number | undefined)[]) =>
   ids.split('').map((id, at) => member(id, {}, voters[at]))
 
-test('a learner with the same address as a voter is promoted only to replace that voter', () => {
+test("a learner that reuses a voter's address is promoted only once that voter is down", () => {
   const beside = member('C', { address: 'b' })
   expect(repair(asking('abC'))).toEqual(['promote-learner C'])
   expect(repair([member('a'), member('b'), beside])).toEqual([])
@@ -47,7 +47,7 @@ test('a learner with the same address as a voter is promoted only to replace tha
   ])
 })
 
-test('the number of voters changes only if all members configure more, or all configure fewer', () => {
+test('the voter count does not change until all members have the new voters setting', () => {
   expect(repair(asking('abcDE', 5, 5, 3, 5, 5))).toEqual([])
   expect(repair(asking('abcDE', 5, 5, 5))).toEqual(['promote-learner D', 'promote-learner E'])
   expect(repair(asking('abcde', 3, 3, 3, 3, 5))).toEqual([])
@@ -57,7 +57,7 @@ test('the number of voters changes only if all members configure more, or all co
   expect(repair([...asking('abcd', 3, 3, 3, 3), member('e', { sender: undefined })])).toEqual([])
 })
 
-test('a healthy voter is swapped with a preferred learner only if all voters are responding', () => {
+test('a preferred learner replaces a healthy voter only if all voters are responding', () => {
   const preferred = { sender: { isPreferred: true } as Sender }
   const newcomer = member('D', { ...preferred, phase: 'starting', phaseMs: 150 })
   const roster = (silentMs: number) => [
@@ -70,7 +70,7 @@ test('a healthy voter is swapped with a preferred learner only if all voters are
   expect(repair(roster(0))).toEqual(['promote-learner D', 'demote-voter c'])
 })
 
-test('a cluster avoids having exactly two voters unless configured to', () => {
+test('a cluster does not keep exactly two voters unless that count is configured', () => {
   const rested = { twoVotersMs: policy.replaceAfterMs }
   expect(repair(asking('aB'))).toEqual([])
   expect(repair(asking('aBC'))).toEqual(['promote-learner B', 'promote-learner C'])

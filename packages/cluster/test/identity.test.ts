@@ -68,7 +68,7 @@ test('ignores a join request with a different cluster ID', async () => {
   expect(await join(health().clusterId)).toEqual(['b'])
 })
 
-test('a member that has discovered a cluster does not bootstrap when that cluster becomes unreachable', async () => {
+test('a joining member does not bootstrap a new cluster if its peers become unreachable', async () => {
   const network = virtualNetwork()
   const peer = { id: 'c1', address: 'c' }
   let isSeen = false

@@ -253,7 +253,7 @@ test('a durable state machine is backed up, restored and recovered', async () =>
 })
 
 test.each([0, 1])(
-  "a restored member rejects the original cluster's state machine (%i snapshots since the backup)",
+  'startup after a restore rejects old state machine data (%i snapshots since the backup)',
   async (later) => {
     const state = { count: 0 }
     const original = await startInRealTime({ stateMachine: durableCounter(state) })

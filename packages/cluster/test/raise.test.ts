@@ -18,7 +18,7 @@ test('a restore does not reuse revisions assigned by an older release', () => {
   expect(restore('2027-10', released('2027-08'))).toBeGreaterThan(released('2027-09'))
 })
 
-test("a restore adds a fixed increment if the backup's revision is ahead of the clock", () => {
+test("a restore adds a fixed increment if the backup's revision exceeds the clock-derived value", () => {
   const last = restore('2040') + 1e9
   expect(restore('2040', last)).toBe(last + 1e9)
   expect(restore('2040', last, 5)).toBe(last + 5)
