@@ -363,7 +363,7 @@ describe('a message from an older version', () => {
     )
   })
 
-  test('decodes a version 1 message if its type has gained no fields', () => {
+  test('decodes version 1 messages whose layout has not changed', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(

@@ -128,7 +128,7 @@ function checkDecoding({ decode, encode }: Kind, bytes: Uint8Array): void {
 }
 
 describe.each(KINDS)('$name', (kind) => {
-  test('round-trips through the codec', () => {
+  test('a record round-trips through the codec', () => {
     fc.assert(
       fc.property(kind.values, (value) => {
         expect(kind.decode(kind.encode(value))).toEqual(value)
@@ -246,7 +246,7 @@ describe('record validation', () => {
     expect(() => encodeHardState(voteFor('x'.repeat(256)))).toThrow(RangeError)
   })
 
-  test('throws a RangeError if the terms in a run-length encoded list do not increase', () => {
+  test('encodeTermRuns throws a RangeError unless the terms are strictly increasing', () => {
     const runs = [
       { from: 1, term: 2 },
       { from: 5, term: 2 },

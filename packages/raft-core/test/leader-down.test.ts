@@ -162,7 +162,7 @@ describe('a peer-down report', () => {
   })
 })
 
-test('a preferred candidate that cannot win delays failover by at most one election timeout', () => {
+test('a node stops blocking lower-ranked candidates after one election timeout', () => {
   const a = follower()
   a.input((raft) => raft.peerDown('b'))
   const { lastIndex } = a.raft
@@ -215,7 +215,7 @@ describe('newly started nodes', () => {
     return a.raft.role
   }
 
-  test('a node that has seen a leader does not campaign when a peer connects', () => {
+  test('a peer connection does not trigger an election once the node has followed a leader', () => {
     const a = server({ terms: [1] }, EARLY)
     a.receive(heartbeat({ from: 'b', to: 'a', term: a.raft.term }))
     a.input((raft) => raft.forgetLeader())

@@ -23,7 +23,7 @@ function outlineOf(...batches: readonly AppendBatch[]): LogOutline {
 const LOG = batch([entry(1, 1), entry(2, 1, 'membership'), entry(3, 4), entry(4, 4, 'membership')])
 
 describe('LogOutline', () => {
-  test('is initially empty', () => {
+  test('a new LogOutline is empty', () => {
     expect(new LogOutline().stored()).toEqual({
       compacted: ORIGIN,
       lastIndex: 0,
@@ -85,7 +85,7 @@ describe('LogOutline', () => {
     expect(new LogOutline(stored).stored()).toEqual(stored)
   })
 
-  test('returns copies that later changes do not affect', () => {
+  test('returns defensive copies of the log metadata', () => {
     const outline = outlineOf(LOG)
     const before = outline.stored()
     outline.append(batch([entry(1, 9)]))

@@ -107,7 +107,7 @@ function quorumsOverlap(before: Membership, after: Membership): boolean {
 }
 
 describe('a membership change (§6)', () => {
-  test('is applied atomically', () => {
+  test('a membership change is applied atomically', () => {
     fc.assert(
       fc.property(current, changes, (before, requested) => {
         const next = applyChanges(before, requested, caughtUp)

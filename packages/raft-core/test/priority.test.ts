@@ -241,7 +241,7 @@ describe('a node with priority 0', () => {
     expect(cluster.at('b').state).toEqual(['x'])
   })
 
-  test('a vote request does not make the node campaign while it has an active leader', () => {
+  test('does not campaign in response to a pre-vote while the leader is active', () => {
     const cluster = ledByA({ a: 1, b: 1, c: 0 })
     const { raft } = cluster.at('c')
     cluster.at('c').receive(preVote({ from: 'b', to: 'c', term: raft.term, last: [1, 1] }))

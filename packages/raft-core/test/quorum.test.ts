@@ -49,7 +49,7 @@ describe('quorumValue', () => {
     )
   })
 
-  test('never depends on the order of the voters', () => {
+  test('the result does not depend on the order of the voters', () => {
     fc.assert(
       fc.property(half, fc.infiniteStream(fc.nat()), values, (voters, keys, value) => {
         const shuffled = [...voters]
@@ -69,7 +69,7 @@ describe('quorumValue', () => {
     expect(quorumValue(members(['a'], []), one)).toBe(1)
   })
 
-  test('the result is not affected by a previous call with more voters', () => {
+  test('quorumValue does not leak state between calls', () => {
     quorumValue(members(ids), () => 9)
     expect(quorumValue(members(['a', 'b', 'c']), (id) => (id === 'a' ? 1 : 0))).toBe(0)
   })

@@ -63,7 +63,7 @@ test('a learner with a stalled disk is not promoted, even if it is only slightly
   expect([voters, outcome.value()?.voters]).toEqual([ids, [...ids, 'd']])
 })
 
-test('addMember fails while an earlier change that adds the same voter is uncommitted', async () => {
+test('addMember fails while a membership change for the same node is pending', async () => {
   await using world = await startWorld()
   const { node } = world.at('a')
   world.isolate('a')

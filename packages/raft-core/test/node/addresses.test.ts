@@ -37,7 +37,7 @@ describe('addresses learned from messages', () => {
     expect(world.sent.some(({ to }) => to === 'd')).toBe(true)
   })
 
-  test('a node switches to a new address immediately only if the current leader advertises it', async () => {
+  test('a new peer address takes effect immediately only if that peer is the leader', async () => {
     await using world = await alone()
     const addressOfB = () => world.peers.get('a')?.find(({ id }) => id === 'b')?.address
     const before = addressOfB()

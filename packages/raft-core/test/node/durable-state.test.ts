@@ -62,7 +62,7 @@ describe('a durable state machine', () => {
     expect(again.machine.state).toEqual([...a.machine.state, '0'])
   })
 
-  test("the next snapshot is taken once the log has grown by twice the previous snapshot's size", async () => {
+  test('takes a snapshot when the new log data reaches twice the previous snapshot size', async () => {
     const { world, a } = await single({ snapshotEntries: 0, snapshotBytes: 1_000 })
     await using _ = world
     const indexAfter = async (bytes: number): Promise<number> => {

@@ -69,7 +69,7 @@ describe('a forwarded proposal during failover', () => {
     )
   })
 
-  test('a follower does not confuse its proposals from before and after a restart', async () => {
+  test("a restarted follower does not resolve a new proposal with an old proposal's result", async () => {
     await using world = await World.of(ids)
     world.loses = fromLeaderToB
     propose(world, 'b', 'before')

@@ -197,14 +197,14 @@ describe('reading entries from disk for a follower', () => {
 })
 
 describe('startNode failures', () => {
-  test('propagates the storage error', async () => {
+  test('startNode() propagates storage errors', async () => {
     await using world = new World()
     const storage = new TestStorage(new Disk())
     storage.load = () => Promise.reject(broken)
     await expect(world.start('a', { membership: voters('a'), storage })).rejects.toBe(broken)
   })
 
-  test('names the invalid option in the error', async () => {
+  test('startNode() names the invalid option in its error', async () => {
     await using world = new World()
     await expect(world.start('a', { electionTicks: 0 })).rejects.toThrow(/electionTicks/)
     await expect(world.start('a', { heartbeatTicks: 10 })).rejects.toThrow(/heartbeatTicks/)

@@ -101,7 +101,7 @@ describe('transferLeadership', () => {
     expect(proposal.state()).toBe('done')
   })
 
-  test('does not resolve until the old leader learns who was elected', async () => {
+  test('resolves only after the old leader discovers the new leader', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     // Node a steps down, but never finds out which node was elected.
@@ -176,7 +176,7 @@ describe('dispose', () => {
     expect(proposal.error()).toMatchObject({ code: 'STOPPED' })
   })
 
-  test('makes later requests fail with STOPPED', async () => {
+  test('requests fail with STOPPED after the node is disposed', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     await node[Symbol.asyncDispose]()

@@ -40,7 +40,7 @@ function worldWith(snapshot: (this: ListMachine) => unknown): Promise<World> {
 }
 
 test.each(Object.entries(LIVE))(
-  'commands wait for the snapshot to finish if snapshot() reads live state (%s)',
+  'commands are not applied while a snapshot is reading the live state (%s)',
   async (_, snapshot) => {
     await using world = await worldWith(snapshot)
     expect(await proposeDuringSnapshot(world)).toEqual(['x'])
@@ -57,7 +57,7 @@ test('commands are applied during a snapshot if snapshot() copies the state firs
   expect(await proposeDuringSnapshot(world)).toEqual(['x', 'y'])
 })
 
-test('a generator returned by snapshot() starts before any further commands are applied', async () => {
+test('a lazily generated snapshot excludes commands applied after snapshot() was called', async () => {
   await using world = await worldWith(function () {
     return (async function* (machine) {
       yield encoded(machine)

@@ -15,7 +15,7 @@ describe('forgetLeader', () => {
     expect(await settled(world, world.at('b').node.forgetLeader())).toBe(false)
   })
 
-  test('is a no-op on the leader', async () => {
+  test('forgetLeader() is a no-op on the leader', async () => {
     await using world = await World.of(ids)
     expect(await settled(world, world.at('a').node.forgetLeader())).toBe(false)
     expect(roles(world)).toEqual(['leader', 'follower', 'follower'])
@@ -98,7 +98,7 @@ describe('reconfigure', () => {
     expect(await settled(world, node.reconfigure({}))).toMatchObject({ electionTicks: 10 })
   })
 
-  test('validates new options against the result of a concurrent reconfigure() call', async () => {
+  test('rejects options that conflict with a concurrent reconfigure() call', async () => {
     await using world = await World.of(ids)
     const { node } = world.at('a')
     const first = watchOutcome(node.reconfigure({ heartbeatTicks: 5 }))
@@ -147,7 +147,7 @@ describe('a single-node cluster', () => {
 })
 
 describe('a leader whose process was paused', () => {
-  test('a proposal on a deposed leader succeeds once the node finds the new leader', async () => {
+  test('a proposal sent to a stale leader is forwarded to the new leader', async () => {
     await using world = await World.of(ids)
     world.tickMs = 100
     await world.tick(2)

@@ -124,7 +124,7 @@ describe('a proposal that does not take effect', () => {
     }
   })
 
-  test('fails with PROPOSAL_DROPPED if its entry is overwritten and the retry buffer was full', async () => {
+  test('a proposal lost in a leader change fails with PROPOSAL_DROPPED if the retry buffer is full', async () => {
     await using world = await World.of(ids, { maxPendingProposalBytes: 6 })
     world.isolate('a')
     propose(world, 'a', 'again')

@@ -46,7 +46,7 @@ describe('read', () => {
     expect(outcome.state()).toBe('done')
   })
 
-  test('accepts a delayed reply from the leader even after a retry was rejected', async () => {
+  test("a read succeeds if the leader's delayed reply arrives after a rejection", async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index-reply'
     const outcome = reading(world, 'b')
@@ -59,7 +59,7 @@ describe('read', () => {
     expect([outcome.state(), later.state()]).toEqual(['done', 'waiting'])
   })
 
-  test('a read whose request was lost completes when a later read succeeds', async () => {
+  test('a later read index reply also completes a read whose request was lost', async () => {
     await using world = await World.of(ids)
     world.loses = ({ type }) => type === 'read-index'
     const outcome = reading(world, 'b')
@@ -210,7 +210,7 @@ describe('read { atLeast }', () => {
     expect(outcome.value()).toBe(appliedIndex)
   })
 
-  test('a lagging node waits for the index returned by a read on another node', async () => {
+  test('provides monotonic reads across nodes', async () => {
     await using world = await World.of(ids)
     world.loses = ({ to, type }) => to === 'c' && type === 'append-entries'
     watchOutcome(world.at('a').node.propose(text('x')))

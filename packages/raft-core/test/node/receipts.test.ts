@@ -60,7 +60,7 @@ test("a batch's deduplication record is discarded once its first entry is compac
   expect(select(2, 5)).toEqual({ completeFrom: 4, batches: [next] })
 })
 
-test('evicts the oldest deduplication records and reports the first index still covered', () => {
+test('evicting old deduplication records advances completeFrom', () => {
   const { append, select } = open()
   for (let index = 1; index <= 5_000; index++) append(1, index, 1)
   const { completeFrom, batches } = select(1, 5_001)

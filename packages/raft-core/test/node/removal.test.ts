@@ -79,7 +79,7 @@ describe('a removed node', () => {
     expect(await again.node.stopped).toMatchObject({ code: 'REMOVED' })
   })
 
-  test('cannot be added again', async () => {
+  test('a removed node cannot be added again', async () => {
     await using world = await removedC({ isAway: false })
     const change = watchOutcome(
       world

@@ -100,7 +100,7 @@ describe('replaceMember', () => {
   test.each([
     ['if the old member is unknown', 'a', 'x', 'MEMBERSHIP_CHANGE_REFUSED'],
     ['on a follower', 'b', 'c', 'NOT_LEADER'],
-  ])('is rejected %s', async (_, at, old, code) => {
+  ])('replaceMember() is rejected %s', async (_, at, old, code) => {
     await using world = await missingC()
     const outcome = watchOutcome(world.at(at).node.replaceMember({ old, replacement: d }))
     await world.tick(3)

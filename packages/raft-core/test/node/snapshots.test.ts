@@ -123,7 +123,7 @@ describe('taking snapshots', () => {
     expect(world.at('a').node.status().snapshotIndex).toBe(0)
   })
 
-  test('takes snapshots on time even if an asynchronous state machine is always busy', async () => {
+  test('a busy asynchronous state machine does not starve snapshots', async () => {
     await using world = await World.of(['a'], { snapshotEntries: 5, maxApplyBytes: 1 })
     const { machine, events } = world.at('a')
     machine.isAsync = true
@@ -260,7 +260,7 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').events.some(({ type }) => type === 'node-failed')).toBe(false)
   })
 
-  test('an interrupted snapshot transfer is resumed', async () => {
+  test('an interrupted snapshot transfer resumes from the last stored byte', async () => {
     await using world = await lagging()
     let attempts = 0
     world.breaks = () => (++attempts < 4 ? new Error('cut') : null)
@@ -390,7 +390,7 @@ describe('sending and installing snapshots', () => {
     expect(again.machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('the leader keeps the entries that follow a snapshot while sending that snapshot', async () => {
+  test('the leader does not compact past a snapshot that it is still sending', async () => {
     await using world = await lagging()
     world.at('c').storage.snapshotWrites.isShut = true
     world.heal()

@@ -93,7 +93,7 @@ test('a follower with a hung disk limits the number of queued snapshot transfers
   expect(offers.map(({ state }) => state())).toEqual(['waiting', 'waiting', 'waiting', 'failed'])
 })
 
-test('the leader defers a new snapshot while a snapshot transfer is starting', async () => {
+test('the leader does not replace its snapshot while opening it for a transfer', async () => {
   await using world = await withLaggingFollower()
   const { node, storage } = world.at('a')
   const { snapshotIndex } = node.status()

@@ -73,7 +73,7 @@ describe('§5.1 terms', () => {
     expect(a.disk.hardState).toMatchObject({ term: 4, votedFor: null })
   })
 
-  test('a leader that steps down without a term change does not clear its vote', () => {
+  test('a leader keeps its vote when it steps down within the same term', () => {
     const a = server()
     a.lead()
     const { term } = a.raft

@@ -170,7 +170,7 @@ describe('§5.3 log replication: the leader', () => {
     expect(more).toBe(false)
   })
 
-  test('the leader sends a new commit index only to followers that have acknowledged that entry', () => {
+  test('the leader sends a Commit message only after the follower has acknowledged the entry', () => {
     const { raft } = leaderWithEntryInFlight()
     raft.step(accepted({ from: 'b', term: 2, index: 3 }))
     raft.effects()

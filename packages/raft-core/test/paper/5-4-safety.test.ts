@@ -44,7 +44,7 @@ describe('§5.4.1 election restriction', () => {
     },
   )
 
-  test("a voter with a fully compacted log compares the candidate's log against its snapshot", () => {
+  test('a voter uses its snapshot position for the up-to-date check if its log is empty', () => {
     const a = server({ terms: [1, 3, 3], commit: 4 }, plain)
     a.takeSnapshot()
     expect(a.raft.firstIndex).toBe(5)

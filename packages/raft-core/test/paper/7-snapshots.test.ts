@@ -42,7 +42,7 @@ describe('§7 log compaction: taking snapshots', () => {
     expect(a.raft.snapshotMeta).toMatchObject({ membership: later, membershipIndex: 3 })
   })
 
-  test('a membership restored from a snapshot keeps its original log index', () => {
+  test('a snapshot preserves membershipIndex', () => {
     const a = server({ terms: [1, 1, 1], commit: 4 })
     a.takeSnapshot()
     a.crash()

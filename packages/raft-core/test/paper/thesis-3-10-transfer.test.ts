@@ -69,7 +69,7 @@ describe('thesis 3.10 leadership transfer', () => {
     expect(a.propose('x')).toMatchObject({ accepted: 1, why: null })
   })
 
-  test('sends TimeoutNow once', () => {
+  test('the leader sends TimeoutNow only once per leadership transfer', () => {
     const a = leader()
     a.input((raft) => raft.transferLeadership('b'))
     expect(only(a.takeSent(), 'timeout-now')).toHaveLength(1)
@@ -107,7 +107,7 @@ describe('thesis 3.10 leadership transfer', () => {
     ])
   })
 
-  test('a voter with an active leader votes only for the target of a leadership transfer', () => {
+  test('a follower with an active leader ignores RequestVote, except during a leadership transfer', () => {
     const a = server({ term: 2 })
     a.receive(heartbeat({ from: 'b', to: 'a', term: 2, commit: 1 }))
     expect(a.receive(requestVote({ from: 'c', term: 3, last: [1, 1] }))).toEqual([])

@@ -39,7 +39,7 @@ describe('replies to a removed node', () => {
     expect([a.raft.term, a.raft.leader]).toEqual([1, 'b'])
   })
 
-  test('does not respond to replies from a removed node', () => {
+  test('ignores reply messages from a removed node', () => {
     const a = withoutC({ commit: 2 })
     expect(a.receive(heartbeatReply({ from: 'c', term: 1 }))).toEqual([])
     expect(a.ignored.at(-1)).toBe('its sender was removed')
@@ -75,7 +75,7 @@ describe('replies to a removed node', () => {
 })
 
 describe('a node that is notified of its removal', () => {
-  test('never campaigns again', () => {
+  test('a removed node never campaigns again', () => {
     const a = server()
     a.receive(removed({ from: 'b', term: 1, index: 2, membership: without('a') }))
     expect(a.raft.isRemoved).toBe(true)

@@ -233,7 +233,7 @@ describe('thesis 4.1 change validation', () => {
 })
 
 describe('thesis 4.2.1 catching up', () => {
-  test('the periodic quorum check does not prevent promoting an up-to-date learner', () => {
+  test('a learner can be promoted immediately after a CheckQuorum interval ends', () => {
     const a = leader()
     requestChange(a, [addLearner('d')])
     for (const id of ['b', 'd']) a.receive(accepted({ from: id, term: 2, index: 3 }))
@@ -274,7 +274,7 @@ describe('thesis 4.2.2 removing the leader', () => {
     expectNoCampaign(a)
   })
 
-  test('a new leader transfers leadership after committing its own pending removal', () => {
+  test('a node elected during its own removal commits the removal, then transfers leadership', () => {
     const a = server({}, { preVote: false })
     const next = membershipEntry(2, 2, voters('b', 'c'))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: [next], commit: 1 }))

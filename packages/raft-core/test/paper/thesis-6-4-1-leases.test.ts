@@ -124,7 +124,7 @@ describe('thesis 6.4.1 leases: the leader', () => {
     expect(serves(a)).toBe(false)
   })
 
-  test('only heartbeat replies that grant the full lease duration renew the lease', () => {
+  test('a reply does not renew the lease unless it grants the full lease duration', () => {
     const a = elected()
     a.receive(accepted({ from: 'b', term: 2, index: 2, round: 1 }))
     expect(serves(a)).toBe(false)
@@ -237,7 +237,7 @@ describe('thesis 6.4.1 leases: the follower', () => {
     expect(promised({})).toMatchObject([{ type: 'heartbeat-reply', promiseMs: 0 }])
   })
 
-  test('a follower measures the lease by its clock rather than by counting ticks', () => {
+  test("a follower's lease expiry depends on elapsed time, not on the tick count", () => {
     const a = follower()
     a.clock(5999)
     for (let tick = 0; tick < 30; tick++) a.input((raft) => raft.tick())

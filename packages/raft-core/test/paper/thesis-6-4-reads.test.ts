@@ -197,7 +197,7 @@ describe('follower reads in one round trip', () => {
     expect(a.receive(request('c'))).toEqual([])
   })
 
-  test("a follower's read request does not count towards the quorum for the leader's own read", () => {
+  test("a follower's ReadIndex request does not confirm leadership for other reads", () => {
     const a = leader()
     a.readIndex(1)
     a.receive(request('c'))
@@ -209,7 +209,7 @@ describe('follower reads in one round trip', () => {
     expect(only(sent, 'read-index-reply')).toMatchObject([{ index: -1 }])
   })
 
-  test('with five voters, read requests from two followers do not replace the heartbeat round', () => {
+  test('follower reads require a heartbeat round in a five-voter cluster', () => {
     const a = server({ members: voters('a', 'b', 'c', 'd', 'e') })
     a.lead()
     a.receive(...['b', 'c'].map((from) => accepted({ from, term: 2, index: 2 })))

@@ -37,7 +37,7 @@ describe('numeric options', () => {
 })
 
 describe('node and cluster names', () => {
-  test('must be 1 to 255 bytes long', () => {
+  test('node ids and cluster names must be 1 to 255 bytes long', () => {
     resolveNetworkOptions({ ...NEEDED, cluster: 'é'.repeat(127) })
     expect(() => resolveNetworkOptions({ ...NEEDED, id: '' })).toThrow(
       new RangeError('id must have 1 to 255 bytes, not 0'),

@@ -39,7 +39,7 @@ describe('TLS', () => {
     expect(calls(TO_PLAIN)).toEqual([false, true, false])
   })
 
-  test('is disabled if no certificate is set', () => {
+  test('TLS is disabled if no certificate is set', () => {
     expect(placesToListen(PORT, PLAIN)).toEqual([{ ...PORT, secure: false }])
     expect(() => listens(PLAIN)).toThrow(RangeError)
     expect(placeToCall('http://b:1', PLAIN).secure).toBe(false)

@@ -32,13 +32,13 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.raft.commitIndex).toBe(1)
   })
 
-  test("a follower does not acknowledge entries beyond the end of the leader's message", () => {
+  test('a follower acknowledges the last index in the request, even if its own log is longer', () => {
     const a = server({ term: 3, terms: [1, 2, 2, 2] })
     const [reply] = a.receive(appendEntries({ from: 'b', term: 3, prev: [1, 2], entries: [] }))
     expect(reply).toMatchObject({ accepted: true, index: 2 })
   })
 
-  test('a write that started before a truncation does not mark new entries as durable', () => {
+  test('completing a disk write from before a truncation does not mark newer entries as durable', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(2)
@@ -52,7 +52,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.state).toEqual(['3/2', '3/3'])
   })
 
-  test('a write that started before a snapshot install does not mark new entries as durable', () => {
+  test('completing a disk write from before InstallSnapshot does not mark newer entries as durable', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2, 2, 2) }))
     expect(a.writing?.entries).toHaveLength(3)
@@ -78,7 +78,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     expect(a.persist()).toMatchObject([{ index: 2 }, { index: 2 }])
   })
 
-  test('a follower acknowledges both the old and the new leader once its disk write completes', () => {
+  test('a follower keeps queued acknowledgements for both leaders across a leader change', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) }))
     a.receive(appendEntries({ from: 'b', term: 2, prev: [2, 2], entries: commands(3, 2) }))
@@ -90,7 +90,7 @@ describe('committing (§5.3, §5.4.2)', () => {
     ])
   })
 
-  test('a follower does not apply a replacement entry until that entry is persisted', () => {
+  test('a follower applies an entry that overwrites a conflict only after persisting it', () => {
     const a = server({ term: 2 }, { slowDisk: true })
     const first = appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) })
     a.receive(first)
@@ -314,7 +314,7 @@ describe('snapshots (§7)', () => {
     expect(a.raft.commitIndex).toBe(5)
   })
 
-  test('the leader keeps the entries that follow a snapshot while sending that snapshot', () => {
+  test('the leader does not compact past a snapshot that it is still sending', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.crash('c')

@@ -14,7 +14,7 @@ import {
 import { diskWith, server } from '../support/server.ts'
 
 describe('liveness of elections (thesis 9.6, 6.2)', () => {
-  test('a leader with an outdated term learns the newer term from a rejection', () => {
+  test('a stale leader steps down when a reply contains a higher term', () => {
     const a = server({ term: 2 })
     a.lead()
     const b = server({ term: 9 }, { id: 'b' })
@@ -135,7 +135,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.writing?.hardState).toMatchObject({ term: 2, votedFor: 'b' })
   })
 
-  test('a vote is not sent until it is persisted, even if an earlier disk write completes', () => {
+  test('completing an unrelated disk write does not send an unpersisted vote', () => {
     const a = server({}, { slowDisk: true, checkQuorum: false })
     a.receive(appendEntries({ from: 'b', term: 2, prev: [1, 1], entries: commands(2, 2) }))
     a.receive(requestVote({ from: 'c', term: 3, last: [2, 2] }))
@@ -175,7 +175,7 @@ describe('safety of elections (§5.2, §5.4.1)', () => {
     expect(a.raft.role).toBe('leader')
   })
 
-  test('a candidate that has stepped down stays a follower when its vote is persisted', () => {
+  test('a candidate that stepped down is not elected when its pending disk write completes', () => {
     const a = server({}, { slowDisk: true, preVote: false })
     a.tick(10)
     a.receive(heartbeat({ from: 'b', term: 2 }))

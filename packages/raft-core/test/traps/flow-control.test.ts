@@ -64,7 +64,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.raft.firstIndex).toBe(8)
   })
 
-  test('the leader resumes pipelining once a reconnected follower acknowledges its log', () => {
+  test('the leader resumes pipelining once a reconnected follower accepts AppendEntries', () => {
     const a = leader()
     a.input((raft) => raft.peerUnreachable('b'))
     a.takeSent()
@@ -74,7 +74,7 @@ describe('flow control (thesis 10.2.1)', () => {
     expect(a.peer('b').state).toBe('replicate')
   })
 
-  test('the leader resends its first AppendEntries once the follower replies to a heartbeat', () => {
+  test('the leader retries an unacknowledged AppendEntries after a heartbeat reply', () => {
     const a = server({ terms: [1] })
     a.lead()
     expect(only(a.tick(), 'append-entries')).toEqual([])

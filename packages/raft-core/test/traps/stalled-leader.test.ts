@@ -165,7 +165,7 @@ describe('a leader with a stalled disk (etcd#15247)', () => {
     expect(a.propose('y').accepted).toBe(1)
   })
 
-  test('a follower does not merge queued replies that carry different results', () => {
+  test('a follower does not coalesce AppendEntries replies with different results', () => {
     const a = server({}, { slowDisk: true })
     const append = (prev: readonly [number, number], terms: readonly number[]) =>
       appendEntries({
@@ -301,7 +301,7 @@ describe('a leader whose process was paused (hashi#503)', () => {
     expect(a.propose('x').accepted).toBe(1)
   })
 
-  test('does not disrupt a new leader', () => {
+  test('a resumed leader does not disrupt its successor', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').clock(1)
