@@ -12,7 +12,7 @@ import {
 import { server } from '../support/server.ts'
 
 describe('reads (thesis 6.4)', () => {
-  test('a retried read ignores delayed heartbeat replies from its first attempt', () => {
+  test('heartbeat replies from before a read was retried do not count towards its quorum', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.at('a').readIndex(1)
