@@ -26,7 +26,9 @@ import { listTexts } from './direct-client.ts'
 import { builtProgram, startCluster, type TestMember } from './members.ts'
 
 const GZIP = readFileSync(new URL('etcd-3.4-snapshot.db.gz', import.meta.url))
-/** Contains the same snapshot in a subdirectory, plus an entry with an absolute path. */
+/**
+ * A zip archive with the test snapshot in a subdirectory, and an extra entry with an absolute path.
+ */
 const ZIP = readFileSync(new URL('etcd-3.4-snapshot.zip', import.meta.url))
 const PLAIN = gunzipSync(GZIP)
 
@@ -81,7 +83,7 @@ describe('snapshot files', () => {
     expect(await readdir(directory)).toEqual([])
   })
 
-  test('restore preserves a symlinked log directory', async () => {
+  test('restore preserves a symlinked Raft log directory', async () => {
     const disk = join(directory, 'disk')
     await Promise.all([mkdir(disk), mkdir(target)])
     await symlink(disk, join(target, 'raft'))
@@ -110,7 +112,7 @@ describe('a restore in progress', () => {
     }
   }
 
-  test('locks its directory against a second restore', async () => {
+  test('locks the data directory against concurrent restores', async () => {
     const finish = await begin(target)
     const second = restore('backup')
     expect([await finish(PLAIN), await readdir(target)]).toEqual([0, ['raft', 'restored.json']])

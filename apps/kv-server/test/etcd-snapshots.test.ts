@@ -1,6 +1,6 @@
 /**
- * Uses an etcd 3.4.23 snapshot with a compaction, a transaction, deleted keys, leases, users and
- * roles. Expected values come from etcd and etcdctl output.
+ * Tests restoring an etcd 3.4.23 snapshot that contains a compaction, a transaction, deleted keys,
+ * leases, users and roles. Expected values come from etcd and etcdctl output.
  */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -44,7 +44,7 @@ const restore = (dataDir: string, skipHashCheck: boolean): Promise<number> =>
     storage: 'file',
   })
 
-test('reports the same status as etcdctl', async () => {
+test('reports the same snapshot status as etcdctl', async () => {
   expect(await withSnapshot(path, (file) => file.status())).toEqual({
     hash: 2_046_886_362,
     revision: REVISION,

@@ -92,7 +92,8 @@ describe('a snapshot', () => {
       expect((await first.client.put('kept/new', 'x')).revision).toBeGreaterThan(
         revision + 1_000_000,
       )
-      // Reading at a revision from the old cluster must fail instead of returning stale data.
+      // Revisions from before the restore must be marked as compacted, so that clients cannot read
+      // stale data.
       using admin = adminOf(first.address)
       await expect(admin.compact(revision + 1)).rejects.toThrow('has been compacted')
       expect((await admin.members()).map(({ name }) => name).sort()).toEqual(
@@ -165,7 +166,7 @@ test('exceeding the quota raises a NOSPACE alarm that blocks writes', async () =
   await admin.defragment()
 })
 
-test('only the leader can transfer leadership to a given member', async () => {
+test('a leadership transfer request succeeds on the leader and fails on a follower', async () => {
   const leader = await cluster.leader()
   const other = cluster.members.find((each) => each !== leader) as TestMember
   using atLeader = adminOf(leader.address)
@@ -194,7 +195,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (memberIndex) => {
   })
   afterEach(() => client.close())
 
-  test('holds a lock exclusively', async () => {
+  test('acquires an exclusive lock', async () => {
     const lock = await client.lock(`npm/${memberIndex}`).acquire()
     await expect(client.lock(`npm/${memberIndex}`).acquire()).rejects.toThrow(
       'Failed to acquire a lock',
@@ -203,7 +204,7 @@ describe.each([0, 1, 2])('the etcd3 npm client on member %i', (memberIndex) => {
     await client.lock(`npm/${memberIndex}`).do(() => Promise.resolve())
   })
 
-  test('elects a leader that other clients observe', async () => {
+  test('wins an election, and other clients observe the result', async () => {
     const election = client.election(`npm/${memberIndex}`, 10)
     const campaign = election.campaign('me')
     await campaign.wait()

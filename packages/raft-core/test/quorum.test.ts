@@ -23,7 +23,10 @@ function majorities(of: readonly NodeId[]): readonly (readonly NodeId[])[] {
   return subsets.filter((subset) => subset.length * 2 > of.length)
 }
 
-/** Computes by brute force the highest value reached by every node in some majority. */
+/**
+ * A brute-force reference implementation of `quorumValue`. Takes the minimum value in each possible
+ * majority, and returns the largest of those minimums.
+ */
 function referenceValue(of: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   if (of.length === 0) return Number.POSITIVE_INFINITY
   return Math.max(...majorities(of).map((majority) => Math.min(...majority.map(valueOf))))
@@ -46,7 +49,7 @@ describe('quorumValue', () => {
     )
   })
 
-  test('never depends on the order of the voters', () => {
+  test('the result does not depend on the order of the voters', () => {
     fc.assert(
       fc.property(half, fc.infiniteStream(fc.nat()), values, (voters, keys, value) => {
         const shuffled = [...voters]
@@ -59,14 +62,14 @@ describe('quorumValue', () => {
     )
   })
 
-  test('ignores an empty outgoing membership', () => {
+  test('ignores an empty voter set', () => {
     const one = () => 1
     expect(quorumValue(members([]), one)).toBe(Number.POSITIVE_INFINITY)
     expect(quorumValue(members([], ['a']), one)).toBe(1)
     expect(quorumValue(members(['a'], []), one)).toBe(1)
   })
 
-  test('does not leak state from an earlier call with more voters', () => {
+  test('quorumValue does not leak state between calls', () => {
     quorumValue(members(ids), () => 9)
     expect(quorumValue(members(['a', 'b', 'c']), (id) => (id === 'a' ? 1 : 0))).toBe(0)
   })
@@ -77,7 +80,7 @@ describe('tally', () => {
     Object.fromEntries(ids.map((id) => [id, fc.constantFrom(true, false, null)])),
   )
 
-  test('reports a win once the old and new voters both have a majority, and a loss once a win is impossible', () => {
+  test('counts votes the same way as a brute-force implementation', () => {
     fc.assert(
       fc.property(half, half, ballots, (voters, outgoing, ballot) => {
         const halves = [voters, outgoing].filter((of) => of.length > 0)
@@ -96,7 +99,7 @@ describe('tally', () => {
     )
   })
 
-  test('any two winning quorums share a voter in each membership', () => {
+  test('any two quorums have at least one voter in common', () => {
     fc.assert(
       fc.property(half, half, half, half, (voters, outgoing, some, others) => {
         fc.pre(voters.length > 0)
@@ -111,7 +114,7 @@ describe('tally', () => {
   })
 })
 
-test('isVoter is true for old and new voters only', () => {
+test('isVoter includes outgoing voters but excludes learners', () => {
   const joint = { ...members(['a'], ['b']), learners: ['c'] }
   expect(['a', 'b', 'c', 'd'].map((id) => isVoter(joint, id))).toEqual([true, true, false, false])
 })

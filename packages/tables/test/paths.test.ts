@@ -42,7 +42,7 @@ test('supports a case-insensitive unique index on a nested field', async () => {
   })
 })
 
-test('indexes each distinct array element, even if the writer does not declare the index', async () => {
+test('a multi-valued index has one entry per distinct array element', async () => {
   const [db, earlier] = [server.open(TABLES), server.open(EARLIER)]
   await db.transaction(({ tickets }) => tickets.put('a', { tags: ['x', 'X', 'y'] }))
   await earlier.transaction(({ tickets }) => tickets.put('b', { tags: ['y'] }))
@@ -76,7 +76,7 @@ test('backfills a multi-valued index and enforces uniqueness across rows', async
   ])
 })
 
-test('uses catalog format 2 only while an index requires it', async () => {
+test('uses storage format version 2 only while an index needs its features', async () => {
   const readCatalog = async () => (await server.etcd.get('db/.catalog'))?.text
   const plain = server.open({ rows: table({ indexes: { byA: { on: [{ path: ['a'] }] } } }) })
   await plain.ready()

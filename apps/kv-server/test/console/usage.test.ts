@@ -4,7 +4,10 @@ import { usage } from '../../src/console/operations/usage.ts'
 
 const MIB = 1 << 20
 
-/** A fake etcd with `count` six-byte keys that records the requested page sizes. */
+/**
+ * Creates a fake etcd client that serves `count` six-byte keys and records the requested page
+ * sizes.
+ */
 function etcdWith(count: number, value: Uint8Array) {
   const all = Array.from({ length: count }, (_, i) => ({
     key: Buffer.from(`k/${1_000 + i}`),
@@ -28,7 +31,7 @@ test.each([
   { count: 300, bytes: MIB, largestPage: 16 },
   { count: 5_000, bytes: 10, largestPage: 1_000 },
 ])(
-  'reads at most $largestPage keys per page if values are $bytes bytes',
+  'limits the page size to $largestPage keys for $bytes-byte values',
   async ({ count, bytes, largestPage }) => {
     const { etcd, pages, revisions } = etcdWith(count, new Uint8Array(bytes))
     const { total } = await usage({ prefix: 'k/', mayReadValues: true }, { etcd, options: {} })

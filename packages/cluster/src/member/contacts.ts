@@ -38,14 +38,18 @@ export class Contacts {
   }
 
   async resolve(): Promise<void> {
-    // Keep an unresolvable name, so that the request to it reports the DNS error.
+    // If the DNS lookup fails, use the name as the address. The request then fails with the DNS
+    // error, which gets logged.
     const resolve = async (name: string): Promise<readonly string[]> =>
       (await this.#port.resolve?.(name).catch(() => null)) ?? [name]
     const found = await this.#lifetime.wait(() => Promise.all(this.#settings.join.map(resolve)))
     this.#resolved = found.flat()
   }
 
-  /** Resolves when all requests have settled, or as soon as `isEnough` returns true. */
+  /**
+   * Sends a request to each address in parallel. Resolves with the replies when all requests have
+   * settled, or as soon as `isEnough` returns true.
+   */
   broadcast(
     addresses: readonly string[],
     ask: (address: string) => OutgoingRequest,
@@ -69,14 +73,21 @@ export class Contacts {
   }
 
   /** Sends a request. Returns an `unreachable` reply instead of rejecting. */
-  async send(address: string, question: OutgoingRequest): Promise<Reply> {
+  async send(address: string, outgoingRequest: OutgoingRequest): Promise<Reply> {
     const { name } = this.#settings
     const from = this.#presence.sender
-    const { peer = { id: from.id, address: from.address } } = question
+    const { peer = { id: from.id, address: from.address } } = outgoingRequest
     const to = this.#mayBeAlias(address) ? undefined : address
-    const clusterId = question.clusterId ?? from.clusterId
+    const clusterId = outgoingRequest.clusterId ?? from.clusterId
     try {
-      const request = formatRequest({ ...question, cluster: name, clusterId, to, from, peer })
+      const request = formatRequest({
+        ...outgoingRequest,
+        cluster: name,
+        clusterId,
+        to,
+        from,
+        peer,
+      })
       const reply = parseReply(await this.#port.request(address, request))
       return reply.from?.process === from.process ? { state: 'self' } : reply
     } catch (error) {
@@ -85,8 +96,9 @@ export class Contacts {
   }
 
   /**
-   * Whether the address may differ from the peer's advertised address. That is allowed for joining,
-   * but not between initial members, because `founders` determines the initial voters.
+   * Whether `address` is allowed to differ from the peer's advertised address, as a DNS alias does.
+   * Only joining members may use aliases. Initial members must use exact addresses, because those
+   * are written to the initial membership.
    */
   #mayBeAlias(address: string): boolean {
     const { founders, address: own } = this.#settings

@@ -6,17 +6,17 @@ import type { MemberContext } from './context.ts'
 /** Maximum interval between a leader's probes of each member, in election timeouts. */
 export const IDLE_TIMEOUTS = 30
 
-/** The highest log index replicated to a member, and how long that index has not advanced. */
-interface Mark {
+/** A member's last observed replication progress, and the time since it last changed. */
+interface ProgressSample {
   readonly matchIndex: LogIndex
   readonly sentBytes: number
   readonly stalledMs: number
 }
 
 /**
- * Tracks failures that `NodeStatus` does not show: stalled replication, and downtime from before
- * the current term. Every member caches the leader's downtime list so that it survives a leader
- * change.
+ * Tracks two things that `NodeStatus` does not report: whether replication to a member has stalled,
+ * and how long a member was down before the current term. The leader sends the downtimes to the
+ * other members, so that the next leader can continue counting.
  */
 export class FailureDetector {
   /** When the set of unresponsive members last changed. */
@@ -27,7 +27,7 @@ export class FailureDetector {
     atMs: 0,
   }
   #election = { atMs: 0, absences: new Map<NodeId, number>() }
-  #marks = new Map<NodeId, Mark>()
+  #samples = new Map<NodeId, ProgressSample>()
 
   constructor(context: MemberContext) {
     this.#context = context
@@ -38,8 +38,9 @@ export class FailureDetector {
   }
 
   /**
-   * Adds the time since the previous leader's last report to each member's downtime. The added time
-   * is capped, so that a long period without a leader does not count.
+   * Initialises each member's downtime from the previous leader's last report, plus the time
+   * elapsed since. The elapsed time is capped, so that a cluster-wide outage does not count as
+   * member downtime.
    */
   beginTerm(): void {
     const { environment, electionMs } = this.#context.settings
@@ -47,19 +48,20 @@ export class FailureDetector {
     const ageMs = Math.min(atMs - this.#latest.atMs, IDLE_TIMEOUTS * electionMs)
     const absences = new Map(this.#latest.absences.map(({ id, ms }) => [id, ms + ageMs]))
     this.#election = { atMs, absences }
-    this.#marks.clear()
+    this.#samples.clear()
   }
 
   /**
-   * Measures stalls in polling rounds, not elapsed time, so that a leader pause does not count
-   * against followers.
+   * Updates each follower's replication stall time and downtime. Stall time advances by `roundMs`
+   * rather than by elapsed time, so that a pause of the leader process is not mistaken for a
+   * follower stall.
    */
   observe(status: NodeStatus, roundMs: number): void {
     if (status.role !== 'leader') return
-    this.#marks = new Map(
+    this.#samples = new Map(
       status.peers.map((peer) => {
         const { id, matchIndex, snapshot } = peer
-        const mark = this.#findUnpassedMark(id, status)
+        const mark = this.#findStalledSample(id, status)
         return [
           id,
           mark === undefined
@@ -76,7 +78,7 @@ export class FailureDetector {
   }
 
   findHistory(id: NodeId, status: NodeStatus): History {
-    const stalledMs = this.#findUnpassedMark(id, status)?.stalledMs ?? 0
+    const stalledMs = this.#findStalledSample(id, status)?.stalledMs ?? 0
     return { earlierSilentMs: this.#findEarlierSilentMs(id), stalledMs }
   }
 
@@ -100,11 +102,11 @@ export class FailureDetector {
   }
 
   /**
-   * Returns the member's last recorded replication position if it is lagging and has not advanced
-   * since.
+   * Returns the member's previous progress sample if replication has stalled. Returns undefined if
+   * the member is up to date or has made progress.
    */
-  #findUnpassedMark(id: NodeId, { peers, lastIndex }: NodeStatus): Mark | undefined {
-    const mark = this.#marks.get(id)
+  #findStalledSample(id: NodeId, { peers, lastIndex }: NodeStatus): ProgressSample | undefined {
+    const mark = this.#samples.get(id)
     const peer = peers.find((each) => each.id === id)
     if (peer === undefined || mark === undefined || peer.matchIndex >= lastIndex) return undefined
     const sentBytes = peer.snapshot?.sentBytes ?? 0

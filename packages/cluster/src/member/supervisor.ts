@@ -18,7 +18,7 @@ import {
 } from '../protocol/messages.ts'
 import { PROBE } from './contacts.ts'
 import { ClusterIdConflicts } from './cluster-id-conflicts.ts'
-import { handVoteOver } from './vote-transfer.ts'
+import { waitForReplacement } from './vote-transfer.ts'
 import { type MemberContext, succeeds } from './context.ts'
 import { isChanging, Autopilot } from './autopilot.ts'
 import { PeerPoller, URGENT_TIMEOUTS } from './peer-poller.ts'
@@ -34,7 +34,7 @@ export class Supervisor {
   readonly conflicts: ClusterIdConflicts
   readonly #node: RaftNode
   readonly #context: MemberContext
-  /** What startup is waiting for, apart from a leader election. Null after startup. */
+  /** The reason why startup has not finished, for log messages. Null after startup. */
   #awaited: string | null = 'its log to catch up with the leader'
 
   constructor(node: RaftNode, context: MemberContext, checked: Replies) {
@@ -64,18 +64,19 @@ export class Supervisor {
   }
 
   /**
-   * Announces shutdown to the leader, so that it replaces this member as a voter and does not
-   * promote it.
+   * Notifies the leader that this member is shutting down. The leader then tries to replace the
+   * member if it is a voter, and does not promote it if it is a learner.
    */
   async resign(): Promise<void> {
     const { settings, presence } = this.#context
     presence.phase = 'closing'
-    if (settings.handOver) await handVoteOver(this.#node, this.#context, () => this.#sendToLeader())
+    if (settings.handOver)
+      await waitForReplacement(this.#node, this.#context, () => this.#sendToLeader())
   }
 
   /**
-   * Fetches the leader's report. Returns undefined if the leader is unknown, unresponsive or
-   * running release 0.2.
+   * Fetches each member's replication progress from the leader. Returns undefined if the leader is
+   * unknown, unresponsive or running release 0.2.
    */
   async askLeader(): Promise<Report | undefined> {
     const reply = await this.#sendToLeader()
@@ -101,7 +102,7 @@ export class Supervisor {
     return { ...presence.reply, heard, report: this.autopilot.report(request.from?.id) }
   }
 
-  /** Resolves when the removal is committed. */
+  /** Removes a member, and resolves once the removal is committed. */
   async remove(peer: Peer, { signal }: Waiting): Promise<void> {
     const { self, settings, lifetime, contacts } = this.#context
     const { environment, node, name } = settings
@@ -130,20 +131,23 @@ export class Supervisor {
     const { id, address } = this.#context.self
     const status = this.#node.status()
     const { voters, peers } = status.membership
-    if (isChanging(status)) return 'the end of a membership change'
+    if (isChanging(status)) return 'a membership change to complete'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    // Report to the leader even if this member is already a voter. The leader may still have it
-    // marked as `closing` from before the restart, and would demote it.
+    // Always notify the leader that this member has restarted. Otherwise, the leader may assume
+    // that the member is still shutting down, and demote it.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
-    if (!hasData(reply)) return 'a reply of the leader'
-    if (reply.membershipIndex !== status.membershipIndex) return 'the end of a membership change'
+    if (!hasData(reply)) return 'a reply from the leader'
+    if (reply.membershipIndex !== status.membershipIndex) return 'a membership change to complete'
     if (reply.from !== undefined)
-      return reply.report === undefined ? 'a reply of the leader' : (reply.report.awaited ?? null)
-    // A leader running release 0.2 sends no replication report and promotes one learner at a time.
-    const isBesideVoter = peers.some((peer) => peer.address === address && voters.includes(peer.id))
-    return isBesideVoter || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
+      return reply.report === undefined ? 'a reply from the leader' : (reply.report.awaited ?? null)
+    // A leader running release 0.2 does not report pending promotions, so infer from the membership
+    // whether this member will be promoted.
+    const sharesVoterAddress = peers.some(
+      (peer) => peer.address === address && voters.includes(peer.id),
+    )
+    return sharesVoterAddress || voters.length < (this.#context.settings.voters ?? DEFAULT_VOTERS)
       ? 'its promotion'
       : null
   }
@@ -161,7 +165,8 @@ export class Supervisor {
       peer: self,
     }
     const reply = leader === self ? this.reply(own) : contacts.send(leader.address, PROBE)
-    // Including handshakes, a request to a distant leader can take longer than an election timeout.
+    // Keep waiting as long as the leader is unchanged. On a high-latency link, the handshake and
+    // request together can take longer than an election timeout.
     for (;;) {
       const received = await lifetime.within(settings.electionMs, reply)
       if (received !== undefined || leader === self) return received
@@ -186,7 +191,7 @@ export class Supervisor {
     let waiting: { readonly log: WaitingLog; readonly fromMs: number } | null = null
     for (;;) {
       await lifetime.sleep(URGENT_TIMEOUTS * electionMs)
-      links.endExpiredDetours()
+      links.expireOverrides()
       this.autopilot.failureDetector.observe(this.#node.status(), URGENT_TIMEOUTS * electionMs)
       this.poller.pollDuePeers()
       lifetime.spawn(this.autopilot.change())

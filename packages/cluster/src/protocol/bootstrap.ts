@@ -11,18 +11,23 @@ export type Admission = { readonly membership: Membership } | { readonly contact
 /** Log index of the initial membership. */
 const FOUNDING_INDEX = 1
 
-/** A running member probes an unresponsive initial member within this many election timeouts. */
+/**
+ * The number of election timeouts that a running cluster needs to contact a restarted initial
+ * member.
+ */
 const CALLED_TIMEOUTS = 2
 /**
- * A cluster elects a leader and probes every unresponsive member within this many election
- * timeouts.
+ * The number of election timeouts that a cluster needs to elect a leader and contact all restarted
+ * members.
  */
 export const ANNOUNCED_TIMEOUTS = 4
 
 /**
- * Returns how long to wait before bootstrapping. If all initial members lost their disks, the delay
- * gives surviving members time to contact them. It is longer if the initial members are a minority
- * of the voters, because the survivors may not have their addresses configured.
+ * Returns the bootstrap delay. If the initial members have lost their disks, this delay lets their
+ * existing cluster contact them before they create a new cluster.
+ *
+ * The delay is longer if the initial members are a minority of the voters. The other voters may
+ * then not have their addresses in `founders` or `join`, and take longer to contact them.
  */
 export function foundingDelayMs(settings: Settings): number {
   const { address, founders, voters = DEFAULT_VOTERS, electionMs } = settings
@@ -31,9 +36,9 @@ export function foundingDelayMs(settings: Settings): number {
 }
 
 /**
- * Returns the initial membership if `self` may bootstrap, otherwise null. Only the first initial
- * member bootstraps, and only if all of them report empty storage. An unreachable member could hold
- * the last copy of the data.
+ * Returns the initial membership if this member may bootstrap the cluster, otherwise null. Only the
+ * first member in `founders` may bootstrap. Every other initial member must have reported empty
+ * storage, because an unreachable member could have the last copy of the data.
  */
 export function foundingMembership(
   self: Peer,
@@ -46,8 +51,8 @@ export function foundingMembership(
   for (const address of founders.slice(1)) {
     const reply = replies.get(address)
     if (reply?.state !== 'empty' || !isSameList(reply.founders, founders)) return null
-    // Two addresses may lead to the same member. Release 0.2 replies on both, so check for
-    // duplicate IDs.
+    // Do not bootstrap if two addresses resolve to the same member. Members running release 0.2 do
+    // not detect this misconfiguration themselves.
     if (peers.some(({ id }) => id === reply.id)) return null
     peers.push({ id: reply.id, address })
   }
@@ -67,11 +72,12 @@ export function chooseCluster(members: readonly MemberReply[]): MemberReply | un
 export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   for (const { membership, membershipIndex, isCommitted } of membersAmong(replies)) {
     if (!membership.peers.some((peer) => peer.id === id)) continue
-    // Write the initial entry locally, so that this member can be elected if the bootstrapping
-    // member fails.
+    // The cluster still has its initial membership, so start with that membership in the local log.
+    // This member can then become leader if the bootstrapping member fails.
     if (membershipIndex === FOUNDING_INDEX) return { membership }
-    // A learner waits until the membership entry is committed, because the entry could still be
-    // truncated. A voter starts immediately, because it may be needed to commit the entry.
+    // A new learner starts only after the entry that adds it is committed, because an uncommitted
+    // entry can be lost. A new voter starts immediately, because the leader may need its
+    // acknowledgement to commit the entry.
     const isVoter = membership.voters.includes(id) || membership.outgoing.includes(id)
     if (isCommitted || isVoter) return { contacts: membership.peers }
   }

@@ -4,18 +4,21 @@ import type { Settings } from '../options.ts'
 import type { Phase, Progress, Sender } from './messages.ts'
 
 /**
- * The state that a member last reported. `sender` is null if the reply did not include it, as in
+ * The state that a member last reported. `sender` is null if the probe failed or the member runs
  * release 0.2.
  */
 export interface AdvertisedState {
   readonly sender: Sender | null
-  /** When the process was first seen in its current phase. */
+  /** When the member's current lifecycle phase was first observed. */
   readonly sinceMs: number
 }
 
-/** Failure detector state that supplements `NodeStatus`. */
+/** A member's downtime and replication stall time, as measured by `FailureDetector`. */
 export interface History {
-  /** Downtime before this leader's election. Reset to 0 when the member responds. */
+  /**
+   * How long the member was down before the current leader was elected. Reset to 0 when the member
+   * responds.
+   */
   readonly earlierSilentMs: number
   /** How long the member has been lagging without progress. */
   readonly stalledMs: number
@@ -25,8 +28,8 @@ export interface MemberStatus extends Peer, Omit<Progress, 'isStalled'> {
   readonly isLeader: boolean
   readonly isVoter: boolean
   /**
-   * True if recent heartbeats were acknowledged. Stricter than `isResponsive`, which can be an
-   * election timeout out of date.
+   * True if the member has missed at most two heartbeats. This detects a failure sooner than
+   * `isResponsive`, which takes an election timeout.
    */
   readonly isPrompt: boolean
   /** True if the replication lag is small enough for promotion (thesis 4.2.1). */
@@ -36,7 +39,7 @@ export interface MemberStatus extends Peer, Omit<Progress, 'isStalled'> {
    * How long replication has been stalled, for example by a hung or full disk. 0 if not stalled.
    */
   readonly stalledMs: number
-  /** Undefined until the member has been probed. */
+  /** The state that the member reported. Undefined until the member has been probed. */
   readonly sender: Sender | null | undefined
   readonly phase: Phase | undefined
   readonly phaseMs: number
@@ -47,8 +50,8 @@ export type Roster = readonly MemberStatus[]
 
 const MAX_MISSED_HEARTBEATS = 2
 /**
- * A new leader waits this many election timeouts before counting downtime reported by the previous
- * leader, because the member may have just restarted.
+ * The grace period after an election, in election timeouts. During this period, the new leader
+ * ignores earlier downtime, so that a restarted member has time to respond.
  */
 const CONFIRMING_TIMEOUTS = 4
 
@@ -70,7 +73,8 @@ export function toRoster(
     const isConfirmed = ownSilentMs >= CONFIRMING_TIMEOUTS * electionMs
     const silentMs = Math.round(ownSilentMs + (isConfirmed ? history.earlierSilentMs : 0))
     const stalledMs = history.stalledMs >= stallMs ? history.stalledMs : 0
-    // `silentTicks` resets at an election, so also require an acknowledged entry.
+    // An election resets `silentTicks`, even for members that are down. `matchIndex > 0` proves
+    // that the member has responded to this leader.
     const isResponsive = matchIndex > 0 && silentMs < electionMs && stalledMs === 0
     return {
       id,

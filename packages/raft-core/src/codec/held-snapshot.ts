@@ -2,8 +2,8 @@ import type { HeldSnapshot } from '../contracts/transport.ts'
 import type { Reader, Writer } from './bytes.ts'
 
 /**
- * Encodes how much of a snapshot the receiver already has. These fields must come last in the
- * frame.
+ * Encodes the resume state of a snapshot transfer. This must be the last item in the buffer,
+ * because the decoder reads any remaining bytes as the optional `base` field.
  */
 export function writeHeldSnapshot(writer: Writer, { bytes, checksum, base }: HeldSnapshot): void {
   writer.u64(bytes)

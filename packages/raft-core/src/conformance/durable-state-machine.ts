@@ -2,7 +2,7 @@ import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { SnapshotMeta } from '../types.ts'
 import { type ApplyBench, applyBench, applyEach, applyTests, stream } from './applying.ts'
 import { check, checkEqual, collect, rejection, seededRandom, type TestFunction } from './check.ts'
-import { abandon, type DiskSuite, rounds } from './disk-bench.ts'
+import { abandon, type DiskSuite, waitMicrotasks } from './disk-bench.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { chunksOf } from './storage-model.ts'
 import { metaAt } from './storage-snapshots.ts'
@@ -14,19 +14,19 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
   DurableStateMachine<Result> & Partial<AsyncDisposable>
 > {
   /**
-   * Simulates a power loss, discarding all data that is not yet durable. The suite never uses or
-   * disposes the open state machine again. Pending calls need not settle.
+   * Simulates a power loss by discarding all unsynced data. The suite then abandons the open state
+   * machine without disposing it, so its pending calls may stay pending.
    */
   readonly crash: (disk: Disk) => void | Promise<void>
   /**
-   * At least twelve command payloads, in a valid order. The suite detects state differences by
-   * comparing command results, so each result should depend on earlier commands. Include some
-   * commands that fail.
+   * At least twelve sample commands, which the suite applies in order. Choose commands whose
+   * results depend on earlier commands, because the suite compares results to detect incorrect
+   * state. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
   /**
-   * Returns a value, or a promise of a value, that describes the state. The suite compares these
-   * values in addition to command results.
+   * Returns the contents of a state machine, so that the suite can compare two state machines
+   * directly. May be async. If omitted, the suite compares only command results.
    */
   readonly observe?: (machine: DurableStateMachine<Result>) => unknown
 }
@@ -47,7 +47,7 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
 export function durableStateMachineConformance<Disk, Result>(
   suite: DurableStateMachineConformance<Disk, Result>,
 ): void {
-  // Each test uses one node under test, plus reference nodes for comparison.
+  // All nodes created by the current test. They are removed when the test ends.
   const nodes: Node<Disk, Result>[] = []
   const create = (): Node<Disk, Result> => {
     const node = new Node(suite)
@@ -59,8 +59,8 @@ export function durableStateMachineConformance<Disk, Result>(
     create: async () => (await create().start()).machine,
     observe: suite.observe,
   })
-  const test: TestFunction = (sentence, body) =>
-    suite.test(sentence, async () => {
+  const test: TestFunction = (title, body) =>
+    suite.test(title, async () => {
       try {
         await body()
       } finally {
@@ -85,10 +85,14 @@ interface Bench extends ApplyBench<Machine> {
   create(): Member
 }
 
-/** A state machine with its own disk, which persists across crashes and restarts. */
+/**
+ * A test node, consisting of a state machine and its disk. The disk survives crashes and restarts.
+ */
 interface Member {
   readonly machine: Machine
-  /** Disposes any open state machine, opens the disk, and resolves with the loaded snapshot. */
+  /**
+   * Starts or restarts the state machine, and returns the metadata of the snapshot that it loaded.
+   */
   open(): Promise<SnapshotMeta | null>
   /** Simulates a power loss, then reopens the disk. */
   crash(): Promise<SnapshotMeta | null>
@@ -115,7 +119,7 @@ class Node<Disk, Result> implements Member {
     return this
   }
 
-  /** Replaces the state machine with a new instance, and leaves `loadSnapshot` to the caller. */
+  /** Opens a new state machine instance without calling `loadSnapshot`. */
   async openUnloaded(): Promise<Machine> {
     await this.#close()
     this.#disk ??= { disk: await this.#suite.createDisk() }
@@ -179,7 +183,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('a snapshot excludes commands applied during persist', async () => {
+  test('a snapshot excludes commands applied while persist() is running', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -190,15 +194,15 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('a crash during persist leaves either the old or the new snapshot intact', async () => {
+  test('a crash during persist() leaves either the old or the new snapshot intact', async () => {
     const node = bench.create()
     await node.open()
     let old = 0
-    for (let moment = 0; moment < 3 * commands.length; moment++) {
-      const next = Math.min(old + 1 + (moment % 3), commands.length)
+    for (let crashPoint = 0; crashPoint < 3 * commands.length; crashPoint++) {
+      const next = Math.min(old + 1 + (crashPoint % 3), commands.length)
       await applyEach(node.machine, commands.slice(old, next))
       abandon(node.machine.persist(metaAt(next), { signal }))
-      await rounds(moment * 2)
+      await waitMicrotasks(crashPoint * 2)
       const left = (await node.crash())?.position.index ?? 0
       check(left === old || left === next, `the snapshot ends at ${left}, not at ${old} or ${next}`)
       old = left
@@ -207,7 +211,7 @@ function persistTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(old), old)
   })
 
-  test('persist succeeds even if no commands were applied since the last snapshot', async () => {
+  test('persist() succeeds even if no commands were applied since the last snapshot', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -254,16 +258,16 @@ function readTests(test: TestFunction, bench: Bench): void {
       if (at < commands.length) await next()
     }
     while (at < commands.length) await next()
-    const whole = await collect(late.chunks)
-    checkEqual(await collect(stream(chunks)), whole, 'the chunks')
-    checkEqual(early.bytes, whole.byteLength, 'the size of the snapshot')
+    const combined = await collect(late.chunks)
+    checkEqual(await collect(stream(chunks)), combined, 'the chunks')
+    checkEqual(early.bytes, combined.byteLength, 'the size of the snapshot')
     const copy = bench.create()
     await copy.open()
-    await receive(copy.machine, half, whole)
+    await receive(copy.machine, half, combined)
     await checkEquivalent(copy.machine, await after(half), half)
   })
 
-  test('a snapshot may be left unread or partially read', async () => {
+  test('the state machine keeps working if a snapshot is not read to the end', async () => {
     const node = bench.create()
     await node.open()
     await applyEach(node.machine, commands.slice(0, half))
@@ -292,7 +296,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     check(snapshot !== null, 'there is a snapshot')
     return await collect(snapshot.chunks)
   }
-  /** A node that has persisted the first few commands. */
+  /** Creates a lagging node, which has applied and persisted only the first two commands. */
   const behind = async (): Promise<Member> => {
     const node = bench.create()
     await node.open()
@@ -301,7 +305,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     return node
   }
 
-  test('adopt replaces the entire state with the received snapshot', async () => {
+  test('adopt() replaces the entire state with the received snapshot', async () => {
     const bytes = await snapshotOf(half)
     for (const count of [0, 1, half - 1]) {
       const node = bench.create()
@@ -312,7 +316,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('a state restored from a received snapshot can be persisted and sent to another node', async () => {
+  test('a node can take and send snapshots after installing a received snapshot', async () => {
     const node = await behind()
     await receive(node.machine, half, await snapshotOf(half))
     await applyEach(node.machine, commands.slice(half))
@@ -342,7 +346,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     }
   })
 
-  test('writeSnapshot accepts different chunk boundaries and empty chunks', async () => {
+  test('writeSnapshot accepts chunks of any size, including empty chunks', async () => {
     const bytes = await snapshotOf(half)
     for (const size of [1, 7, 64, bytes.byteLength]) {
       const node = await behind()
@@ -373,7 +377,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
     await checkEquivalent(node.machine, await after(half), half)
   })
 
-  test('the current state can still be used and persisted if adopt is never called', async () => {
+  test('the state machine keeps working if adopt() is not called after writeSnapshot()', async () => {
     const node = await behind()
     await node.machine.writeSnapshot(metaAt(half), stream([await snapshotOf(half)]))
     await applyEach(node.machine, commands.slice(2))
@@ -391,10 +395,10 @@ function writeTests(test: TestFunction, bench: Bench): void {
 
   test('a crash during writeSnapshot leaves either the old or the new snapshot intact', async () => {
     const bytes = await snapshotOf(half)
-    for (let moment = 0; moment < 16; moment++) {
+    for (let crashPoint = 0; crashPoint < 16; crashPoint++) {
       const node = await behind()
       abandon(node.machine.writeSnapshot(metaAt(half), chunksOf(bytes, 100)))
-      await rounds(moment * 4)
+      await waitMicrotasks(crashPoint * 4)
       const left = (await node.crash())?.position.index ?? 0
       check(left === 2 || left === half, `the snapshot ends at ${left}, not at 2 or ${half}`)
       await checkEquivalent(node.machine, await after(left), left)
@@ -463,7 +467,10 @@ function historyTests(test: TestFunction, bench: Bench): void {
     })
 }
 
-/** Creates a new node from the state machine's latest snapshot, which ends at `index`. */
+/**
+ * Sends the latest snapshot of `machine` to a new node, and returns that node. `index` is the
+ * expected log index of the snapshot.
+ */
 async function copied(bench: Bench, machine: Machine, index: number): Promise<Member> {
   const snapshot = await machine.readSnapshot()
   check(snapshot !== null, 'there is a snapshot')

@@ -18,7 +18,10 @@ export interface Components {
    * Opens a node's state machine. On a restart, `previous` is the instance from before the restart.
    */
   readonly openMachine?: (id: NodeId, previous: Machine | undefined) => Machine | Promise<Machine>
-  /** Connected transports, which stay open while their nodes restart. */
+  /**
+   * The transports under test, already connected to each other. They stay open when a node
+   * restarts.
+   */
   readonly network?: Cluster
 }
 
@@ -28,7 +31,8 @@ const OPTIONS = {
   electionTicks: 1_000_000,
   requestTimeoutTicks: 1_000_000,
   maxCommandBytes: 2 ** 30,
-  // These options disable the entry cache, and make each snapshot compact the entire log.
+  // Disable the in-memory entry cache, and compact the entire log after each snapshot. This forces
+  // the nodes to read from storage and to send snapshots.
   maxWindowBytes: 0,
   keepEntries: 0,
   handOver: false,
@@ -40,7 +44,7 @@ export class RaftCluster implements AsyncDisposable {
   /** The most recent state machine of each node. */
   readonly machines: Map<NodeId, Machine> = new Map()
   readonly #components: Components
-  readonly #standIns = new Map(NODE_IDS.map((id) => [id, fakeStorage()]))
+  readonly #fakeStorages = new Map(NODE_IDS.map((id) => [id, fakeStorage()]))
   readonly #storages = new Map<NodeId, Storage>()
   readonly #handlers = new Map<NodeId, TransportHandlers>()
   readonly #nodes = new Map<NodeId, RaftNode>()
@@ -58,7 +62,7 @@ export class RaftCluster implements AsyncDisposable {
 
   async start(id: NodeId): Promise<void> {
     const { openStorage, openMachine = fakeMachine, network } = this.#components
-    const storage = (await openStorage?.(id)) ?? this.#standIns.get(id)!
+    const storage = (await openStorage?.(id)) ?? this.#fakeStorages.get(id)!
     this.#storages.set(id, storage)
     const stateMachine = await openMachine(id, this.machines.get(id))
     this.machines.set(id, stateMachine)

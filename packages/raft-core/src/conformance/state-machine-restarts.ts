@@ -52,7 +52,7 @@ export function restartTests<Machine extends StateMachine>(
       await checkState(await restart(await after(count), count), count)
   })
 
-  test('durableIndex stays correct across a restart after every command', async () => {
+  test('recovers the correct state when restarted after every command', async () => {
     let machine = await after(0)
     for (const [at, command] of log.entries()) {
       await machine.apply([command])

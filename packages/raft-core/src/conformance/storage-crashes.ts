@@ -1,7 +1,7 @@
 import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
 import { check, checkEqual, seededBytes, seededRandom } from './check.ts'
 import { crashPoints } from './crash-points.ts'
-import { abandon, rounds } from './disk-bench.ts'
+import { abandon, waitMicrotasks } from './disk-bench.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 import {
   batchOf,
@@ -47,24 +47,24 @@ function appendTests(test: BenchTest): void {
     await bench.session((storage, stored) => checkAgainst(model, storage, stored))
   })
 
-  test('append is atomic across a crash', async (bench) => {
+  test('a crash during an append leaves the batch either complete or absent', async (bench) => {
     const random = seededRandom(7)
     let model = new StorageModel()
-    for (let moment = 0; moment < 16; moment++) {
+    for (let crashPoint = 0; crashPoint < 16; crashPoint++) {
       const storage = await bench.open()
       await checkAgainst(model, storage, await storage.load())
       const batch: AppendBatch = {
         ...randomBatch(random, model),
-        hardState: { term: 100 + moment, votedFor: null, commitIndex: moment },
+        hardState: { term: 100 + crashPoint, votedFor: null, commitIndex: crashPoint },
       }
       const after = model.copy()
       after.append(batch)
       const writing = storage.append(batch)
       abandon(writing)
-      await rounds(moment % 8)
+      await waitMicrotasks(crashPoint % 8)
       await bench.crash()
       model = await bench.session(async (reopened, stored) => {
-        const isThere = stored.hardState.term === 100 + moment
+        const isThere = stored.hardState.term === 100 + crashPoint
         check(isThere || writing !== undefined, 'an append that returns nothing is durable')
         const left = isThere ? after : model
         await checkAgainst(left, reopened, stored)
@@ -73,7 +73,7 @@ function appendTests(test: BenchTest): void {
     }
   })
 
-  test('a batch that sets a single field survives a crash once acknowledged', async (bench) => {
+  test('a write of a single field, such as the hard state, survives a crash', async (bench) => {
     const model = new StorageModel()
     for (const fields of [
       { hardState: { term: 1, votedFor: null, commitIndex: 0 } },
@@ -98,7 +98,7 @@ function appendTests(test: BenchTest): void {
     'replaces 1,100 entries': (term) => ({ entries: entriesOf(1, 1_101, term) }),
   }
   for (const [effect, fieldsIn] of Object.entries(batches))
-    test(`an append that ${effect} is atomic at every crash point`, async (bench) => {
+    test(`an append that ${effect} is atomic, regardless of when a crash occurs`, async (bench) => {
       let term = 1
       const model = new StorageModel()
       const first = batchOf(fieldsIn(term))
@@ -135,7 +135,7 @@ function appendTests(test: BenchTest): void {
 }
 
 function compactionTests(test: BenchTest): void {
-  test('compacted entries may reappear after a crash, but the log has no gaps', async (bench) => {
+  test('a crash during or after compaction leaves no gaps in the log', async (bench) => {
     const entries = [...entriesOf(1, 40, 1), ...entriesOf(40, 101, 3)]
     const compaction = { index: 60, term: 3 }
     for (const resolved of [true, false]) {
@@ -148,8 +148,8 @@ function compactionTests(test: BenchTest): void {
     }
 
     /**
-     * Checks that the log starts at or before the compaction index, and that the remaining entries
-     * are intact.
+     * Checks that no entries after the compaction index were lost. The compaction itself does not
+     * have to survive the crash.
      */
     async function checkSuffix(storage: Storage, stored: Stored): Promise<void> {
       check(
@@ -174,7 +174,7 @@ function snapshotTests(test: BenchTest): void {
     await bench.session((reopened) => checkSnapshot(reopened, 2, NEW))
   })
 
-  test('a crash between chunks leaves the old snapshot intact', async (bench) => {
+  test('a crash partway through writing a snapshot leaves the old snapshot intact', async (bench) => {
     await bench.session((storage) => storage.writeSnapshot(metaAt(1), chunksOf(OLD, 7_000)))
     for (const chunksBefore of [0, 1, 5]) {
       const storage = await loaded(bench)

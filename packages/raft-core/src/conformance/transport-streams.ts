@@ -5,10 +5,10 @@ import { bootstrapMembership } from '../types.ts'
 import { seededBytes } from './check.ts'
 import { type Member, pause } from './transport-cluster.ts'
 
-/** The resume state of a receiver that has no snapshot data yet. */
+/** The resume state of a snapshot transfer that starts from the beginning. */
 export const NOTHING: HeldSnapshot = { bytes: 0, checksum: 0 }
 
-export function opening(): InstallSnapshot {
+export function snapshotMessage(): InstallSnapshot {
   const membership = bootstrapMembership([
     { id: 'a', address: 'somewhere:1' },
     { id: 'b', address: 'http://[::1]:2380' },
@@ -50,7 +50,7 @@ export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<void> 
 }
 
 /** Sends the snapshot from the start, ignoring the peer's resume offset. */
-export function whole(chunks: AsyncIterable<Uint8Array>): OpenSnapshot {
+export function fromStart(chunks: AsyncIterable<Uint8Array>): OpenSnapshot {
   return async () => ({ offset: 0, chunks })
 }
 
@@ -59,20 +59,22 @@ export async function* each(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8
 }
 
 export interface Tracked extends AsyncIterable<Uint8Array> {
-  readonly givenBytes: number
+  readonly bytesRead: number
   readonly released: boolean
 }
 
-/** Counts the bytes read, and records when the reader releases the source. */
+/**
+ * Creates a snapshot stream that records how many bytes were read and whether the reader closed it.
+ */
 export function tracked(chunks: Iterable<Uint8Array>): Tracked {
   const iterator = chunks[Symbol.iterator]()
   const source = {
-    givenBytes: 0,
+    bytesRead: 0,
     released: false,
     async next(): Promise<IteratorResult<Uint8Array>> {
       await pause(0)
       const next = iterator.next()
-      if (next.done !== true) source.givenBytes += next.value.length
+      if (next.done !== true) source.bytesRead += next.value.length
       return next
     },
     return(): Promise<IteratorResult<Uint8Array>> {
@@ -97,7 +99,7 @@ export async function* failing(reason: Error): AsyncGenerator<Uint8Array> {
   throw reason
 }
 
-export async function* heldBack(opened: Promise<void>): AsyncGenerator<Uint8Array> {
+export async function* pausedUntil(opened: Promise<void>): AsyncGenerator<Uint8Array> {
   yield seededBytes(100_000, 1)
   await opened
   yield seededBytes(100_000, 2)
@@ -111,6 +113,6 @@ export function latch(): { readonly open: () => void; readonly opened: Promise<v
   return { open: () => gate.abort(), opened }
 }
 
-export function forever(): { readonly signal: AbortSignal } {
+export function neverAborted(): { readonly signal: AbortSignal } {
   return { signal: new AbortController().signal }
 }

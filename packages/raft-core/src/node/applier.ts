@@ -60,15 +60,19 @@ export class Applier<Result> {
     return this.#bytesApplied
   }
 
-  /** Schedules a restore from the stored snapshot, which replaced the log up to `index`. */
+  /**
+   * Schedules a state machine restore from a newly installed snapshot. `index` is the snapshot's
+   * last log index.
+   */
   restoreUpTo(index: LogIndex): void {
     this.#restoreUpTo = index
     this.#isRestoring = true
   }
 
   /**
-   * Applies one batch of committed entries. If the work is asynchronous, resolves with a callback
-   * for the run loop to execute. No further entries are applied until that callback runs.
+   * Applies one batch of committed entries. Returns null if the batch was applied synchronously.
+   * Otherwise returns a promise for a completion callback, which the run loop must call before the
+   * next batch can start.
    */
   applyNext(): Promise<() => void> | null {
     if (this.#restoreUpTo !== null) return this.#whileBusy(this.#restore(this.#restoreUpTo))
@@ -98,8 +102,8 @@ export class Applier<Result> {
     const entries = await this.#storage
       .entries(from, to, { maxBytes: this.#options.maxApplyBytes })
       .catch((error: unknown) => {
-        // The read failed because a received snapshot replaced the log. Skip these entries, since
-        // the snapshot is restored next.
+        // A snapshot was installed during the read. Skip these entries, because the state machine
+        // is about to be restored from that snapshot.
         if (this.#isRestoring && error instanceof RaftError && error.code === 'COMPACTED') return []
         throw error
       })
@@ -111,7 +115,8 @@ export class Applier<Result> {
     const commands = commandsAmong(entries)
     if (commands.length === 0) return []
     const results = this.#stateMachine.apply(commands)
-    // `instanceof Promise` would miss third-party and cross-realm promises.
+    // Test for an array rather than a promise, because `instanceof Promise` is false for
+    // third-party and cross-realm promises.
     return Array.isArray(results)
       ? checkResults(commands, results)
       : Promise.resolve(results).then((late) => checkResults(commands, late))
@@ -143,8 +148,10 @@ export class Applier<Result> {
 /**
  * Validates the result count before any proposal resolves. If a result were missing, callers would
  * receive each other's results.
+ *
+ * @internal
  */
-function checkResults<Result>(
+export function checkResults<Result>(
   commands: readonly Command[],
   results: readonly Result[],
 ): readonly Result[] {

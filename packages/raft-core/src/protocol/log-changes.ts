@@ -34,8 +34,8 @@ export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
 }
 
 /**
- * Truncates the log, and ensures that a pending disk write does not mark the truncated indexes as
- * durable.
+ * Truncates the log from `index` onwards. Also excludes those indexes from any disk write in
+ * progress, so that its completion does not mark their replacements as durable.
  */
 export function truncateLog(raft: RaftState, index: LogIndex): void {
   assert(index > raft.commitIndex, 'a committed entry is never truncated')
@@ -48,8 +48,8 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
 }
 
 /**
- * Discards the log and restarts it after the snapshot's position. Any write in progress belongs to
- * the old log, so its completion must not advance the durable index.
+ * Discards the entire log when a snapshot is installed. The next entry will follow `position`. Any
+ * disk write in progress is now obsolete, and will not advance the durable index.
  */
 export function resetLog(raft: RaftState, position: Position): void {
   raft.log.reset(position)

@@ -12,7 +12,7 @@ import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
 import { handleRankedPreVote } from './leader-down.ts'
 import { grantLease } from './lease.ts'
 import { handleMoved } from './address-change.ts'
-import { noteOutdatedCandidate, noteTakeOver } from './priority.ts'
+import { noteOutdatedCandidate, recordTransferAttempt } from './priority.ts'
 import { handleReadIndex, handleReadIndexReply } from './read-index.ts'
 import { handleRemoved, isRemoved, rejectRemoved } from './removal.ts'
 import {
@@ -24,10 +24,13 @@ import {
   requestVotes,
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
-import { noteRival } from './split-vote.ts'
+import { resolveSplitVote } from './split-vote.ts'
 import { isDiskStalled, type RaftState } from './state.ts'
 
-/** All messages except those for proposal forwarding, which the node layer handles. */
+/**
+ * The messages that `Raft.step` accepts. Forwarded proposals and their replies are excluded,
+ * because `RaftNode` handles them.
+ */
 export type ProtocolMessage = Exclude<Message, { readonly type: 'propose' | 'propose-reply' }>
 
 /** Handles a message: checks its term, then dispatches on its type. */
@@ -51,10 +54,12 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
 }
 
 /**
- * Whether to ignore a vote request because this node has an active leader (thesis 4.2.3). Ignoring
- * the request stops a partitioned or removed node with a higher term from forcing an election.
- * Leadership transfers are exempt. The leader still learns of a member's higher term when that
- * member rejects the leader's messages.
+ * Returns true for a vote request that should be ignored because the current leader is still active
+ * (thesis 4.2.3). This stops a partitioned or removed node from forcing an election. Vote requests
+ * that are part of a leadership transfer are never ignored.
+ *
+ * An ignored member can still rejoin: it rejects the leader's next message, and the leader then
+ * adopts its higher term.
  */
 function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
   if (message.type !== 'pre-vote' && (message.type !== 'request-vote' || message.transfer))
@@ -62,20 +67,24 @@ function isDisruptive(raft: RaftState, message: ProtocolMessage): boolean {
   return raft.options.checkQuorum && message.term > raft.term && hasActiveLeader(raft)
 }
 
-/** Returns the sender's id if only leaders send this message type, otherwise null. */
+/**
+ * Returns the sender's id if the message type shows that the sender is a leader. Otherwise, returns
+ * null.
+ */
 function leaderOf(message: ProtocolMessage): NodeId | null {
   const { type } = message
-  const speaks =
+  const isFromLeader =
     type === 'append-entries' ||
     type === 'commit' ||
     type === 'heartbeat' ||
     type === 'install-snapshot'
-  return speaks ? message.from : null
+  return isFromLeader ? message.from : null
 }
 
 /**
- * Whether to handle a message even if its term is stale. Stale requests get a reply, so that the
- * sender learns the current term. Removal notices are valid in any term.
+ * Returns true for message types that are processed even if their term is stale. Vote and read
+ * requests need a reply, from which the sender learns the current term. A `removed` message is
+ * valid in any term.
  */
 function isAnsweredInAnyTerm({ type }: ProtocolMessage): boolean {
   return (
@@ -100,9 +109,9 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
     case 'pre-vote-reply':
       return handlePreVoteReply(raft, message)
     case 'request-vote':
-      if (message.transfer) noteTakeOver(raft, message.from)
+      if (message.transfer) recordTransferAttempt(raft, message.from)
       noteOutdatedCandidate(raft, message)
-      noteRival(raft, message)
+      resolveSplitVote(raft, message)
       return handleRequestVote(raft, message)
     case 'request-vote-reply':
       return handleRequestVoteReply(raft, message)
@@ -116,7 +125,8 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
       if (!follow(raft, message)) return
       return handleHeartbeat(raft, message)
     case 'install-snapshot':
-      // The snapshot data is received outside the protocol layer (see `wantsSnapshot`).
+      // Only record the contact with the leader here. The caller receives the snapshot data
+      // separately (see `wantsSnapshot`).
       follow(raft, message)
       return
     case 'append-entries-reply':
@@ -138,11 +148,14 @@ function dispatch(raft: RaftState, message: ProtocolMessage): void {
   }
 }
 
-/** Follows the leader of this term and resets the election timer (§5.2). */
+/**
+ * Accepts the sender as the current leader and resets the election timer (§5.2). Returns false if
+ * the message must be ignored.
+ */
 function follow(raft: RaftState, message: ProtocolMessage): boolean {
   if (raft.role === 'leader') {
-    // The sender claims to be leader in this node's term. A term has at most one leader (Election
-    // Safety), so the message is invalid.
+    // Both the sender and this node claim to be the leader of this term. That is impossible
+    // (Election Safety), so ignore the message.
     ignore(raft, message, 'this node leads the term')
     return false
   }

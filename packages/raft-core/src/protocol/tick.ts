@@ -5,7 +5,7 @@ import { tickLeaderDown } from './leader-down.ts'
 import { isLeaseGranted, startLeaseRound } from './lease.ts'
 import { reportAddress } from './address-change.ts'
 import { tickLeaving } from './peers.ts'
-import { tickPriority, tickTakeOvers } from './priority.ts'
+import { tickPriority, tickTransferHistory } from './priority.ts'
 import { probeForRemoval } from './removal.ts'
 import { campaign, mayCampaign } from './request-vote.ts'
 import { becomeFollower, restartElectionTimer } from './roles.ts'
@@ -19,19 +19,20 @@ export function tick(raft: RaftState): void {
   if (raft.appliedIndex < raft.commitIndex) raft.unappliedTicks += 1
   tickWrite(raft)
   tickLeaderDown(raft)
-  tickTakeOvers(raft)
+  tickTransferHistory(raft)
   if (raft.role === 'leader') tickLeader(raft)
   else if (raft.electionElapsed >= raft.electionTimeout) tickElection(raft)
   reportAddress(raft)
 }
 
 /**
- * Starts an election after an election timeout without leader contact (§5.2). A node that cannot
- * campaign only clears its leader.
+ * Handles an election timeout by starting an election (§5.2). A node that cannot campaign, such as
+ * a learner, marks the leader as unknown instead.
  */
 function tickElection(raft: RaftState): void {
   if (isLeaseGranted(raft)) return
-  // A node with a stalled disk could neither persist its own vote nor commit entries as leader.
+  // Do not campaign while the disk is stalled, because the node could not persist its vote or any
+  // new entries.
   if (mayCampaign(raft) && !isDiskStalled(raft)) return campaign(raft)
   restartElectionTimer(raft)
   if (raft.role === 'follower') becomeFollower(raft, raft.term, null)

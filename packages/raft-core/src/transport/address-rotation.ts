@@ -8,7 +8,7 @@ export class AddressRotation {
    */
   #failures: string[] = []
 
-  /** Takes one address, or several separated by commas, in the order in which they are tried. */
+  /** `address` is a comma-separated list of one or more addresses. They are tried in order. */
   constructor(address: string) {
     this.#addresses = address.split(',')
   }
@@ -17,7 +17,7 @@ export class AddressRotation {
     return this.#addresses[this.#at] ?? ''
   }
 
-  /** All addresses, starting with the one in use. */
+  /** Returns all addresses, starting with the current address. */
   inOrder(): readonly string[] {
     return [...this.#addresses.slice(this.#at), ...this.#addresses.slice(0, this.#at)]
   }

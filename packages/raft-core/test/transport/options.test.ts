@@ -22,12 +22,12 @@ describe('numeric options', () => {
     },
   )
 
-  test('accept the maximum timer delay', () => {
+  test('accepts values up to 2^31 - 1', () => {
     const keepaliveMs = 2 ** 31 - 1
     expect(resolveNumbers({ keepaliveMs }, DEFAULTS)).toMatchObject({ keepaliveMs })
   })
 
-  test('require minReconnectMs <= maxReconnectMs', () => {
+  test('rejects a minReconnectMs greater than maxReconnectMs', () => {
     expect(() => resolveNetworkOptions({ ...NEEDED, minReconnectMs: 1_001 })).toThrow(
       new RangeError('maxReconnectMs must not be less than minReconnectMs'),
     )
@@ -37,7 +37,7 @@ describe('numeric options', () => {
 })
 
 describe('node and cluster names', () => {
-  test('must be 1 to 255 bytes long', () => {
+  test('node ids and cluster names must be 1 to 255 bytes long', () => {
     resolveNetworkOptions({ ...NEEDED, cluster: 'é'.repeat(127) })
     expect(() => resolveNetworkOptions({ ...NEEDED, id: '' })).toThrow(
       new RangeError('id must have 1 to 255 bytes, not 0'),

@@ -14,15 +14,17 @@ import type { Clock, TracedOptions } from '@coracle/etcd-client/carrier'
 import { isOutage } from '../base/errors.ts'
 
 /**
- * Disables retries for requests that depend on earlier reads. A retry during an outage could leave
- * the outcome unknown. It could also reach a cluster restored from backup, where the earlier
- * revisions are meaningless.
+ * Call options that disable the client's automatic retries. Retrying a commit during an outage
+ * could leave its outcome unknown. A retry could also reach a cluster that was restored from a
+ * backup, where the revisions in the request are no longer valid.
  */
 export const FAIL_FAST: CallOptions = { retry: false, waitForReady: false }
 /** Options for best-effort lease revocation. The lease expires anyway. */
 export const CLEAN_UP: CallOptions = { timeoutMs: 1_000 }
 
-/** Minimum outage duration to report. Long enough to ignore leader elections. */
+/**
+ * Outages shorter than this are not reported, so that a normal leader election causes no warning.
+ */
 const OUTAGE_MS = 3_000
 const CHECK_MS = 250
 
@@ -40,19 +42,19 @@ interface Outage {
 }
 
 export class ClusterLink {
-  /** Revision of this process's latest commit. Updated by the commit paths. */
+  /** The revision of the latest commit made by this process. */
   lastCommit = 0
   readonly #deps: ClusterLinkDeps
-  /** The current outage. Cleared by any response. */
+  /** The current outage, if any. Reset to null as soon as the cluster responds. */
   #outage: Outage | null = null
   #responses = 0
   #failures = 0
   #inFlight = 0
   /**
-   * Time spent waiting for any response. Counted in timer ticks, so that process pauses are
-   * excluded.
+   * How long the cluster has been unresponsive. A periodic timer increments this value, so time
+   * during which this process was paused is not counted.
    */
-  #silentMs = 0
+  #unresponsiveMs = 0
   #stopChecking = (): void => {}
 
   constructor(deps: ClusterLinkDeps) {
@@ -62,21 +64,22 @@ export class ClusterLink {
   /** The cause of the current outage, or undefined if the cluster appears healthy. */
   get failure(): unknown {
     return (
-      this.#outage?.failure ?? (this.#silentMs > CHECK_MS ? this.#describeSilence() : undefined)
+      this.#outage?.failure ??
+      (this.#unresponsiveMs > CHECK_MS ? this.#noResponseError() : undefined)
     )
   }
 
   /** Sends a request. Unless a signal is given, the request is aborted when the database closes. */
-  async request<Answer>(
-    request: (etcd: EtcdClient, options: TracedOptions) => Promise<Answer>,
+  async request<Result>(
+    request: (etcd: EtcdClient, options: TracedOptions) => Promise<Result>,
     options?: CallOptions,
-  ): Promise<Answer> {
+  ): Promise<Result> {
     const { etcd, closed } = this.#deps
-    if (this.#inFlight++ === 0) this.#checkSilence()
+    if (this.#inFlight++ === 0) this.#monitorResponses()
     try {
-      const answer = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
+      const response = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
       this.#recordResponse()
-      return answer
+      return response
     } catch (error) {
       this.#note(error)
       throw error
@@ -86,15 +89,15 @@ export class ClusterLink {
   }
 
   /**
-   * Tracks an embedded member's wait for a quorum, so that outages are detected. Resolves to true
-   * if the other members responded.
+   * Awaits an embedded member's quorum check and counts it as an in-flight request for outage
+   * detection. Resolves to true if a quorum responded.
    */
   async follow(wait: Promise<boolean>): Promise<boolean> {
-    if (this.#inFlight++ === 0) this.#checkSilence()
-    const isAnswered = await wait
-    if (isAnswered) this.#recordResponse()
+    if (this.#inFlight++ === 0) this.#monitorResponses()
+    const hasResponded = await wait
+    if (hasResponded) this.#recordResponse()
     if (--this.#inFlight === 0) this.#stopChecking()
-    return isAnswered
+    return hasResponded
   }
 
   txn(txn: Txn, options?: TracedOptions): Promise<TxnOutcome> {
@@ -116,27 +119,27 @@ export class ClusterLink {
 
   /** Resolves when the cluster has been unresponsive for `OUTAGE_MS`, or the signal aborts. */
   async untilUnresponsive(signal: AbortSignal): Promise<void> {
-    for (let silentMs = 0; silentMs < OUTAGE_MS && !signal.aborted;) {
-      const [answers, failures] = [this.#responses, this.#failures]
+    for (let unresponsiveMs = 0; unresponsiveMs < OUTAGE_MS && !signal.aborted;) {
+      const [responses, failures] = [this.#responses, this.#failures]
       await this.#deps.clock.sleep(CHECK_MS, signal)
-      if (this.#responses > answers) silentMs = 0
-      else if (this.#inFlight > 0 || this.#failures > failures) silentMs += CHECK_MS
+      if (this.#responses > responses) unresponsiveMs = 0
+      else if (this.#inFlight > 0 || this.#failures > failures) unresponsiveMs += CHECK_MS
     }
   }
 
-  #checkSilence(): void {
+  #monitorResponses(): void {
     this.#stopChecking = this.#deps.clock.after(CHECK_MS, () => {
-      // The database may be closed while an embedded member is still waiting for a quorum.
+      // Stop the timer once the database is closed, even if a quorum check is still pending.
       if (this.#deps.closed.aborted) return
-      this.#silentMs += CHECK_MS
-      if (this.#silentMs >= OUTAGE_MS && !this.#outage?.isReported)
-        this.#noteFailure(this.#outage?.failure ?? this.#describeSilence())
-      this.#checkSilence()
+      this.#unresponsiveMs += CHECK_MS
+      if (this.#unresponsiveMs >= OUTAGE_MS && !this.#outage?.isReported)
+        this.#noteFailure(this.#outage?.failure ?? this.#noResponseError())
+      this.#monitorResponses()
     })
   }
 
-  #describeSilence(): ClientError {
-    const message = `no response from the cluster for ${this.#silentMs} ms`
+  #noResponseError(): ClientError {
+    const message = `no response from the cluster for ${this.#unresponsiveMs} ms`
     return new ClientError({ code: Code.DEADLINE_EXCEEDED, message })
   }
 
@@ -147,7 +150,7 @@ export class ClusterLink {
 
   #recordResponse(): void {
     this.#responses++
-    this.#silentMs = 0
+    this.#unresponsiveMs = 0
     this.#outage = null
   }
 
@@ -156,7 +159,7 @@ export class ClusterLink {
     const outage = (this.#outage ??= { since: now, failure, isReported: false })
     outage.failure = failure
     this.#failures++
-    const isShort = Math.max(now - outage.since, this.#silentMs) < OUTAGE_MS
+    const isShort = Math.max(now - outage.since, this.#unresponsiveMs) < OUTAGE_MS
     // Report immediately if the cluster has never responded, because the address is probably wrong.
     if (outage.isReported || (this.#responses > 0 && isShort)) return
     outage.isReported = true

@@ -1,7 +1,7 @@
 /**
- * Delete-only commits for a database that has reached its quota. The server then rejects any `txn`
- * that contains a put, so these commits omit the usual puts to the session key and deletion
- * markers.
+ * Lets transactions delete rows when the storage quota is exceeded. In that state, the server
+ * rejects any `txn` that contains a put. These commits therefore skip the metadata updates that a
+ * normal commit makes.
  */
 import { ClientError } from '@coracle/etcd-client'
 import { tooLarge, unknownOutcome } from '../base/errors.ts'
@@ -15,9 +15,9 @@ export function onlyDeletes({ writes }: Attempt): boolean {
 }
 
 /**
- * Commits a delete-only transaction. Unlike `Session.commit`, this cannot determine the outcome if
- * the response is lost. The commit checks the revision of a deleted key, so a duplicated request is
- * applied only once.
+ * Commits a transaction that only deletes keys. If the response is lost, the outcome is unknown,
+ * because no sequence number is recorded. The request is conditional on the revision of one of the
+ * keys, so it cannot be applied twice.
  */
 export async function commitDeletions(
   store: Store,
@@ -28,17 +28,17 @@ export async function commitDeletions(
   await attempt.listCounted(store.maxTxnOps)
   const batch = new Batch(store, snapshot, { mayPut: false })
   const excess = await batch.add(attempt)
-  if (excess !== null) throw tooLarge(`in a full database it needs ${excess}`)
+  if (excess !== null) throw tooLarge(`while the storage quota is exceeded, it needs ${excess}`)
   await Promise.all(Array.from(writes.keys(), (key) => snapshot.load(key)))
-  const witness = [...writes.keys()]
+  const guard = [...writes.keys()]
     .map((key) => snapshot.peek(key))
     .find((stored) => stored?.value !== undefined)
   // None of the keys exist in the snapshot, so there is nothing to commit.
-  if (witness === undefined) return true
+  if (guard === undefined) return true
   const txn = {
-    compare: [{ key: witness.key, modRevision: witness.modRevision }, ...batch.conditions.values()],
+    compare: [{ key: guard.key, modRevision: guard.modRevision }, ...batch.conditions.values()],
     success: Array.from(batch.writes.keys(), (key) => ({ delete: key })),
-    failure: [{ get: witness.key }],
+    failure: [{ get: guard.key }],
   }
   const { succeeded, results, revision } = await store.link
     .txn(txn, { ...FAIL_FAST, signal, rest: () => store.pacer.yield() })
@@ -50,16 +50,17 @@ export async function commitDeletions(
     store.link.lastCommit = revision
     return true
   }
-  // If the key has been deleted since the snapshot, the outcome is unknown. A duplicate of this
-  // request may have deleted the key.
+  // The comparison failed. If the key was deleted in the meantime, a duplicate of this request may
+  // have succeeded, so report the outcome as unknown.
   const createRevision = results[0]?.[0]?.createRevision ?? Infinity
   if (createRevision > snapshot.revision) throw unknownOutcome(undefined)
   return false
 }
 
 /**
- * Recreates missing deletion markers (the keys used to detect deletes within a range). Markers are
- * removed while the database is full, and a commit that checks a missing marker fails.
+ * Recreates any missing deletion markers, so that the batch can commit when retried. A deletion
+ * marker is a key that is updated on every delete from a table. While the storage quota is
+ * exceeded, markers cannot be updated and are deleted instead.
  */
 export async function restoreMarkers({ link }: Store, { markers }: Batch): Promise<void> {
   for (const key of markers)

@@ -31,8 +31,8 @@ export interface Selection<Bound, After> extends Locator<Bound, After> {
   /** The table name, or `table.index`. */
   readonly name: string
   readonly space: string
-  /** The range matching the prefix or values, before bounds are applied. */
-  readonly whole: Range
+  /** The key range selected by the prefix or index values alone, ignoring `from` and `to`. */
+  readonly fullRange: Range
   /** Scans a range, including the transaction's uncommitted writes. */
   scan(range: Range, options: ScanOptions): Promise<Found[]>
   /** Resolves scan results to rows. Returns null for expired rows and stale index entries. */
@@ -43,17 +43,17 @@ export function list<Bound, After>(
   selection: Selection<Bound, After>,
   options: ListOptions<Bound, After>,
 ): Promise<Entry[]> {
-  return collect(selection, planListing(selection.whole, options, selection))
+  return collect(selection, planListing(selection.fullRange, options, selection))
 }
 
 export async function page<Bound>(
   selection: Selection<Bound, never>,
   { cursor, limit = PAGE_ROWS, ...others }: PageOptions<Bound>,
 ): Promise<Page> {
-  const { name, space, whole, bound } = selection
+  const { name, space, fullRange, bound } = selection
   checkInteger('limit', limit, 1)
   const locate = { bound, cursor: (text: string) => locateCursor(selection, text) }
-  const listing = planListing(whole, { ...others, after: cursor ?? undefined }, locate)
+  const listing = planListing(fullRange, { ...others, after: cursor ?? undefined }, locate)
   const keys: string[] = []
   // Fetch one extra row to detect whether there is a next page.
   const rows = await collect(selection, { ...listing, limit: limit + 1 }, keys)
@@ -62,15 +62,15 @@ export async function page<Bound>(
   return { rows: rows.slice(0, limit), next: formatCursor(name, last.slice(space.length)) }
 }
 
-/** Applies the options to a range. */
+/** Computes the key range, limit and direction of a `list` call. */
 export function planListing<Bound, After>(
-  whole: Range,
+  fullRange: Range,
   { from, to, after, limit = Infinity, reverse = false }: ListOptions<Bound, After>,
   locate: Locator<Bound, After>,
 ): Listing {
   checkLimit('limit', limit, 0)
   checkType('reverse', reverse, 'boolean')
-  let range = whole
+  let range = fullRange
   const lower = from === undefined ? undefined : locate.bound(from)
   const upper = to === undefined ? undefined : locate.bound(to)
   if (lower !== undefined) range = narrow(range, { from: lower })
@@ -79,7 +79,10 @@ export function planListing<Bound, After>(
   return { range, limit, reverse, bounds: [lower, upper].filter((bound) => bound !== undefined) }
 }
 
-/** Flags explicitly undefined bounds, which would silently leave the range unbounded. */
+/**
+ * Warns, or throws in strict mode, if `from` or `to` is explicitly undefined. Such a query would
+ * silently select more rows than intended.
+ */
 export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<unknown>): void {
   for (const option of ['from', 'to'] as const)
     if (bounds[option] === undefined && option in bounds)
@@ -89,9 +92,9 @@ export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<un
 }
 
 /**
- * Detects a bound of the wrong type. For example, all numbers sort before strings, so a string
- * upper bound excludes no numeric keys. Checking the first and last results is enough, because keys
- * sort by type.
+ * Warns, or throws in strict mode, if `from` or `to` has a different type from the stored keys. For
+ * example, `to: '5'` matches every numeric key, because numbers sort before strings. Keys are
+ * ordered by type, so only the first and last results need checking.
  */
 function checkBoundType(
   { store, name, space }: Selection<never, never>,
@@ -105,19 +108,19 @@ function checkBoundType(
       )
 }
 
-/** Returns the rest of the range after `key`, in scan direction. */
+/** Returns the part of the range that remains to be scanned after `key`. */
 export function skipPast(range: Range, key: string, reverse: boolean): Range {
   return narrow(range, reverse ? { to: key } : { from: successor(key) })
 }
 
 /**
- * Decodes a pagination cursor. The cursor may lie outside `from` and `to`, because bounds computed
- * from the current time change between pages.
+ * Decodes and validates a pagination cursor. It is not checked against `from` and `to`, because
+ * values such as `Date.now()` change from page to page.
  */
-function locateCursor({ name, space, whole }: Selection<never, never>, cursor: string): string {
+function locateCursor({ name, space, fullRange }: Selection<never, never>, cursor: string): string {
   checkType('cursor', cursor, 'string')
   const key = parseCursor(name, cursor)
-  if (key !== undefined && contains(whole, space + key)) return space + key
+  if (key !== undefined && contains(fullRange, space + key)) return space + key
   throw new TypeError(
     `cursor must be the next value from a page of ${name} with the same prefix or values`,
   )
@@ -130,7 +133,8 @@ async function collect(
   keys?: string[],
 ): Promise<Entry[]> {
   const rows: Entry[] = []
-  // Double the scan size each time, to skip long runs of expired rows in few requests.
+  // Expired rows are filtered out, so one read may not return enough rows. Double the read size
+  // each time to limit the number of requests.
   for (let size = limit, rest = range; ; size *= 2) {
     const found = await selection.scan(rest, { limit: size, reverse })
     for (const bound of bounds) checkBoundType(selection, bound, found)

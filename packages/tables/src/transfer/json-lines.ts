@@ -5,16 +5,19 @@ import { isPlainObject } from '../format/json.ts'
 import type { ImportSource } from './definition.ts'
 
 const NEWLINE = 0x0a
-/** Limits memory use for input without newlines. Twice an embedded server's maximum row size. */
+/**
+ * Maximum line length, which bounds memory use if the input has no newlines. It is twice the
+ * largest row that an embedded server accepts.
+ */
 const MAX_LINE_BYTES = 32 << 20
 /** Quick test for numbers that might lose precision. */
 const MANY_DIGITS = /[\d.]{16}|\de-\d{3}/i
 const ESCAPE = /\\./g
-/** Matches JSON string and number tokens. Escapes must be removed first. */
+/** Matches JSON strings and numbers. The input must not contain backslash escapes. */
 const STRING_OR_NUMBER = /"[^"]*"|[\d.]+(?:e[+-]?\d+)?/gi
 /**
- * The maximum number of significant digits needed to print a double. Other programs may print all
- * 17, whereas JavaScript prints as few as possible.
+ * A double needs at most 17 significant digits. Some programs always print all 17, so a number of
+ * that length does not necessarily lose precision.
  */
 const DOUBLE_DIGITS = 17
 /**
@@ -29,32 +32,33 @@ export function formatLine(value: unknown): string {
 }
 
 /**
- * Splits input into lines. Each buffer is valid only until the next iteration. Lines before
- * `fromLine` are yielded as empty. Throws a RangeError if a line is too long.
+ * Splits the input into lines. Each yielded buffer is valid only until the next iteration. Skipped
+ * lines (before `fromLine`) are yielded as empty buffers, to preserve line numbers. Throws a
+ * RangeError if a line is too long.
  */
 export async function* splitLines(
   source: ImportSource,
   fromLine: number,
 ): AsyncGenerator<Buffer, void> {
   let line = 1
-  let begun: Buffer[] = []
-  let begunBytes = 0
+  let partial: Buffer[] = []
+  let partialBytes = 0
   for await (const bytes of toBuffers(source)) {
     let from = 0
     for (let to; (to = bytes.indexOf(NEWLINE, from)) >= 0; from = to + 1) {
       const rest = bytes.subarray(line++ < fromLine ? to : from, to)
-      yield begunBytes === 0 ? rest : Buffer.concat([...begun, rest])
-      begun = []
-      begunBytes = 0
+      yield partialBytes === 0 ? rest : Buffer.concat([...partial, rest])
+      partial = []
+      partialBytes = 0
     }
     if (line < fromLine) continue
     // Copy the bytes, because the source may reuse its buffer.
-    begun.push(Buffer.from(bytes.subarray(from)))
-    begunBytes += bytes.length - from
-    if (begunBytes > MAX_LINE_BYTES)
+    partial.push(Buffer.from(bytes.subarray(from)))
+    partialBytes += bytes.length - from
+    if (partialBytes > MAX_LINE_BYTES)
       throw new RangeError(`the line exceeds ${MAX_LINE_BYTES} bytes; put each row on its own line`)
   }
-  if (begunBytes > 0) yield Buffer.concat(begun)
+  if (partialBytes > 0) yield Buffer.concat(partial)
 }
 
 /**
@@ -63,7 +67,7 @@ export async function* splitLines(
  */
 export function parseLine(bytes: Buffer): Record<string, unknown> | null {
   if (!isUtf8(bytes)) throw new TypeError('the line is not UTF-8; decompress or convert the file')
-  // This also removes a byte order mark.
+  // `trim` also removes a byte order mark.
   const text = bytes.toString().trim()
   if (text === '') return null
   const value = parse(text)
@@ -105,18 +109,18 @@ function toDigits(number: string): string {
 /** Converts chunks to buffers, preserving surrogate pairs that are split across chunks. */
 async function* toBuffers(source: ImportSource): AsyncGenerator<Buffer, void> {
   let half = ''
-  for await (const piece of source) {
-    if (typeof piece === 'string') {
-      const text = half + piece
+  for await (const chunk of source) {
+    if (typeof chunk === 'string') {
+      const text = half + chunk
       half = /[\ud800-\udbff]/.test(text.slice(-1)) ? text.slice(-1) : ''
       yield Buffer.from(text.slice(0, text.length - half.length))
-    } else yield toBuffer(piece)
+    } else yield toBuffer(chunk)
   }
   yield Buffer.from(half)
 }
 
-function toBuffer(piece: Uint8Array): Buffer {
-  if (ArrayBuffer.isView(piece))
-    return Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength)
-  throw new TypeError(`the source must yield strings or bytes, not ${typeof piece}`)
+function toBuffer(chunk: Uint8Array): Buffer {
+  if (ArrayBuffer.isView(chunk))
+    return Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)
+  throw new TypeError(`the source must yield strings or bytes, not ${typeof chunk}`)
 }

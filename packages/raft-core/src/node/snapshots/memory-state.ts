@@ -51,7 +51,10 @@ export class MemoryState implements StateSnapshots {
     )
   }
 
-  /** Resumes applying commands after the last chunk is read, without waiting for fsync. */
+  /**
+   * Yields the snapshot chunks, then resumes applying commands without waiting for the snapshot to
+   * be synced to disk.
+   */
   async *#thenResume(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* chunks
     this.#resume()
