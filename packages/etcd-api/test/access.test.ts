@@ -1,7 +1,7 @@
 import { METHODS, type MethodSchema } from '@coracle/etcd-protocol'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findRule } from '../src/services/access/method-permissions.ts'
-import { type Guarded, type Outcome, outcomeOf, refusalIn, startGuarded } from './guarded.ts'
+import { type Guarded, type Outcome, outcomeOf, errorOutcome, startWithAuth } from './guarded.ts'
 import { text } from './harness.ts'
 
 const NOBODY: Outcome = { code: 3, details: 'etcdserver: user name is empty' }
@@ -38,7 +38,7 @@ const OPEN = Uint8Array.of(0)
  * Three lease ids. The first lease holds one of `ann`'s keys, the second holds a key that only root
  * can access, and the third has no keys.
  */
-const [HERS, HIDDEN, BARE] = [11, 12, 13]
+const [ACCESSIBLE, HIDDEN, BARE] = [11, 12, 13]
 /** Leases for the lock and election tests: one for the prefix `k/` and one for `z/`. */
 const [LOCKS, HIDDEN_LOCKS] = [14, 15]
 
@@ -102,7 +102,7 @@ const TABLE: readonly Row[] = [
     put(writable),
     put(both, { ignore_value: true }),
     put(both, { ignore_lease: true }),
-    put(both, { lease: HERS }),
+    put(both, { lease: ACCESSIBLE }),
     put(both, { lease: BARE }),
   ].flatMap((each) => [forUsers('KV/Put', each), ...withTxns(forUsers, 'request_put', each)]),
   ...[
@@ -135,16 +135,16 @@ const TABLE: readonly Row[] = [
     forRoot('Watch/Watch', { create_request: each }),
   ),
   forUsers('Lease/LeaseGrant', { TTL: 60 }),
-  forUsers('Lease/LeaseKeepAlive', { ID: HERS }),
+  forUsers('Lease/LeaseKeepAlive', { ID: ACCESSIBLE }),
   forUsers('Lease/LeaseKeepAlive', { ID: BARE }),
   forUsers('Lease/LeaseKeepAlive', { ID: 99 }),
   forRoot('Lease/LeaseKeepAlive', { ID: HIDDEN }),
-  forUsers('Lease/LeaseTimeToLive', { ID: HERS, keys: true }),
+  forUsers('Lease/LeaseTimeToLive', { ID: ACCESSIBLE, keys: true }),
   forUsers('Lease/LeaseTimeToLive', { ID: HIDDEN }),
   forRoot('Lease/LeaseTimeToLive', { ID: HIDDEN, keys: true }),
   forRoot('Lease/LeaseLeases'),
   forRoot('Lease/LeaseRevoke', { ID: HIDDEN }),
-  forUsers('Lease/LeaseRevoke', { ID: HERS }),
+  forUsers('Lease/LeaseRevoke', { ID: ACCESSIBLE }),
   forUsers('Lease/LeaseRevoke', { ID: BARE }),
   forUsers('Cluster/MemberList'),
   ...['MemberAdd', 'MemberRemove', 'MemberUpdate', 'MemberPromote'].map((each) =>
@@ -202,11 +202,11 @@ const TABLE: readonly Row[] = [
 let guarded: Guarded
 
 beforeAll(async () => {
-  guarded = await startGuarded()
+  guarded = await startWithAuth()
   const { manage } = guarded
-  for (const ID of [HERS, HIDDEN, BARE, LOCKS, HIDDEN_LOCKS])
+  for (const ID of [ACCESSIBLE, HIDDEN, BARE, LOCKS, HIDDEN_LOCKS])
     await manage('Lease/LeaseGrant', { ID, TTL: 600 })
-  await manage('KV/Put', { key: text('k2'), lease: HERS })
+  await manage('KV/Put', { key: text('k2'), lease: ACCESSIBLE })
   await manage('KV/Put', { key: text('z2'), lease: HIDDEN })
   await manage('KV/Put', { key: both })
   for (const [prefix, lease] of Object.entries({ k: LOCKS, z: HIDDEN_LOCKS }))
@@ -247,7 +247,7 @@ async function ask(name: string, request: object, token: string | null): Promise
     const told = /^rpc error: code = (\w+) desc = (.*)$/.exec(String(cancel_reason))
     return told === null ? 'answered' : { code: GO_NAMES[told[1]!] ?? 2, details: told[2]! }
   } catch (error) {
-    return refusalIn(error)
+    return errorOutcome(error)
   }
 }
 

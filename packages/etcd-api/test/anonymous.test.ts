@@ -1,6 +1,6 @@
 /** Unauthenticated requests must be cheap to reject when authentication is enabled. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { type Guarded, outcomeOf, startGuarded } from './guarded.ts'
+import { type Guarded, outcomeOf, startWithAuth } from './guarded.ts'
 import { text } from './harness.ts'
 import { base64, post, stream } from './http-client.ts'
 import { webSocket } from './web-socket-client.ts'
@@ -10,7 +10,7 @@ const PADDING = ' '.repeat(200_000)
 
 let server: Guarded
 beforeAll(async () => {
-  server = await startGuarded({ limits: { quotaBackendBytes: 100_000 } })
+  server = await startWithAuth({ limits: { quotaBackendBytes: 100_000 } })
 })
 afterAll(() => server[Symbol.asyncDispose]())
 
@@ -35,7 +35,7 @@ test('a small request is validated before it is authenticated, as in etcd', asyn
 })
 
 describe('the gateway requires authentication before decoding a large request', () => {
-  const CARRIERS: Record<string, (body: string, token?: string) => Promise<unknown>> = {
+  const TRANSPORTS: Record<string, (body: string, token?: string) => Promise<unknown>> = {
     async 'as a request'(body, token) {
       const headers = token === undefined ? {} : { authorization: token }
       return (await post(server.address, '/v3/kv/range', body, headers)).json
@@ -54,7 +54,7 @@ describe('the gateway requires authentication before decoding a large request', 
   }
   const key = base64('k')
 
-  test.for(Object.entries(CARRIERS))(
+  test.for(Object.entries(TRANSPORTS))(
     'checks authentication before parsing JSON that is sent %s',
     async ([, ask]) => {
       const malformed = `{${PADDING}"key":1,"create_request":1}`

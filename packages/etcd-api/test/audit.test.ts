@@ -9,7 +9,7 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type AuditLog, type CallRecord, startServer, toConsoleMetadata } from '../src/index.ts'
 import { findTopic, NO_TOPIC } from '../src/services/logs/subjects.ts'
-import { outcomeOf, startGuarded, tokenOf } from './guarded.ts'
+import { outcomeOf, startWithAuth, tokenOf } from './guarded.ts'
 import { startHarness, text } from './harness.ts'
 import { base64, post } from './http-client.ts'
 import { samplesAt } from './scrape.ts'
@@ -32,7 +32,7 @@ const put = (key: string): object => ({ request_put: { key: text(key), value: te
 
 test('audits writes exactly once on every transport, and skips reads', async () => {
   const audit = recorder()
-  await using harness = await startGuarded({ audit })
+  await using harness = await startWithAuth({ audit })
   const { client, address, server, tokens } = harness
   const metadata = { token: tokens.ann }
   const headers = { authorization: tokens.ann }
@@ -105,7 +105,7 @@ test('audits a Lock call once, excluding its internal calls', async () => {
 
 test('audits every request that is denied', async () => {
   const audit = recorder()
-  await using harness = await startGuarded({ audit })
+  await using harness = await startWithAuth({ audit })
   const { client, address, tokens } = harness
   const metadata = { token: tokens.ann }
   const key = text('x')
@@ -134,7 +134,7 @@ test('audits every request that is denied', async () => {
 
 test('audits logins and user changes without passwords or tokens', async () => {
   const audit = recorder()
-  await using harness = await startGuarded({ audit })
+  await using harness = await startWithAuth({ audit })
   const { client, tokens } = harness
   const manage = (method: string, request: object = {}) =>
     outcomeOf(client.call(method, request, { metadata: { token: tokens.root } }))

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { enable, FAST, outcomeOf, tokenOf } from './guarded.ts'
 import { type RawClient, text } from './harness.ts'
 import type { EtcdServerOptions } from '../src/index.ts'
-import { type Founding, type RealCluster, startRealCluster } from './real-cluster.ts'
+import { type InitialCluster, type RealCluster, startRealCluster } from './real-cluster.ts'
 
 const BAD_TOKEN = { code: 16, details: 'etcdserver: invalid auth token' }
 const DENIED = { code: 7, details: 'etcdserver: permission denied' }
@@ -17,7 +17,7 @@ afterEach(() => cluster[Symbol.asyncDispose]())
 
 async function start(
   options: Partial<EtcdServerOptions> = {},
-  founding: Founding = {},
+  founding: InitialCluster = {},
 ): Promise<void> {
   cluster = await startRealCluster({ auth: FAST, ...options }, founding)
   await enable(cluster.followers[0]!.client)

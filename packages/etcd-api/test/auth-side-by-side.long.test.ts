@@ -1,6 +1,6 @@
 import { isInstalled } from '@coracle/tooling-test-support'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { FAST, type Outcome, refusalIn } from './guarded.ts'
+import { FAST, type Outcome, errorOutcome } from './guarded.ts'
 import { type Harness, type RawClient, startHarness, text } from './harness.ts'
 import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 
@@ -201,7 +201,7 @@ class Side {
       this.#tokens.set(who, given)
       return { token: given.replace(/^[a-zA-Z]{16}\.\d+$/, 'a token') }
     } catch (error) {
-      return refusalIn(error)
+      return errorOutcome(error)
     }
   }
 }

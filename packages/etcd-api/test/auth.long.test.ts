@@ -11,7 +11,7 @@ import {
   type JwtMethod,
 } from '../src/index.ts'
 import { systemAuthEnvironment } from '../src/services/options/environment.ts'
-import { enable, FAST, type Guarded, outcomeOf, startGuarded, tokenOf } from './guarded.ts'
+import { enable, FAST, type Guarded, outcomeOf, startWithAuth, tokenOf } from './guarded.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 import { stagedTime } from './staged-time.ts'
 
@@ -28,7 +28,7 @@ const FAILED = {
 let server: Harness
 
 async function start(options: Partial<EtcdServerOptions> = {}): Promise<Guarded> {
-  const guarded = await startGuarded(options)
+  const guarded = await startWithAuth(options)
   server = guarded
   return guarded
 }

@@ -68,7 +68,7 @@ export class FakeCall<Request, Response> implements DuplexCall<Request, Response
   }
 
   /** Half-closes the stream. */
-  askNoMore(): void {
+  endRequests(): void {
     this.#receiver?.end()
   }
 

@@ -281,7 +281,7 @@ class Member implements FakeMember, AsyncDisposable {
     const call = new FakeCall<object, { readonly TTL: number }>()
     method.handle(call, () => null)
     call.ask({ ID: id })
-    call.askNoMore()
+    call.endRequests()
     await new Promise<void>((resolve) => call.onceOver(resolve))
     if (call.ended) throw call.ended
     return (call.take() as { readonly TTL: number }).TTL

@@ -1,6 +1,6 @@
 /** Write restrictions on a migration target. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { startGuarded } from './guarded.ts'
+import { startWithAuth } from './guarded.ts'
 import { type Harness, startHarness, text } from './harness.ts'
 
 let harness: Harness
@@ -38,7 +38,7 @@ test('a migration target accepts writes only from the migration tool', async () 
 })
 
 test('requires root for migration writes when authentication is enabled', async () => {
-  await using guarded = await startGuarded()
+  await using guarded = await startWithAuth()
   await guarded.manage('Migration/Follow', { following: true })
   const putAs = (token: string): Promise<object> =>
     guarded.client.call(

@@ -9,7 +9,7 @@ const key = (name: string): { key: string } => ({ key: base64(name) })
 const prefix = { key: base64('k'), range_end: base64('l') }
 
 /** The requests to send. Their order matters, because later ones depend on earlier writes. */
-const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
+const REQUESTS: readonly (readonly [path: string, body: object | string])[] = [
   ['/kv/put', { ...key('k1'), value: base64('one') }],
   ['/kv/put', { ...key('k2'), value: base64('two') }],
   ['/kv/put', { ...key('k1'), value: base64('uno'), prev_kv: true }],
@@ -108,7 +108,7 @@ const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
  * Malformed request bodies. Only status codes are compared for these, because the error messages
  * depend on the JSON parser.
  */
-const NONSENSE: readonly string[] = [
+const MALFORMED_BODIES: readonly string[] = [
   '{"key":',
   '[]',
   '{"key":5}',
@@ -138,7 +138,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   })
 
   describe('gateway compatibility with etcd', () => {
-    test.each(QUESTIONS.map(([path, body], i) => [i, path, body] as const))(
+    test.each(REQUESTS.map(([path, body], i) => [i, path, body] as const))(
       'returns the same response to request %i: %s %j',
       async (_, path, body) => {
         const text = typeof body === 'string' ? body : JSON.stringify(body)
@@ -156,7 +156,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
       },
     )
 
-    test.each(NONSENSE)('both servers reject the malformed body %s', async (body) => {
+    test.each(MALFORMED_BODIES)('both servers reject the malformed body %s', async (body) => {
       const [theirs, own] = await Promise.all(
         [etcd.address, address].map((to) => http(to, '/v3/kv/range', { body })),
       )

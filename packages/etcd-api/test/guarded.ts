@@ -17,7 +17,7 @@ export interface Guarded extends Harness {
   manage(method: string, request?: object): Promise<Record<string, unknown>>
 }
 
-export async function startGuarded(options: Partial<EtcdServerOptions> = {}): Promise<Guarded> {
+export async function startWithAuth(options: Partial<EtcdServerOptions> = {}): Promise<Guarded> {
   const harness = await startHarness({ auth: FAST, ...options })
   await enable(harness.client)
   const root = await tokenOf(harness.client, 'root')
@@ -65,11 +65,11 @@ export async function outcomeOf(asked: Promise<unknown>): Promise<Outcome> {
     await asked
     return 'answered'
   } catch (error) {
-    return refusalIn(error)
+    return errorOutcome(error)
   }
 }
 
-export function refusalIn(error: unknown): Outcome {
+export function errorOutcome(error: unknown): Outcome {
   const { code, details } = error as { readonly code: number; readonly details: string }
   return { code, details }
 }

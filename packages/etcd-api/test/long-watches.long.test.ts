@@ -4,7 +4,7 @@
  */
 import { RaftError } from '@coracle/raft-core'
 import { afterEach, describe, expect, test } from 'vitest'
-import { enable, type Guarded, outcomeOf, startGuarded, tokenOf } from './guarded.ts'
+import { enable, type Guarded, outcomeOf, startWithAuth, tokenOf } from './guarded.ts'
 import { type Harness, type RawDuplex, startHarness, text } from './harness.ts'
 import { type StagedTime, stagedTime } from './staged-time.ts'
 
@@ -19,7 +19,7 @@ afterEach(() => harness[Symbol.asyncDispose]())
 
 async function guarded(): Promise<Guarded & { readonly time: StagedTime }> {
   const time = stagedTime()
-  const server = await startGuarded({ environment: time })
+  const server = await startWithAuth({ environment: time })
   harness = server
   return { ...server, time }
 }

@@ -4,7 +4,7 @@ import { COSTLY_JSON, countAllocatedBytes } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { gatewayPaths } from '../src/server/gateway/paths.ts'
-import { type Guarded, startGuarded } from './guarded.ts'
+import { type Guarded, startWithAuth } from './guarded.ts'
 import { post } from './http-client.ts'
 import { webSocket } from './web-socket-client.ts'
 
@@ -23,7 +23,7 @@ const COSTLY = new Map(Object.entries(COSTLY_JSON).map(([what, make]) => [what, 
 
 let server: Guarded
 beforeAll(async () => {
-  server = await startGuarded()
+  server = await startWithAuth()
 })
 afterAll(() => server[Symbol.asyncDispose]())
 

@@ -32,7 +32,7 @@ function metricsOf(body: string): ReadonlyMap<string, Metric> {
  * Metrics that do not apply to Coracle: proxy, Go runtime, bbolt, v2, `.snap` files, feature gates
  * and watch goroutines.
  */
-const MEANINGLESS = new RegExp(
+const INAPPLICABLE_METRICS = new RegExp(
   [
     '^(?:go|promhttp|etcd_grpc_proxy|etcd_debugging_store)_',
     '^etcd_server_(?:go_version|feature_enabled)$',
@@ -54,7 +54,7 @@ test.runIf(isInstalled('etcd'))('metric types, labels and buckets match etcd', a
   const shared = [...own.keys()].filter((name) => theirs.has(name))
   expect(shared.length).toBeGreaterThan(70)
   const missing = [...theirs.keys()].filter((name) => !own.has(name))
-  expect(missing.filter((name) => !MEANINGLESS.test(name))).toEqual([])
+  expect(missing.filter((name) => !INAPPLICABLE_METRICS.test(name))).toEqual([])
   for (const name of shared) {
     const [mine, its] = [own.get(name), theirs.get(name)]
     expect(mine?.type, name).toBe(its?.type)

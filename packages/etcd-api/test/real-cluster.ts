@@ -38,7 +38,10 @@ export interface RealCluster extends AsyncDisposable {
 }
 
 /** The ids of the initial members, and options for their Raft nodes. */
-export interface Founding extends Pick<StartOptions<KvResult>, 'snapshotEntries' | 'keepEntries'> {
+export interface InitialCluster extends Pick<
+  StartOptions<KvResult>,
+  'snapshotEntries' | 'keepEntries'
+> {
   readonly ids?: readonly string[]
 }
 
@@ -49,7 +52,7 @@ const IDS = ['a', 'b', 'c']
 
 export async function startRealCluster(
   options: Partial<EtcdServerOptions> | ServerOptionsOf = {},
-  { ids = IDS, ...settings }: Founding = {},
+  { ids = IDS, ...settings }: InitialCluster = {},
 ): Promise<RealCluster> {
   const network = memoryNetwork()
   const founders = bootstrapMembership(ids.map((id) => ({ id, address: id })))

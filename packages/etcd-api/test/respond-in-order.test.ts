@@ -23,7 +23,7 @@ describe('a stream with one response per request', () => {
         }),
     )
     call.ask(1, 2, 3)
-    call.askNoMore()
+    call.endRequests()
     for (const make of makers.toReversed()) make()
     await turn()
     expect(call.takeAll()).toEqual([1, 2, 3])
@@ -54,7 +54,7 @@ describe('a stream with one response per request', () => {
     call.room = 4
     respondInOrder(call, async (request: number) => request)
     call.ask(...numbers(20))
-    call.askNoMore()
+    call.endRequests()
     await turn()
     expect(call.waiting).toBe(4)
     const taken: unknown[] = []

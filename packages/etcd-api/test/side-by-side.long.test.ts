@@ -157,24 +157,24 @@ async function compareSequence(sides: Sides, seed: number): Promise<void> {
   await Promise.all(sides.map((side) => side.begin()))
   for (let i = 0; i < STEPS; i++) {
     const step = requests.next(sides[1].revision)
-    if (isWatching && cutsStoriesShort(step)) await expectSameStories(sides, seed, steps)
+    if (isWatching && canDiscardEvents(step)) await expectSameWatchEvents(sides, seed, steps)
     steps.push(step)
     const [theirs, own] = await Promise.all(sides.map((side) => side.take(step)))
     if (intended(step, theirs, own) !== undefined) continue
     expect({ seed, step, answer: own }).toEqual({ seed, step, answer: theirs })
   }
-  if (isWatching) await expectSameStories(sides, seed, steps)
+  if (isWatching) await expectSameWatchEvents(sides, seed, steps)
 }
 
 /**
  * Whether the request can discard undelivered watch events. Watchers must catch up before such a
  * request, or the result would depend on timing.
  */
-function cutsStoriesShort({ method, request }: Step): boolean {
+function canDiscardEvents({ method, request }: Step): boolean {
   return method === 'KV/Compact' || (method === WATCH && 'cancel_request' in request)
 }
 
-async function expectSameStories(
+async function expectSameWatchEvents(
   sides: Sides,
   seed: number,
   steps: readonly Step[],

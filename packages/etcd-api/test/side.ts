@@ -2,7 +2,7 @@
 import { codecNamed, METHODS } from '@coracle/etcd-protocol'
 import { until } from '@coracle/tooling-test-support'
 import { type RawClient, type RawDuplex, text, wireId } from './harness.ts'
-import { refusalIn } from './guarded.ts'
+import { errorOutcome } from './guarded.ts'
 import { KEEP_ALIVE, LEASES, type Step, WATCH } from './random-requests.ts'
 
 /**
@@ -32,10 +32,10 @@ export interface Watched {
 }
 
 export function sideOf(client: RawClient): Side {
-  return new TheSide(client)
+  return new ClientSide(client)
 }
 
-class TheSide implements Side {
+class ClientSide implements Side {
   revision = 1
   readonly #client: RawClient
   readonly #compacted = new Set<number>()
@@ -70,7 +70,7 @@ class TheSide implements Side {
         this.#compacted.add((step.request as { revision: number }).revision)
       return comparable(step.method, answer)
     } catch (error) {
-      return refusalIn(error)
+      return errorOutcome(error)
     }
   }
 

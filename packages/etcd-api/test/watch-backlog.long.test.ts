@@ -13,7 +13,7 @@ interface Responses extends Disposable {
   next(): Promise<Record<string, unknown>>
 }
 
-const CARRIERS: Record<string, (harness: Harness) => Promise<Responses>> = {
+const TRANSPORTS: Record<string, (harness: Harness) => Promise<Responses>> = {
   async gRPC({ client }) {
     const watch = client.duplex('Watch/Watch')
     watch.send({ create_request: { key: text('k'), start_revision: 1 } })
@@ -38,7 +38,7 @@ describe.each([2_000, 16_384, 1_500_000])('with values of %i bytes', (valueBytes
   })
   afterAll(() => harness[Symbol.asyncDispose]())
 
-  test.for(Object.entries(CARRIERS))('delivers the backlog over %s', async ([, open]) => {
+  test.for(Object.entries(TRANSPORTS))('delivers the backlog over %s', async ([, open]) => {
     using responses = await open(harness)
     const revisions: number[] = []
     while (revisions.length < count) {

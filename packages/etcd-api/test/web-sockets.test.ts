@@ -1,7 +1,7 @@
 /** The JSON gateway over WebSockets, as browsers use it. */
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { startGuarded } from './guarded.ts'
+import { startWithAuth } from './guarded.ts'
 import { type Harness, startHarness } from './harness.ts'
 import { base64, http, post } from './http-client.ts'
 import { webSocket, type WebSocketClient, type WebSocketOptions } from './web-socket-client.ts'
@@ -136,7 +136,7 @@ describe('WebSocket errors', () => {
 
 describe('the client', () => {
   test('authenticates with a header or the Bearer subprotocol', async () => {
-    await using guarded = await startGuarded()
+    await using guarded = await startWithAuth()
     const { ann } = guarded.tokens
     const asked = async (options?: WebSocketOptions): Promise<unknown> => {
       using socket = await webSocket(guarded.address, '/v3/kv/range', options)

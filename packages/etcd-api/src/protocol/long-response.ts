@@ -11,7 +11,7 @@ import { keyValue } from './key-value.ts'
 const MAX_SHORT_PAIRS = 1_000
 const MAX_SHORT_BYTES = 128 * 1024
 /** The number of key-value pairs to process before yielding to the event loop. */
-export const PAIRS_PER_TURN = 2_000
+export const PAIRS_PER_BATCH = 2_000
 
 export function isShort(pairs: Pairs): pairs is readonly KeyValue[] {
   if (!Array.isArray(pairs) || pairs.length > MAX_SHORT_PAIRS) return false

@@ -191,9 +191,9 @@ function single(key: Key): Bounds {
   return { from: key, to: `${key}\0`, single: true }
 }
 
-function firstError<T>(list: Iterable<T>, refusalOf: (each: T) => Refusal): Refusal {
+function firstError<T>(list: Iterable<T>, getError: (each: T) => Refusal): Refusal {
   for (const each of list) {
-    const refusal = refusalOf(each)
+    const refusal = getError(each)
     if (refusal !== null) return refusal
   }
   return null

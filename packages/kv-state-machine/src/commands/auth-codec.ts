@@ -25,9 +25,9 @@ const TYPES: readonly PermissionType[] = ['read', 'write', 'readwrite']
  * The minimum encoded size of each list item. The decoder uses these sizes to reject item counts
  * that are too large for the input.
  */
-const LEAST_PERMISSION_BYTES = 9
-const LEAST_NAME_BYTES = 4
-const LEAST_TOKEN_BYTES = 16
+const MIN_PERMISSION_BYTES = 9
+const MIN_NAME_BYTES = 4
+const MIN_TOKEN_BYTES = 16
 
 export function writeAuthRequest(writer: Writer, request: AuthRequest): void {
   writer.u8(requireOneOf('request.type', request.type, REQUESTS))
@@ -103,7 +103,7 @@ export function readAuthRequest(reader: Reader): AuthRequest {
     case 'keep-tokens': {
       const revision = reader.u64()
       const now = reader.u64()
-      const tokens = Array.from({ length: reader.count(LEAST_TOKEN_BYTES) }, () => ({
+      const tokens = Array.from({ length: reader.count(MIN_TOKEN_BYTES) }, () => ({
         digest: reader.string(),
         user: reader.string(),
         until: reader.u64(),
@@ -125,7 +125,7 @@ export function readUser(reader: Reader): AuthUser {
   const name = reader.string()
   const passwordHash = reader.string()
   const noPassword = reader.boolean()
-  const roles = Array.from({ length: reader.count(LEAST_NAME_BYTES) }, () => reader.string())
+  const roles = Array.from({ length: reader.count(MIN_NAME_BYTES) }, () => reader.string())
   return { name, passwordHash, noPassword, roles }
 }
 
@@ -137,7 +137,7 @@ export function writeRole(writer: Writer, role: AuthRole): void {
 
 export function readRole(reader: Reader): AuthRole {
   const name = reader.string()
-  const length = reader.count(LEAST_PERMISSION_BYTES)
+  const length = reader.count(MIN_PERMISSION_BYTES)
   return { name, permissions: Array.from({ length }, () => readPermission(reader)) }
 }
 

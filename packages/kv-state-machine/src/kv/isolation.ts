@@ -3,7 +3,7 @@ import { toBounds } from '../engine/key.ts'
 import { countNewest } from '../engine/mvcc/reading.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import { readsToPlan } from './range.ts'
+import { planNeedsDiskReads } from './range.ts'
 
 /**
  * Returns true if the command may yield partway through, because it touches many keys or reads from
@@ -31,5 +31,5 @@ export function needsIsolation(store: Store, command: KvCommand): boolean {
 }
 
 function readsMidway({ type, request }: Operation): boolean {
-  return type === 'put' ? request.ignoreValue : type === 'range' && readsToPlan(request)
+  return type === 'put' ? request.ignoreValue : type === 'range' && planNeedsDiskReads(request)
 }

@@ -4,7 +4,7 @@ import { toBounds } from '../engine/key.ts'
 import { KeyList } from '../engine/mvcc/key-list.ts'
 import { count, listKeys, type Readable, select } from '../engine/mvcc/reading.ts'
 import { Selection } from '../engine/mvcc/selection.ts'
-import { leastIndexes } from '../tasks/sorting.ts'
+import { smallestIndexes } from '../tasks/sorting.ts'
 import { type IoTask, mapped } from '../tasks/task.ts'
 
 /**
@@ -72,7 +72,7 @@ export function* planRange(of: Readable, request: RangeRequest): IoTask<RangePla
 }
 
 /** Whether sorting, filtering or listing the keys for this request may require disk reads. */
-export function readsToPlan(request: RangeRequest): boolean {
+export function planNeedsDiskReads(request: RangeRequest): boolean {
   return request.sortTarget === 'value' || (request.revision > 0 && needsHeads(request))
 }
 
@@ -128,7 +128,7 @@ function* order(
   if (sortTarget === 'key') return yield* mapped({ length: Math.min(length, limit) }, (_, at) => at)
   const descends = sortOrder === 'descend'
   const compare = yield* comparison(selection, sortTarget)
-  return yield* leastIndexes({ length, limit }, descends ? (a, b) => compare(b, a) : compare)
+  return yield* smallestIndexes({ length, limit }, descends ? (a, b) => compare(b, a) : compare)
 }
 
 /** Returns a comparator that orders two selected keys, given by index, by the `target` field. */

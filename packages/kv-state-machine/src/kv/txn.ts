@@ -16,7 +16,7 @@ import { type IoTask, isBatchEnd } from '../tasks/task.ts'
 import { holds } from './compare.ts'
 import { planRange, type RangePlan, toRangeResult } from './range.ts'
 import type { ReturnedPairs } from './returned-pairs.ts'
-import { deleteRange, errorOfPut, put, putKeepingValue } from './writes.ts'
+import { deleteRange, validatePut, put, putKeepingValue } from './writes.ts'
 
 /** The branches taken by a transaction and its nested transactions. */
 interface Path {
@@ -116,7 +116,7 @@ function checkStep(store: Store, step: Step | Path): KvErrorCode | null {
       return checkTxnRevision(store, step.request.revision)
     case 'put':
       if (step.request.ignoreValue || step.request.ignoreLease) store.counts.ranges += 1
-      return errorOfPut(store, step.request)
+      return validatePut(store, step.request)
     case 'delete-range':
       return null
     case 'path':

@@ -19,7 +19,7 @@ import type { ReturnedPairs } from './returned-pairs.ts'
  * Validates a put. Returns an error code if the lease does not exist, or if `ignoreValue` or
  * `ignoreLease` is set for a missing key.
  */
-export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | null {
+export function validatePut(store: Store, request: PutRequest): KvErrorCode | null {
   if (request.ignoreValue || request.ignoreLease) {
     if (store.newest(toKey(request.key)) === null) return 'KEY_NOT_FOUND'
   }
@@ -45,7 +45,7 @@ export function executePut(
   request: PutRequest,
   returned: ReturnedPairs,
 ): PutResult | KvFailure | IoTask<PutResult> {
-  const code = checkLease(store, request.lease) ?? errorOfPut(store, request)
+  const code = checkLease(store, request.lease) ?? validatePut(store, request)
   if (code === null) return (request.ignoreValue ? putKeepingValue : put)(store, request, returned)
   if (code === 'KEY_NOT_FOUND') store.counts.ranges += 1
   return failure(code)

@@ -10,7 +10,7 @@ import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { isFromEtcd } from '../migration/from-etcd.ts'
 import { migrationOf } from '../migration/migration-state.ts'
-import { encodeNote, readNote } from './compaction-note.ts'
+import { encodeRevisionTimestamp, readRevisionTimestamp } from './compaction-note.ts'
 import { type AutoCompaction, CHECKS_PER_RETENTION } from './compaction-policy.ts'
 
 export interface CompactorOptions {
@@ -49,7 +49,7 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
     if (policy.mode === 'periodic' && policy.unlessFromEtcd && isFromEtcd(stateMachine)) return
     const isTooYoung = isNewLeader && revision === 0 && policy.mode === 'periodic'
     const commands = isTooYoung
-      ? planByNote(stateMachine, timeOfDay(), policy.retentionMs)
+      ? planByTimestamp(stateMachine, timeOfDay(), policy.retentionMs)
       : planCompaction(stateMachine, revision)
     isRunning = true
     // Failed proposals are retried at the next check.
@@ -106,7 +106,7 @@ function planCompaction(
  * timestamp is old enough, the commands compact to the saved revision and then save the current
  * one.
  */
-function planByNote(
+function planByTimestamp(
   state: KvStateMachine,
   now: number,
   retentionMs: number,
@@ -114,8 +114,8 @@ function planByNote(
   const { revision, compactRevision } = state
   // There is nothing to compact if the store is empty (revision 1) or already fully compacted.
   if (revision <= Math.max(compactRevision, 1)) return []
-  const next = encodeNote({ revision, at: now })
-  const note = readNote(state)
+  const next = encodeRevisionTimestamp({ revision, at: now })
+  const note = readRevisionTimestamp(state)
   // Replace the saved record if it is in the future. Clock skew can cause a future timestamp, and a
   // repair that lost writes can cause a future revision.
   const isFromFuture = note !== null && (note.at > now + retentionMs || note.revision > revision)

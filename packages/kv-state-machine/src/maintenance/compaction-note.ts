@@ -8,7 +8,7 @@
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 
-export interface CompactionNote {
+export interface RevisionTimestamp {
   readonly revision: number
   /** The writer's wall-clock time, in milliseconds since the Unix epoch. */
   readonly at: number
@@ -16,12 +16,12 @@ export interface CompactionNote {
 
 export const COMPACTION_NOTE_ID = 'compaction note'
 
-export function readNote(stateMachine: KvStateMachine): CompactionNote | null {
+export function readRevisionTimestamp(stateMachine: KvStateMachine): RevisionTimestamp | null {
   const record = stateMachine.member(COMPACTION_NOTE_ID)
-  return record && (JSON.parse(record.name) as CompactionNote)
+  return record && (JSON.parse(record.name) as RevisionTimestamp)
 }
 
-export function encodeNote(note: CompactionNote): Uint8Array {
+export function encodeRevisionTimestamp(note: RevisionTimestamp): Uint8Array {
   const request = { id: COMPACTION_NOTE_ID, name: JSON.stringify(note), clientUrls: [] }
   return encodeCommand({ type: 'publish-member', request })
 }

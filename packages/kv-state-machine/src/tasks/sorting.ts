@@ -41,7 +41,7 @@ export function* sortedIndexes(
 const MAX_INSERTED = 16
 
 /** Returns the indexes of the `limit` smallest items, in stable sorted order. */
-export function* leastIndexes(
+export function* smallestIndexes(
   { length, limit }: { readonly length: number; readonly limit: number },
   compare: (a: number, b: number) => number,
 ): Task<ArrayLike<number>> {

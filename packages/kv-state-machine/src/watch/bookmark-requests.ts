@@ -35,7 +35,7 @@ export class BookmarkRequests {
     if (this.#byStream.size === 0) return
     for (const [stream, requests] of Array.from(this.#byStream)) {
       if (requests.first > published) continue
-      const least = leastBookmark(stream)
+      const least = minBookmark(stream)
       if (least > published) {
         requests.first = least
         if (least > newest) this.delete(stream)
@@ -53,7 +53,7 @@ export class BookmarkRequests {
  * resume from the reported revision after reconnecting, so a lower value would give them duplicate
  * events or events from before their start revision.
  */
-function leastBookmark({ watches, behind }: Stream): number {
+function minBookmark({ watches, behind }: Stream): number {
   if (watches.size === 0 || behind.size > 0) return Infinity
   let least = 0
   for (const { start, next } of watches) least = Math.max(least, start, next - 1)

@@ -9,7 +9,7 @@ import {
   fetchedPairs,
   findLongPart,
   type LongResponse,
-  PAIRS_PER_TURN,
+  PAIRS_PER_BATCH,
 } from '../../protocol/long-response.ts'
 import { elementBytes, elementPieces, varints } from '../../protocol/key-value-encoding.ts'
 
@@ -68,7 +68,7 @@ function* encodeMessage(response: LongResponse): Task<LongPart> {
   if ('pairs' in list) parts.push(yield* encodeElements(list.pairs, tag))
   else
     for (const [at, each] of list.responses.entries()) {
-      if (at % PAIRS_PER_TURN === PAIRS_PER_TURN - 1) yield
+      if (at % PAIRS_PER_BATCH === PAIRS_PER_BATCH - 1) yield
       parts.push(...delimited(tag, yield* protobufOfOp(each)))
     }
   return joined(parts)
@@ -92,7 +92,7 @@ function* encodeElements(pairs: Pairs, tag: number): Task<LongPart> {
   for (const pair of pairs) {
     byteLength += elementBytes(pair, tag)
     measured += 1
-    if (measured % PAIRS_PER_TURN === 0) yield
+    if (measured % PAIRS_PER_BATCH === 0) yield
   }
   return { byteLength, pieces: () => elementPieces(pairs, tag) }
 }

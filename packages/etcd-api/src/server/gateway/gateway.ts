@@ -67,7 +67,7 @@ function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayO
       const response = await rpc.call(request, call)
       if (exchange.response.headersSent) return
       if (!(response instanceof LongResponse)) sendMessage(exchange, codec.encode(response))
-      else await sendPieces(call, codec.encodeLong(response), options.environment)
+      else await sendChunks(call, codec.encodeLong(response), options.environment)
     } else await sendAll(rpc.call(request, call), call, codec)
   }
   respond()
@@ -76,7 +76,7 @@ function serveRoute({ rpc, codec }: Route, exchange: Exchange, options: GatewayO
 }
 
 /** Sends a large message in chunks, with backpressure. */
-async function sendPieces(
+async function sendChunks(
   call: HttpCall,
   pieces: AsyncIterable<string>,
   environment: Environment,

@@ -103,12 +103,12 @@ export class WebSocketCall implements TextCall {
     this.#close(NORMAL_CLOSURE)
   }
 
-  /** Encodes a large response in chunks for {@link writePiece} and {@link endPieces}. */
+  /** Encodes a large response in chunks for {@link writeChunk} and {@link endChunks}. */
   encodePieces(message: LongResponse): AsyncIterable<string> {
     return this.#codec.encodeLong(message)
   }
 
-  writePiece(piece: string): boolean {
+  writeChunk(piece: string): boolean {
     if (this.#isOver) return true
     this.#hasResponded = true
     this.#isFragmented = true
@@ -117,7 +117,7 @@ export class WebSocketCall implements TextCall {
     return !socket.writableNeedDrain
   }
 
-  endPieces(): void {
+  endChunks(): void {
     if (this.#isOver) return
     this.#open.webSocket.send('', { fin: true })
     this.#close(NORMAL_CLOSURE)

@@ -89,7 +89,7 @@ function serveFirst(
   const serve = async (request: object): Promise<void> => {
     if (rpc.kind === 'server-stream') return sendAll(rpc.call(request, call), call)
     const response = await rpc.call(request, call)
-    if (response instanceof LongResponse) await sendPieces(response, call, environment)
+    if (response instanceof LongResponse) await sendChunks(response, call, environment)
     else call.respond(response)
   }
   call.receive({
@@ -114,7 +114,7 @@ async function sendAll(messages: AsyncIterable<object>, call: WebSocketCall): Pr
 }
 
 /** Sends a large message in chunks, with backpressure. */
-async function sendPieces(
+async function sendChunks(
   response: LongResponse,
   call: WebSocketCall,
   environment: Environment,
@@ -122,10 +122,10 @@ async function sendPieces(
   const untilDrained = createDrainWait(call)
   for await (const piece of call.encodePieces(response)) {
     if (call.cancelled) return
-    if (!call.writePiece(piece)) await untilDrained()
+    if (!call.writeChunk(piece)) await untilDrained()
     await yieldToEventLoop(environment)
   }
-  call.endPieces()
+  call.endChunks()
 }
 
 /** Returns a function that waits until the write buffer drains or the client disconnects. */

@@ -6,7 +6,7 @@ import {
   fetchedPairs,
   findLongPart,
   type LongResponse,
-  PAIRS_PER_TURN,
+  PAIRS_PER_BATCH,
 } from '../../protocol/long-response.ts'
 
 const operations = codecOf('etcdserverpb.ResponseOp')
@@ -24,7 +24,7 @@ export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): IoTa
             key: new Uint8Array(pair.key),
             value: new Uint8Array(pair.value),
           }
-          if (items.push(copy) % PAIRS_PER_TURN === 0) yield
+          if (items.push(copy) % PAIRS_PER_BATCH === 0) yield
         }
     }
   else
@@ -35,7 +35,7 @@ export function* copyOfLong({ parts: { type, rest, list } }: LongResponse): IoTa
         items.push(
           Object.assign(complete(operations, {}), { [long[0]]: yield* copyOfLong(long[1]) }),
         )
-      if (items.length % PAIRS_PER_TURN === 0) yield
+      if (items.length % PAIRS_PER_BATCH === 0) yield
     }
   return Object.assign(complete(codecNamed(type), rest), { [list.name]: items })
 }

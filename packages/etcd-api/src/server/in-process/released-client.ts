@@ -37,7 +37,7 @@ export function releasedClient(
     txn: (txn, options) => client.txn(txn, stripRejectedOptions(options)),
     lease: (ttl, options) => client.lease(truncated(ttl), stripRejectedOptions(options)),
     watch: (keys, options) =>
-      canceledIfRefused(
+      canceledIfRejected(
         client.watch(toReadKeys(keys), { startRevision: 0, ...stripRejectedOptions(options) }),
       ),
   }
@@ -86,7 +86,7 @@ function truncated(value: number): number {
  * Makes a rejected watch throw the underlying cancellation error, for backward compatibility. This
  * is not an async generator, because a generator's `return()` would block until the next event.
  */
-function canceledIfRefused(watch: AsyncIterable<WatchedEvent>): AsyncIterable<WatchedEvent> {
+function canceledIfRejected(watch: AsyncIterable<WatchedEvent>): AsyncIterable<WatchedEvent> {
   return {
     [Symbol.asyncIterator]() {
       const events = watch[Symbol.asyncIterator]()

@@ -36,14 +36,14 @@ export interface StreamPermissions extends Disposable {
 /** Polling interval for auth revision changes. */
 const CHECK_INTERVAL_MS = 500
 /** Limits checks per event-loop iteration, to avoid delaying other work. */
-const MAX_CHECKS_PER_TURN = 500
+const MAX_CHECKS_PER_BATCH = 500
 
 export function streamPermissions(context: PermissionsContext): StreamPermissions {
   const { stateMachine, environment } = context.options
   const checks = new Set<() => void>()
   let seen = toAuthVersion(stateMachine.auth)
   const checkSome = (rest: Iterator<() => void>): void => {
-    for (let count = 0; count < MAX_CHECKS_PER_TURN; count++) {
+    for (let count = 0; count < MAX_CHECKS_PER_BATCH; count++) {
       const { done, value: check } = rest.next()
       if (done === true) return
       check()

@@ -126,7 +126,7 @@ class BcryptThread implements Passwords {
     const work = { password, hash, cost: this.#options.cost }
     const worker = (this.#worker ??= this.#start())
     if (worker === null) {
-      answerOnEventLoop(work).then(
+      runOnEventLoop(work).then(
         (answer) => this.#finish(answer),
         (error: unknown) => this.#failAll(error),
       )
@@ -178,7 +178,7 @@ function locateBcrypt(): string | null {
 }
 
 /** Main-thread fallback. bcryptjs yields to the event loop every 100 ms. */
-async function answerOnEventLoop(
+async function runOnEventLoop(
   work: Pick<Job, 'password' | 'hash'> & { readonly cost: number },
 ): Promise<string | boolean> {
   const { password, hash, cost } = work

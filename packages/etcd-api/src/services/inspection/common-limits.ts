@@ -14,7 +14,7 @@ import { type Method, unary } from '../context/method.ts'
 import { type EtcdLimits, resolveLimits } from '../options/limits.ts'
 
 const PATH = 'coracle.Inspection/Limits'
-const ANSWER_MS = 500
+const RESPONSE_TIMEOUT_MS = 500
 const MAX_UINT32 = 2 ** 32 - 1
 
 /**
@@ -50,7 +50,7 @@ export function commonLimits(context: ServiceContext, calls: LeaderCalls): Metho
     const { id: self, membership } = node.status()
     const others = membership.peers.filter(({ id }) => id !== self)
     await Promise.all(
-      others.map((peer) => Promise.race([refresh(peer), sleep(environment, ANSWER_MS)])),
+      others.map((peer) => Promise.race([refresh(peer), sleep(environment, RESPONSE_TIMEOUT_MS)])),
     )
     for (const id of known.keys()) if (!others.some((peer) => peer.id === id)) known.delete(id)
     const least = (name: keyof LimitsResponse): number =>

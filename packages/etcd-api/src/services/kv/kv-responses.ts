@@ -7,7 +7,7 @@ import {
   isShort,
   findLongPart,
   longResponse,
-  PAIRS_PER_TURN,
+  PAIRS_PER_BATCH,
 } from '../../protocol/long-response.ts'
 import { findLongPairs } from './deferred-pairs.ts'
 
@@ -45,7 +45,7 @@ export function txnResponse(
   { succeeded, results }: kv.TxnResult | kv.TxnReading,
 ): Init<wire.TxnResponse> {
   const responses = results.map(responseOp)
-  if (responses.length <= PAIRS_PER_TURN && responses.every((each) => findLongPart(each) === null))
+  if (responses.length <= PAIRS_PER_BATCH && responses.every((each) => findLongPart(each) === null))
     return { header, succeeded, responses }
   const list = { name: 'responses', responses } as const
   return longResponse('etcdserverpb.TxnResponse', { header, succeeded }, list)

@@ -7,7 +7,7 @@ import { EtcdError } from '../../protocol/errors.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import type { CallRecord } from '../options/request-logs.ts'
-import { type Circumstances, type Topic, toText } from './subjects.ts'
+import { type DescribeContext, type Topic, toText } from './subjects.ts'
 
 /**
  * Metadata key for the console user's address. Trusted only on in-process calls, to prevent
@@ -51,7 +51,7 @@ export function isDenial(result: object): boolean {
 
 export function toRecord(
   ended: EndedCall,
-  detail: Pick<Circumstances, 'maxItems' | 'toKeyText'>,
+  detail: Pick<DescribeContext, 'maxItems' | 'toKeyText'>,
   { authorizer, options }: Pick<ServiceContext, 'authorizer' | 'options'>,
 ): CallRecord {
   const { method, topic, request, call, peer, result } = ended

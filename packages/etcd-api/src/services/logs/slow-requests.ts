@@ -13,12 +13,12 @@ import type { Redaction } from './redaction.ts'
 const REQUEST_MS = 300
 const APPLY_MS = 100
 /** Interval of the timer that measures event-loop stalls. */
-const BEAT_MS = 100
+const STALL_CHECK_INTERVAL_MS = 100
 /**
  * A wait for Raft is recorded only if it exceeds this fraction of the slow request threshold. Fast
  * requests therefore pay no tracking cost.
  */
-const NOTED_SHARE = 1 / 20
+const TRACKING_THRESHOLD_RATIO = 1 / 20
 
 /**
  * Methods that are never logged as slow. Lock and Campaign wait for other clients, and the other
@@ -60,7 +60,7 @@ export class SlowRequests implements Disposable {
     counter(registry, slow, () => this.#count)
     context.followWaits((call, ms) => this.#noteWait(call, ms))
     this.#beats.begin(environment.now())
-    this.#stop = environment.every(BEAT_MS, () => this.#beat(environment.now()))
+    this.#stop = environment.every(STALL_CHECK_INTERVAL_MS, () => this.#beat(environment.now()))
   }
 
   /** Scans a request for key prefixes that must be redacted. Call it before the request runs. */
@@ -105,7 +105,7 @@ export class SlowRequests implements Disposable {
   }
 
   #noteWait(call: Cancellable, ms: number): void {
-    if (ms > NOTED_SHARE * this.requestMs)
+    if (ms > TRACKING_THRESHOLD_RATIO * this.requestMs)
       this.#waitedMs.set(call, ms + (this.#waitedMs.get(call) ?? 0))
   }
 
@@ -130,7 +130,10 @@ export class SlowRequests implements Disposable {
       cluster,
       local: total - cluster,
       disk: diskMs && Math.round(diskMs),
-      stall: Math.max(0, Math.round(this.#beats.findLongestMs(startedAt, now) - BEAT_MS)),
+      stall: Math.max(
+        0,
+        Math.round(this.#beats.findLongestMs(startedAt, now) - STALL_CHECK_INTERVAL_MS),
+      ),
     }
   }
 }

@@ -17,7 +17,7 @@ interface WithKeys {
 }
 
 /** Context available when describing a request. */
-export interface Circumstances<Response = never> extends WithKeys {
+export interface DescribeContext<Response = never> extends WithKeys {
   /** Null if the call failed. */
   readonly response: Response | null
   /** Maximum number of list items to log. */
@@ -25,7 +25,7 @@ export interface Circumstances<Response = never> extends WithKeys {
   readonly auth: Auth
 }
 
-type Describe = (request: never, circumstances: Circumstances) => Subject | undefined
+type Describe = (request: never, context: DescribeContext) => Subject | undefined
 
 export interface Topic {
   readonly describe: Describe
@@ -73,8 +73,8 @@ const TOPICS: Readonly<Record<string, Topic>> = {
   LeaseKeepAlive: read(ofLease),
   LeaseTimeToLive: read(ofLease),
   MemberAdd: audited(ofNewMember),
-  MemberAddWithPromotion: audited((request: wire.MemberAddRequest, circumstances) => ({
-    ...ofNewMember(request, circumstances),
+  MemberAddWithPromotion: audited((request: wire.MemberAddRequest, context) => ({
+    ...ofNewMember(request, context),
     learner: true,
   })),
   MemberRemove: audited(ofMember),
@@ -169,7 +169,7 @@ function ofInterval(
 
 function ofRange(
   request: wire.RangeRequest,
-  { response, toKeyText }: Circumstances<Partial<wire.RangeResponse>>,
+  { response, toKeyText }: DescribeContext<Partial<wire.RangeResponse>>,
 ): Subject {
   return {
     ...ofInterval(request, { toKeyText }),
@@ -187,7 +187,7 @@ function ofDelete(
   {
     response,
     toKeyText,
-  }: Pick<Circumstances<Partial<wire.DeleteRangeResponse>>, 'response' | 'toKeyText'>,
+  }: Pick<DescribeContext<Partial<wire.DeleteRangeResponse>>, 'response' | 'toKeyText'>,
 ): Subject {
   return {
     ...ofInterval(request, { toKeyText }),
@@ -203,7 +203,7 @@ type TxnAnswer = Partial<wire.TxnResponse> | null
  */
 function ofTxn(
   request: wire.TxnRequest,
-  { response, maxItems, toKeyText }: Circumstances<TxnAnswer>,
+  { response, maxItems, toKeyText }: DescribeContext<TxnAnswer>,
 ): Subject {
   const hasWrites = txnWrites(request)
   const operations: Subject[] = []
@@ -254,7 +254,7 @@ function ofLease({ ID }: { readonly ID: Int64 }): Subject {
 
 function ofGrant(
   request: wire.LeaseGrantRequest,
-  { response }: Circumstances<wire.LeaseGrantResponse>,
+  { response }: DescribeContext<wire.LeaseGrantResponse>,
 ): Subject {
   const { ID, TTL } = response ?? request
   return { lease: toLeaseId(ID), ttl: toSafeInteger(TTL) }
@@ -266,7 +266,7 @@ function ofMember({ ID }: { readonly ID: Int64 }): Subject {
 
 function ofNewMember(
   { peerURLs, isLearner }: wire.MemberAddRequest,
-  { response, maxItems }: Circumstances<wire.MemberAddResponse>,
+  { response, maxItems }: DescribeContext<wire.MemberAddResponse>,
 ): Subject {
   const member = toHex(response?.member?.ID ?? 0)
   return { member, urls: toUrls(peerURLs, maxItems), learner: isLearner }
@@ -276,7 +276,10 @@ function ofNewMember(
  * Returns the log fields for a login. An unknown user name is not logged, because it is often a
  * password typed into the wrong field.
  */
-function ofLogin(request: wire.AuthenticateRequest, { auth }: Circumstances): Subject | undefined {
+function ofLogin(
+  request: wire.AuthenticateRequest,
+  { auth }: DescribeContext,
+): Subject | undefined {
   return auth.user(request.name) === null ? undefined : ofUser(request)
 }
 

@@ -28,9 +28,9 @@ export async function downgrade(
   await context.readBarrier(call)
   const isCancel = request.action !== Action.VALIDATE && request.action !== Action.ENABLE
   if (!isCancel) checkTarget(request.version)
-  const isUnderWay = stateMachine.downgradeTarget !== ''
-  if (isCancel && !isUnderWay) throw errors.noDowngrade
-  if (!isCancel && isUnderWay) throw errors.downgradeInProgress
+  const isInProgress = stateMachine.downgradeTarget !== ''
+  if (isCancel && !isInProgress) throw errors.noDowngrade
+  if (!isCancel && isInProgress) throw errors.downgradeInProgress
   if (request.action === Action.ENABLE) throw errors.downgradeUnsupported
   if (isCancel) {
     const command = encodeCommand({ type: 'downgrade', request: { target: '' } })

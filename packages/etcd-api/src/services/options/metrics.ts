@@ -2,9 +2,11 @@ import type { DurableStateMachine, Storage, Trace, Transport } from '@coracle/ra
 import type { Registry } from 'prom-client'
 
 /**
- * Create it before the node, wrap the node's storage and transport with it, and pass it to the
- * server, which adds its own metrics and serves all of them under `/metrics`. One instance per
- * member: a second server with the same instance throws an Error.
+ * The Prometheus metrics of one member.
+ *
+ * Create the instance before the node, and use it to wrap the node's storage and transport. Then
+ * pass it to the server, which adds its own metrics and serves them all at `/metrics`. Passing the
+ * same instance to a second server throws an error.
  *
  * @example
  * const metrics = etcdMetrics()

@@ -8,12 +8,12 @@ import type { Throttle } from './job-throttler.ts'
  * Garbage collection runs after a compaction if compacted records take up more than this fraction
  * of the stored bytes.
  */
-const MAX_DEAD_SHARE = 1 / 2
+const MAX_GARBAGE_RATIO = 1 / 2
 /**
  * If garbage takes up more than this fraction of the store, commands wait for garbage collection.
  * This backpressure bounds disk usage.
  */
-const BACKPRESSURE_DEAD_SHARE = 3 / 4
+const BACKPRESSURE_GARBAGE_RATIO = 3 / 4
 
 /**
  * State of a background job. Only one instance of each job runs at a time. The `done` promise never
@@ -102,7 +102,7 @@ export class BackgroundWork {
 
   get #isGcBehind(): boolean {
     const { size, sizeInUse } = this.#machine.store
-    return size - sizeInUse > BACKPRESSURE_DEAD_SHARE * size
+    return size - sizeInUse > BACKPRESSURE_GARBAGE_RATIO * size
   }
 
   async #flush(run: Run): Promise<void> {
@@ -115,14 +115,14 @@ export class BackgroundWork {
     // pass, the revisions will differ and a new pass will follow. Saving it first also prevents a
     // failed pass from being retried in a loop.
     this.#lastGcRevision = this.#machine.store.compactRevision
-    await this.#inBackground(this.#collectGarbage(MAX_DEAD_SHARE, run), run)
+    await this.#inBackground(this.#collectGarbage(MAX_GARBAGE_RATIO, run), run)
     this.#gc = IDLE
     // Check for more work now. The check normally runs when a command is applied, but an idle store
     // receives no commands.
     this.start(run)
   }
 
-  async #collectGarbage(maxDeadShare: number, run: Run): Promise<void> {
+  async #collectGarbage(maxGarbageRatio: number, run: Run): Promise<void> {
     const pass = new GcPass(
       {
         machine: this.#machine,
@@ -134,7 +134,7 @@ export class BackgroundWork {
     )
     this.#passes.add(pass)
     try {
-      await pass.collect(maxDeadShare)
+      await pass.collect(maxGarbageRatio)
     } finally {
       this.#passes.delete(pass)
     }

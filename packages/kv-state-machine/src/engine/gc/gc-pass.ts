@@ -38,12 +38,12 @@ interface PassParts {
  */
 type PassState =
   /** Waiting for compaction to finish, then selecting the files to rewrite. */
-  | { readonly name: 'choosing' }
+  | { readonly name: 'selecting' }
   /** Rewriting one segment's live records. */
   | { readonly name: 'rewriting'; readonly done: Promise<void> }
   /** Waiting for a flush or a throttling delay before rewriting the next segment. */
-  | { readonly name: 'resting' }
-  | { readonly name: 'ended' }
+  | { readonly name: 'paused' }
+  | { readonly name: 'done' }
 
 /**
  * A garbage collection pass. It copies the live records out of files that contain garbage, so that
@@ -54,7 +54,7 @@ export class GcPass {
   readonly #parts: PassParts
   readonly #run: Run
   readonly #readErrors: unknown[] = []
-  #state: PassState = { name: 'choosing' }
+  #state: PassState = { name: 'selecting' }
 
   constructor(parts: PassParts, run: Run) {
     this.#parts = parts
@@ -70,19 +70,19 @@ export class GcPass {
    * `maxGarbageRatio`. Unreadable segments are skipped, and the first read error is thrown at the
    * end.
    */
-  async collect(maxDeadShare: number): Promise<void> {
-    assert(this.#state.name === 'choosing', 'a garbage collection pass runs only once')
+  async collect(maxGarbageRatio: number): Promise<void> {
+    assert(this.#state.name === 'selecting', 'a garbage collection pass runs only once')
     try {
       // Wait until compaction has marked all obsolete records. Unmarked records would be copied as
       // live data.
       await this.#parts.machine.finishSweep(this.#run)
-      await this.#collectStore(this.#parts.machine.store, maxDeadShare)
+      await this.#collectStore(this.#parts.machine.store, maxGarbageRatio)
     } finally {
-      this.#state = { name: 'ended' }
+      this.#state = { name: 'done' }
     }
   }
 
-  async #collectStore(store: Store, maxDeadShare: number): Promise<void> {
+  async #collectStore(store: Store, maxGarbageRatio: number): Promise<void> {
     const { machine, throttle, keepFlushing, isUrgent } = this.#parts
     const { scheduler, signal } = this.#run
     const log = store.freezeLog()
@@ -90,13 +90,13 @@ export class GcPass {
     const unpin = store.pins.pin(log.segments)
     const pace = new JobThrottler(store.counts, throttle)
     try {
-      for (const segment of await scheduler.run(selectGcSegments(log, maxDeadShare))) {
+      for (const segment of await scheduler.run(selectGcSegments(log, maxGarbageRatio))) {
         // Stop if a snapshot has replaced the store. The old store's files will be deleted anyway.
         if (machine.store !== store) return
         const done = this.#rewrite(store, segment)
         this.#state = { name: 'rewriting', done }
         await done
-        this.#state = { name: 'resting' }
+        this.#state = { name: 'paused' }
         signal.throwIfAborted()
         const flushed = keepFlushing()
         if (flushed !== null) await flushed

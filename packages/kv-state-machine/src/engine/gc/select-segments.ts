@@ -15,7 +15,7 @@ interface Usage {
  * Selects the segments to rewrite in order to reduce the garbage ratio to `maxGarbageRatio`. Files
  * with the highest proportion of garbage are selected first, to minimize write amplification.
  */
-export function* selectGcSegments(log: LogView, maxDeadShare: number): Task<Segment[]> {
+export function* selectGcSegments(log: LogView, maxGarbageRatio: number): Task<Segment[]> {
   // Select by file, because disk space is reclaimed only when an entire file is deleted.
   const byFile = new Map<StoredFile, Usage>()
   yield* forEach(log.segments, (segment) => {
@@ -32,7 +32,7 @@ export function* selectGcSegments(log: LogView, maxDeadShare: number): Task<Segm
   let deadBytes = files.reduce((sum, file) => sum + file.bytes, 0) - liveBytes
   const chosen = new Set<StoredFile | undefined>()
   for (const usage of files) {
-    if (deadBytes <= maxDeadShare * (liveBytes + deadBytes)) break
+    if (deadBytes <= maxGarbageRatio * (liveBytes + deadBytes)) break
     chosen.add(usage.file)
     deadBytes -= usage.bytes - usage.liveBytes
   }

@@ -240,7 +240,7 @@ export function scanPages(
   node: Root,
   bounds: { readonly from: Key; readonly to: Key | null },
   visit: (page: Page, from: number, to: number) => boolean,
-  descends = false,
+  descending = false,
 ): boolean {
   const { from, to } = bounds
   if (node.children === null) {
@@ -251,9 +251,9 @@ export function scanPages(
   const first = upperBound(node.keys, from)
   const last = to === null ? node.keys.length : lowerBound(node.keys, to)
   for (let step = 0; step <= last - first; step++) {
-    const at = descends ? last - step : first + step
+    const at = descending ? last - step : first + step
     const within = at === first || at === last ? bounds : ALL_KEYS
-    if (!scanPages(childAt(node, at), within, visit, descends)) return false
+    if (!scanPages(childAt(node, at), within, visit, descending)) return false
   }
   return true
 }
