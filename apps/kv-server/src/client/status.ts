@@ -76,7 +76,8 @@ function formatCells(member: PolledMember): readonly string[] {
 }
 
 function describeRole(member: PolledMember): string {
-  if (member.status === null) return member.name === '' ? 'unstarted' : 'no response'
+  // Scripts match these values, so they must not change.
+  if (member.status === null) return member.name === '' ? 'unstarted' : 'no answer'
   if (member.status.leaderId === null) return 'no leader'
   if (member.status.leaderId === member.id) return 'leader'
   return member.isLearner ? 'learner' : 'follower'

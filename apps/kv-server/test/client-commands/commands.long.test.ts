@@ -382,7 +382,7 @@ test(
     await second!.kill()
     expect(await run(`${at} status`)).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/no response.*CRITICAL/s),
+      stdout: expect.stringMatching(/no answer.*CRITICAL/s),
     })
     const again = await run(
       `snapshot save ${file} --endpoints=${second!.address} --command-timeout=100ms`,
