@@ -1,7 +1,7 @@
 import { METHODS, type MethodSchema } from '@coracle/etcd-protocol'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findRule } from '../src/services/access/method-permissions.ts'
-import { type Guarded, type Outcome, outcomeOf, refusalIn, startGuarded } from './guarded.ts'
+import { type Guarded, type Outcome, outcomeOf, errorOutcome, startWithAuth } from './guarded.ts'
 import { text } from './harness.ts'
 
 const NOBODY: Outcome = { code: 3, details: 'etcdserver: user name is empty' }
@@ -29,12 +29,16 @@ const forUsers = (method: string, request: object = {}): Row => [
 const forRoot = (method: string, request: object = {}): Row => [method, request, NOBODY, DENIED]
 
 /**
- * Keys for which the user `ann` has read-write, read-only, write-only and no access, respectively.
+ * The user `ann` can read and write the first key, only read the second, only write the third, and
+ * cannot access the fourth.
  */
 const [both, readable, writable, secret] = [text('k1'), text('r'), text('w'), text('z')]
 const OPEN = Uint8Array.of(0)
-/** Leases attached to one of `ann`'s keys, to a root-only key, and to no keys. */
-const [HERS, HIDDEN, BARE] = [11, 12, 13]
+/**
+ * Three lease ids. The first lease holds one of `ann`'s keys, the second holds a key that only root
+ * can access, and the third has no keys.
+ */
+const [ACCESSIBLE, HIDDEN, BARE] = [11, 12, 13]
 /** Leases for the lock and election tests: one for the prefix `k/` and one for `z/`. */
 const [LOCKS, HIDDEN_LOCKS] = [14, 15]
 
@@ -70,7 +74,9 @@ function coordination(
   ]
 }
 
-/** All methods, with a request for each distinct permission check. */
+/**
+ * The test cases. Every method has at least one request for each permission check that it performs.
+ */
 const TABLE: readonly Row[] = [
   ...[range(both), range(text('k'), text('l')), range(readable)].flatMap((each) => [
     forUsers('KV/Range', each),
@@ -96,7 +102,7 @@ const TABLE: readonly Row[] = [
     put(writable),
     put(both, { ignore_value: true }),
     put(both, { ignore_lease: true }),
-    put(both, { lease: HERS }),
+    put(both, { lease: ACCESSIBLE }),
     put(both, { lease: BARE }),
   ].flatMap((each) => [forUsers('KV/Put', each), ...withTxns(forUsers, 'request_put', each)]),
   ...[
@@ -129,16 +135,16 @@ const TABLE: readonly Row[] = [
     forRoot('Watch/Watch', { create_request: each }),
   ),
   forUsers('Lease/LeaseGrant', { TTL: 60 }),
-  forUsers('Lease/LeaseKeepAlive', { ID: HERS }),
+  forUsers('Lease/LeaseKeepAlive', { ID: ACCESSIBLE }),
   forUsers('Lease/LeaseKeepAlive', { ID: BARE }),
   forUsers('Lease/LeaseKeepAlive', { ID: 99 }),
   forRoot('Lease/LeaseKeepAlive', { ID: HIDDEN }),
-  forUsers('Lease/LeaseTimeToLive', { ID: HERS, keys: true }),
+  forUsers('Lease/LeaseTimeToLive', { ID: ACCESSIBLE, keys: true }),
   forUsers('Lease/LeaseTimeToLive', { ID: HIDDEN }),
   forRoot('Lease/LeaseTimeToLive', { ID: HIDDEN, keys: true }),
   forRoot('Lease/LeaseLeases'),
   forRoot('Lease/LeaseRevoke', { ID: HIDDEN }),
-  forUsers('Lease/LeaseRevoke', { ID: HERS }),
+  forUsers('Lease/LeaseRevoke', { ID: ACCESSIBLE }),
   forUsers('Lease/LeaseRevoke', { ID: BARE }),
   forUsers('Cluster/MemberList'),
   ...['MemberAdd', 'MemberRemove', 'MemberUpdate', 'MemberPromote'].map((each) =>
@@ -196,11 +202,11 @@ const TABLE: readonly Row[] = [
 let guarded: Guarded
 
 beforeAll(async () => {
-  guarded = await startGuarded()
+  guarded = await startWithAuth()
   const { manage } = guarded
-  for (const ID of [HERS, HIDDEN, BARE, LOCKS, HIDDEN_LOCKS])
+  for (const ID of [ACCESSIBLE, HIDDEN, BARE, LOCKS, HIDDEN_LOCKS])
     await manage('Lease/LeaseGrant', { ID, TTL: 600 })
-  await manage('KV/Put', { key: text('k2'), lease: HERS })
+  await manage('KV/Put', { key: text('k2'), lease: ACCESSIBLE })
   await manage('KV/Put', { key: text('z2'), lease: HIDDEN })
   await manage('KV/Put', { key: both })
   for (const [prefix, lease] of Object.entries({ k: LOCKS, z: HIDDEN_LOCKS }))
@@ -214,7 +220,10 @@ function schemaOf(name: string): MethodSchema {
   return found
 }
 
-/** Failed watch creations report the status name in Go's format. */
+/**
+ * Maps Go's gRPC status names to codes. A rejected watch reports its status by name in
+ * `cancel_reason`.
+ */
 const GO_NAMES: Readonly<Record<string, number>> = {
   InvalidArgument: 3,
   PermissionDenied: 7,
@@ -238,7 +247,7 @@ async function ask(name: string, request: object, token: string | null): Promise
     const told = /^rpc error: code = (\w+) desc = (.*)$/.exec(String(cancel_reason))
     return told === null ? 'answered' : { code: GO_NAMES[told[1]!] ?? 2, details: told[2]! }
   } catch (error) {
-    return refusalIn(error)
+    return errorOutcome(error)
   }
 }
 
@@ -251,12 +260,12 @@ function expectOutcome(outcome: Outcome, wanted: Outcome): void {
 describe('every etcd method', () => {
   const names = METHODS.map(({ service, method }) => `${service}/${method}`)
 
-  test('has a permission rule', () => {
+  test('every method has a permission rule', () => {
     for (const schema of METHODS) expect(findRule(schema)).toHaveProperty('when')
     expect(() => findRule({ ...schemaOf('KV/Put'), method: 'New' })).toThrow(TypeError)
   })
 
-  test('is covered by the permission test cases', () => {
+  test('every method has a permission test case', () => {
     const covered = new Set(TABLE.map(([name]) => names.indexOf(fullName(name))))
     expect(names.filter((_, at) => !covered.has(at))).toEqual([])
   })
@@ -294,7 +303,7 @@ describe('with an invalid token', () => {
   const once = [...new Map(TABLE.map((row) => [row[0], row])).values()]
 
   test.each(once.map((row) => [...row]))(
-    'rejects method %s with request %j unless the method is public',
+    'an invalid token is rejected unless the method is public (method: %s, request: %j)',
     async (name, request, nobody) => {
       const outcome = await ask(name, request, 'abcdefghijklmnop.1')
       expectOutcome(outcome, nobody === 'answered' ? 'answered' : BAD_TOKEN)
@@ -304,7 +313,7 @@ describe('with an invalid token', () => {
 
 describe('as root', () => {
   test.each(TABLE.map((row) => [...row]))(
-    'allows method %s with request %j',
+    'root can call %s with request %j',
     async (name, request) => {
       expectOutcome(await ask(name, request, guarded.tokens.root), 'answered')
     },

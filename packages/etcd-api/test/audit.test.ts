@@ -9,13 +9,16 @@ import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { type AuditLog, type CallRecord, startServer, toConsoleMetadata } from '../src/index.ts'
 import { findTopic, NO_TOPIC } from '../src/services/logs/subjects.ts'
-import { outcomeOf, startGuarded, tokenOf } from './guarded.ts'
+import { outcomeOf, startWithAuth, tokenOf } from './guarded.ts'
 import { startHarness, text } from './harness.ts'
 import { base64, post } from './http-client.ts'
 import { samplesAt } from './scrape.ts'
 import { webSocket } from './web-socket-client.ts'
 
-/** `take` drains the collected records in their JSON form. */
+/**
+ * Creates an audit log that collects records in memory. `take` returns the records and clears the
+ * log.
+ */
 function recorder(): AuditLog & { take(): CallRecord[] } {
   const records: CallRecord[] = []
   return {
@@ -29,7 +32,7 @@ const put = (key: string): object => ({ request_put: { key: text(key), value: te
 
 test('audits writes exactly once on every transport, and skips reads', async () => {
   const audit = recorder()
-  await using harness = await startGuarded({ audit })
+  await using harness = await startWithAuth({ audit })
   const { client, address, server, tokens } = harness
   const metadata = { token: tokens.ann }
   const headers = { authorization: tokens.ann }
@@ -100,9 +103,9 @@ test('audits a Lock call once, excluding its internal calls', async () => {
   ])
 })
 
-test('audits denied reads, streams and undecoded requests', async () => {
+test('audits every request that is denied', async () => {
   const audit = recorder()
-  await using harness = await startGuarded({ audit })
+  await using harness = await startWithAuth({ audit })
   const { client, address, tokens } = harness
   const metadata = { token: tokens.ann }
   const key = text('x')
@@ -131,7 +134,7 @@ test('audits denied reads, streams and undecoded requests', async () => {
 
 test('audits logins and user changes without passwords or tokens', async () => {
   const audit = recorder()
-  await using harness = await startGuarded({ audit })
+  await using harness = await startWithAuth({ audit })
   const { client, tokens } = harness
   const manage = (method: string, request: object = {}) =>
     outcomeOf(client.call(method, request, { metadata: { token: tokens.root } }))
@@ -161,7 +164,7 @@ test('audits logins and user changes without passwords or tokens', async () => {
     expect(JSON.stringify(records)).not.toContain(hidden)
 })
 
-test("logs a transaction's executed writes, or both branches if the outcome is unknown", async () => {
+test('the audit record of a transaction lists the writes that may have been executed', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit })
   const txn = {
@@ -208,7 +211,7 @@ test('records an unknown outcome if the client disconnects or the server stops',
   await Promise.all(asked)
 })
 
-test('escapes keys losslessly and limits the record size', async () => {
+test('audit records escape binary keys and truncate large requests', async () => {
   const audit = recorder()
   await using harness = await startHarness({ audit, limits: { maxTxnOps: 1_000 } })
   const keys = [
@@ -255,7 +258,7 @@ const throwFull = (): never => {
 test.for<[string, () => unknown]>([
   ['throws', throwFull],
   ['rejects', () => Promise.reject(new Error('full'))],
-])('counts lost records without failing calls when the logger %s', async ([, write]) => {
+])('requests still succeed when the audit logger %s', async ([, write]) => {
   await using harness = await startHarness({ audit: { write, pendingBytes: 7 } })
   await harness.client.call('KV/Put', { key: text('a') })
   const samples = await samplesAt(harness.address)
@@ -263,7 +266,7 @@ test.for<[string, () => unknown]>([
   expect(names.map((name) => samples.get(`coracle_audit_${name}`))).toEqual([1, 1, 7])
 })
 
-test('defines log fields for every method except an allowlist of read-only methods', () => {
+test('every method that can modify data has audit log fields', () => {
   const names = METHODS.map(({ method }) => method).filter((name) => findTopic(name) === NO_TOPIC)
   expect([...new Set(names)].sort().join(' ')).toBe(
     'Activity AuthStatus Check Hash HashKV LeaseLeases Limits MemberList Report RoleList ServerReflectionInfo State Status UserList',

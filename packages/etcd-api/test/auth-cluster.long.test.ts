@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { enable, FAST, outcomeOf, tokenOf } from './guarded.ts'
 import { type RawClient, text } from './harness.ts'
 import type { EtcdServerOptions } from '../src/index.ts'
-import { type Founding, type RealCluster, startRealCluster } from './real-cluster.ts'
+import { type InitialCluster, type RealCluster, startRealCluster } from './real-cluster.ts'
 
 const BAD_TOKEN = { code: 16, details: 'etcdserver: invalid auth token' }
 const DENIED = { code: 7, details: 'etcdserver: permission denied' }
@@ -17,7 +17,7 @@ afterEach(() => cluster[Symbol.asyncDispose]())
 
 async function start(
   options: Partial<EtcdServerOptions> = {},
-  founding: Founding = {},
+  founding: InitialCluster = {},
 ): Promise<void> {
   cluster = await startRealCluster({ auth: FAST, ...options }, founding)
   await enable(cluster.followers[0]!.client)
@@ -107,7 +107,7 @@ describe('authentication in a cluster', () => {
     expect(await outcomeOf(put(client, token))).toBe('answered')
   })
 
-  test('a restarted member rejects an expired token', async () => {
+  test('a restarted member rejects a revoked token', async () => {
     await start()
     const { client } = cluster.leader
     const ended = await tokenOf(client, 'ann')
@@ -127,7 +127,7 @@ describe('authentication in a cluster', () => {
     expect(await outcomeOf(put(restarted.client, token))).toBe('answered')
   })
 
-  test('lease expiry and auto-compaction need no authentication', async () => {
+  test('leases expire and history is compacted while authentication is enabled', async () => {
     await start({ autoCompaction: { mode: 'periodic', retentionMs: 200 }, electionTimeoutMs: 600 })
     const { client, stateMachine } = cluster.followers[0]!
     const token = await tokenOf(client, 'ann')
@@ -174,7 +174,7 @@ describe('the npm client etcd3', () => {
     expect(await eve.get('docs/2')).toBeNull()
   })
 
-  test('authenticates again after token expiry', async () => {
+  test('the client logs in again when its token is revoked', async () => {
     await start()
     const ann = as('ann')
     await ann.put('k1').value('before')

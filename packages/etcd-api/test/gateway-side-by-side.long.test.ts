@@ -8,8 +8,8 @@ import { type RealEtcd, startRealEtcd } from './real-etcd.ts'
 const key = (name: string): { key: string } => ({ key: base64(name) })
 const prefix = { key: base64('k'), range_end: base64('l') }
 
-/** In order: each request depends on the previous ones. */
-const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
+/** The requests to send. Their order matters, because later ones depend on earlier writes. */
+const REQUESTS: readonly (readonly [path: string, body: object | string])[] = [
   ['/kv/put', { ...key('k1'), value: base64('one') }],
   ['/kv/put', { ...key('k2'), value: base64('two') }],
   ['/kv/put', { ...key('k1'), value: base64('uno'), prev_kv: true }],
@@ -104,8 +104,11 @@ const QUESTIONS: readonly (readonly [path: string, body: object | string])[] = [
   ['/election/leader', { name: base64('e') }],
 ]
 
-/** Malformed requests. etcd's error messages for these are parser-specific. */
-const NONSENSE: readonly string[] = [
+/**
+ * Malformed request bodies. Only status codes are compared for these, because the error messages
+ * depend on the JSON parser.
+ */
+const MALFORMED_BODIES: readonly string[] = [
   '{"key":',
   '[]',
   '{"key":5}',
@@ -135,7 +138,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   })
 
   describe('gateway compatibility with etcd', () => {
-    test.each(QUESTIONS.map(([path, body], i) => [i, path, body] as const))(
+    test.each(REQUESTS.map(([path, body], i) => [i, path, body] as const))(
       'returns the same response to request %i: %s %j',
       async (_, path, body) => {
         const text = typeof body === 'string' ? body : JSON.stringify(body)
@@ -153,7 +156,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
       },
     )
 
-    test.each(NONSENSE)('%s is a bad request', async (body) => {
+    test.each(MALFORMED_BODIES)('both servers reject the malformed body %s', async (body) => {
       const [theirs, own] = await Promise.all(
         [etcd.address, address].map((to) => http(to, '/v3/kv/range', { body })),
       )
@@ -198,7 +201,7 @@ describe.runIf(isInstalled('etcd'))('compared with etcd', () => {
   })
 })
 
-/** Masks cluster-specific values while keeping their fields. */
+/** Parses a response and replaces cluster-specific values, such as ids, with placeholders. */
 function comparable(body: string | undefined): unknown {
   const lines = (body ?? '').trimEnd().split('\n')
   return lines.map(

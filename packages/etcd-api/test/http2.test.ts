@@ -1,4 +1,4 @@
-/** The HTTP endpoints of etcd over HTTP/2, as curl and Prometheus use them. */
+/** Tests the HTTP endpoints over HTTP/2, which clients such as curl and Prometheus may use. */
 import { once } from 'node:events'
 import { type IncomingMessage, request as http1 } from 'node:http'
 import {
@@ -185,7 +185,7 @@ test('the metrics port serves HTTP/2, without the gateway', async () => {
   expect((await ask(client, '/v3/kv/range', {})).headers[':status']).toBe(404)
 })
 
-test('the host whitelist uses :authority', async () => {
+test('the host whitelist checks the :authority header in HTTP/2', async () => {
   await using guarded = await startHarness({ hostWhitelist: ['etcd.example'] })
   const client = session(`http://${guarded.address}`)
   const statusFor = async (authority: string): Promise<unknown> => {

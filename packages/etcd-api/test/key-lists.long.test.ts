@@ -1,6 +1,6 @@
 /**
- * Keys-only results come from the index and must match full results, which come from stored
- * records.
+ * Checks that keys-only reads return the same metadata as full reads. Keys-only reads use the
+ * index, whereas full reads use the stored records.
  */
 import { codecsOf } from '@coracle/etcd-protocol'
 import { encodeCommand } from '@coracle/kv-state-machine'
@@ -55,9 +55,12 @@ test.each([
   ['all', {}],
   ['a page', { limit: 1_234 }],
   ['a few', { limit: 3 }],
-  ['from within a page to within another', { key: text('k1234'), range_end: text('k4321') }],
-  ['in the past', { revision: FIRST_REVISION + KEYS + 1_300 }],
-  ['a page in the past', { revision: FIRST_REVISION + KEYS - 10, limit: 2_500 }],
+  [
+    'a range that starts and ends inside index pages',
+    { key: text('k1234'), range_end: text('k4321') },
+  ],
+  ['a past revision', { revision: FIRST_REVISION + KEYS + 1_300 }],
+  ['a past revision with a limit', { revision: FIRST_REVISION + KEYS - 10, limit: 2_500 }],
   ['in reverse', { sort_order: 2 }],
   ['filtered', { min_mod_revision: FIRST_REVISION + 2_000 }],
   ['with a long common prefix', { key: text('p'), range_end: text('q') }],

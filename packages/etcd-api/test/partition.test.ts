@@ -2,14 +2,14 @@ import { Code } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { startCluster } from '../src/index.ts'
 
-/** Simulates the window before the member detects leader loss. */
+/** Disables the "no leader" check, to simulate a member that has not yet noticed the partition. */
 const UNAWARE = { timeoutMs: 100, metadata: { hasleader: 'false' } }
 const UNANSWERED = {
   code: expect.toBeOneOf([Code.DEADLINE_EXCEEDED, Code.UNAVAILABLE]),
   outcome: 'not-applied',
 }
 
-test('a partitioned member does not serve reads or compare-only transactions', async () => {
+test('a partitioned member does not serve linearizable reads or evaluate transaction conditions', async () => {
   await using cluster = await startCluster({ members: 3 })
   const leader = await cluster.leader()
   const follower = cluster.members.find((member) => member !== leader)!

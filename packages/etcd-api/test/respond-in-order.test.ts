@@ -23,7 +23,7 @@ describe('a stream with one response per request', () => {
         }),
     )
     call.ask(1, 2, 3)
-    call.askNoMore()
+    call.endRequests()
     for (const make of makers.toReversed()) make()
     await turn()
     expect(call.takeAll()).toEqual([1, 2, 3])
@@ -54,7 +54,7 @@ describe('a stream with one response per request', () => {
     call.room = 4
     respondInOrder(call, async (request: number) => request)
     call.ask(...numbers(20))
-    call.askNoMore()
+    call.endRequests()
     await turn()
     expect(call.waiting).toBe(4)
     const taken: unknown[] = []
@@ -74,7 +74,7 @@ describe('a stream with one response per request', () => {
     expect(call.takeAll()).toEqual([])
   })
 
-  test('flushes earlier responses and then closes on the first failure', async () => {
+  test('a failed request closes the stream after earlier responses have been sent', async () => {
     const call: Call = new FakeCall()
     respondInOrder(call, async (request: number) => {
       if (request > 1) throw new Error(`no ${request}`)

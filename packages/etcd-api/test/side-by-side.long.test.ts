@@ -8,7 +8,7 @@ import { KEEP_ALIVE, randomRequests, type Step, WATCH } from './random-requests.
 import { startRealEtcd } from './real-etcd.ts'
 import { exact, type Side, sideOf } from './side.ts'
 
-/** `.ci/nightly` uses a higher count. */
+/** The number of random sequences. The nightly CI run overrides it with a higher value. */
 const SEQUENCES = Number(process.env['CORACLE_SIDE_BY_SIDE'] ?? 60)
 const FIRST_SEED = Number(process.env['CORACLE_SEED'] ?? 1)
 const STEPS = 25
@@ -16,7 +16,7 @@ const STEPS = 25
  * Only every Nth sequence uses watches, which are slow because etcd syncs watchers every 100 ms.
  */
 const WATCHES = 5
-/** The number of concurrent comparisons. They are mostly I/O-bound. */
+/** The number of server pairs that are compared concurrently. The tests are mostly I/O-bound. */
 const PAIRS = 3
 
 const key = text('k')
@@ -157,21 +157,24 @@ async function compareSequence(sides: Sides, seed: number): Promise<void> {
   await Promise.all(sides.map((side) => side.begin()))
   for (let i = 0; i < STEPS; i++) {
     const step = requests.next(sides[1].revision)
-    if (isWatching && cutsStoriesShort(step)) await expectSameStories(sides, seed, steps)
+    if (isWatching && canDiscardEvents(step)) await expectSameWatchEvents(sides, seed, steps)
     steps.push(step)
     const [theirs, own] = await Promise.all(sides.map((side) => side.take(step)))
     if (intended(step, theirs, own) !== undefined) continue
     expect({ seed, step, answer: own }).toEqual({ seed, step, answer: theirs })
   }
-  if (isWatching) await expectSameStories(sides, seed, steps)
+  if (isWatching) await expectSameWatchEvents(sides, seed, steps)
 }
 
-/** These requests race with the delivery of pending watch events. */
-function cutsStoriesShort({ method, request }: Step): boolean {
+/**
+ * Whether the request can discard undelivered watch events. Watchers must catch up before such a
+ * request, or the result would depend on timing.
+ */
+function canDiscardEvents({ method, request }: Step): boolean {
   return method === 'KV/Compact' || (method === WATCH && 'cancel_request' in request)
 }
 
-async function expectSameStories(
+async function expectSameWatchEvents(
   sides: Sides,
   seed: number,
   steps: readonly Step[],

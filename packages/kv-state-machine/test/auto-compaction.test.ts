@@ -18,7 +18,7 @@ interface TestMember extends Disposable {
   /** Whether proposals succeed. */
   isUp: boolean
   put(): void
-  /** Restarts the member after `downMs` of wall-clock downtime and makes it leader. */
+  /** Restarts the member. The wall clock advances by `downMs` during the restart. */
   restart(downMs: number): Promise<void>
   pass(ms: number): Promise<void>
 }
@@ -84,7 +84,7 @@ function startMember(policy: AutoCompaction): TestMember {
 describe('periodic mode', () => {
   const policy: AutoCompaction = { mode: 'periodic', retentionMs: HOUR_MS }
 
-  test('compacts history after the retention period, with a delay of at most a tenth of that period', async () => {
+  test('compacts history shortly after the retention period has passed', async () => {
     using member = startMember(policy)
     member.put()
     const old = member.stateMachine.revision
@@ -115,7 +115,7 @@ describe('periodic mode', () => {
     { lifeMs: HOUR_MS / 2, downMs: 0 },
     { lifeMs: 0, downMs: HOUR_MS / 2 },
   ])(
-    'compaction follows the retention period despite frequent restarts (timing: %o)',
+    'compaction still runs when the member restarts frequently (timing: %o)',
     async ({ lifeMs, downMs }) => {
       using member = startMember(policy)
       const { stateMachine } = member
@@ -123,7 +123,8 @@ describe('periodic mode', () => {
         member.put()
         await member.pass(lifeMs)
         await member.restart(downMs)
-        // Each revision is half an hour older than the next.
+        // The test writes one revision every 30 minutes, so a one-hour retention must keep at least
+        // two.
         if (stateMachine.compactRevision > 0)
           expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
         expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)
@@ -131,7 +132,7 @@ describe('periodic mode', () => {
     },
   )
 
-  test('recent history is kept when the clock jumps forward by one retention period', async () => {
+  test('a forward clock jump does not cause recent history to be compacted', async () => {
     using member = startMember(policy)
     member.put()
     await member.restart(0)
@@ -201,7 +202,7 @@ test.each([
   async ({ isFromEtcd, unlessFromEtcd }, isCompacted) => {
     using member = startMember({ mode: 'periodic', retentionMs: HOUR_MS, unlessFromEtcd })
     member.put()
-    // The marker is hard-coded to match what released versions store.
+    // The id is hard-coded, because it must stay compatible with data written by earlier releases.
     const request = { id: 'from etcd', name: '', clientUrls: [] }
     const data = encodeCommand({ type: 'publish-member', request })
     if (isFromEtcd) member.stateMachine.apply([{ index: 2, term: 1, data }])

@@ -4,11 +4,11 @@ import { expect, test } from 'vitest'
 import { kvStateMachine } from '../src/index.ts'
 import { applyDelete, applyPut, pairs, read } from './requests.ts'
 
-/** Enough keys for several batches and a three-level tree. */
+/** This many keys require several scan batches and a B+tree with three levels. */
 const KEYS = 5_000
 const keyAt = (at: number): string => `k${10_000 + at}${'.'.repeat(60)}`
 
-test('a descending range matches the reversed ascending range at any revision', () => {
+test('a descending read returns the same keys as an ascending read, in reverse order', () => {
   const machine = kvStateMachine()
   const place = fc.nat(KEYS)
   for (let at = 0; at < KEYS; at++) applyPut(machine, keyAt((at * 7) % KEYS), `${at}`)

@@ -73,7 +73,7 @@ describe('durable store', () => {
           await persisting
           persisting = machine.persist(metaAt(log.length), { signal })
           if (next.type === 'persist') await persisting
-          // A simulated crash may interrupt this checkpoint.
+          // Ignore errors, because a simulated crash may interrupt this checkpoint.
           else persisting.catch(() => {})
         }
       }
@@ -107,7 +107,7 @@ describe('durable store', () => {
       await machine.persist(metaAt(index), { signal })
       sizes.push(await bytesIn(files))
     }
-    // Live data is 50 * 90 bytes, plus up to 130 * 90 bytes of uncompacted history.
+    // The store holds 50 live records and up to 130 old versions, of about 90 bytes each.
     expect(Math.max(...sizes)).toBeLessThan(60_000)
   })
 
@@ -128,7 +128,7 @@ describe('durable store', () => {
       await rounds(10)
     }
     await machine.persist(metaAt(1), { signal })
-    // There are 50 live records of 90 bytes, plus up to 100 uncompacted records.
+    // The store holds 50 live records and up to 100 old versions, of about 90 bytes each.
     expect(machine.size).toBeLessThan(40_000)
   })
 
@@ -195,7 +195,7 @@ describe('durable store', () => {
     expect(readNow).not.toHaveBeenCalled()
   })
 
-  test('gets within a transaction read from disk concurrently', async () => {
+  test('a transaction reads multiple keys from disk concurrently', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     for (let at = 0; at < 300; at++) applyPut(machine, `k${at}`, `v${at}`)
@@ -242,7 +242,7 @@ describe('durable store', () => {
     expect(again.hashKv(250)).toEqual(released.hashKv(250))
   })
 
-  test('an open reader prevents deletion of only the files that it needs', async () => {
+  test('an open snapshot does not prevent newer files from being deleted', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     const overwrite = async (index: number): Promise<void> => {

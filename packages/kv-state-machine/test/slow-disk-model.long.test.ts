@@ -70,7 +70,7 @@ function shifted<Request>(request: Request, base: number): Request {
   return Object.fromEntries(fields) as Request
 }
 
-test('a store with a slow disk and very large revisions matches the reference model, and never blocks on a read', async () => {
+test('a store on a slow disk behaves like the reference model', async () => {
   const property = fc.asyncProperty(
     fc.array(step, { maxLength: 120, size: 'max' }),
     setting,
@@ -100,8 +100,9 @@ test('a store with a slow disk and very large revisions matches the reference mo
       const watchers: [WatchRecord, WatchRecord][] = []
       const reads: [Promise<unknown>, unknown][] = []
       const run = async (next: KvCommand): Promise<void> => {
-        // Wait for watchers that are replaying history, because compaction is allowed to cancel
-        // them. It must not cancel watchers that are only waiting for a disk read.
+        // Let watchers catch up before compacting, or the compaction could legitimately cancel
+        // them. Do not wait for events that are merely delayed by a disk read, because those must
+        // survive a compaction.
         if (next.type === 'compact' || next.type === 'new-cluster') {
           stream.resume()
           await until(() => machine.watchCounts().behind === 0)

@@ -11,7 +11,10 @@ export type BucketName =
   | 'members_removed'
   | 'meta'
 
-/** A revision key: 17 bytes, followed by `t` for a tombstone. */
+/**
+ * A decoded key from etcd's `key` bucket. On disk, it is a 17-byte revision, followed by the letter
+ * `t` for a tombstone.
+ */
 export interface ChangeKey {
   readonly main: number
   readonly sub: number
@@ -64,7 +67,8 @@ function writeNumber(bytes: Uint8Array, start: number, value: number): void {
 
 /** Decodes a big-endian u64. */
 export function decodeNumber(bytes: Uint8Array): number {
-  if (bytes.length !== 8) throw new RangeError(`a number of ${bytes.length} bytes instead of 8`)
+  if (bytes.length !== 8)
+    throw new RangeError(`expected an 8-byte number, but found ${bytes.length} bytes`)
   return readNumber(bytes, 0)
 }
 

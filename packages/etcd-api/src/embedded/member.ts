@@ -53,10 +53,10 @@ export function checkEmbedded(options: EmbeddedOptions): void {
   checkAccessOptions(options)
   const { listen = [] } = options
   checkArray('listen', listen)
-  for (const address of listen) checkString('an address of listen', address)
+  for (const address of listen) checkString('each listen address', address)
 }
 
-/** Resolves without waiting for a leader. */
+/** Starts a Raft node and its etcd server. Does not wait for a leader to be elected. */
 export async function startMember(parts: NodeParts, options: ServerParts): Promise<Member> {
   const { environment = systemEnvironment() } = options
   const metrics = etcdMetrics(options)

@@ -21,10 +21,13 @@ const REQUESTS = [
 ] as const
 const TYPES: readonly PermissionType[] = ['read', 'write', 'readwrite']
 
-/** Minimum encoded sizes, used to validate list lengths. */
-const LEAST_PERMISSION_BYTES = 9
-const LEAST_NAME_BYTES = 4
-const LEAST_TOKEN_BYTES = 16
+/**
+ * The minimum encoded size of each list item. The decoder uses these sizes to reject item counts
+ * that are too large for the input.
+ */
+const MIN_PERMISSION_BYTES = 9
+const MIN_NAME_BYTES = 4
+const MIN_TOKEN_BYTES = 16
 
 export function writeAuthRequest(writer: Writer, request: AuthRequest): void {
   writer.u8(requireOneOf('request.type', request.type, REQUESTS))
@@ -100,7 +103,7 @@ export function readAuthRequest(reader: Reader): AuthRequest {
     case 'keep-tokens': {
       const revision = reader.u64()
       const now = reader.u64()
-      const tokens = Array.from({ length: reader.count(LEAST_TOKEN_BYTES) }, () => ({
+      const tokens = Array.from({ length: reader.count(MIN_TOKEN_BYTES) }, () => ({
         digest: reader.string(),
         user: reader.string(),
         until: reader.u64(),
@@ -122,7 +125,7 @@ export function readUser(reader: Reader): AuthUser {
   const name = reader.string()
   const passwordHash = reader.string()
   const noPassword = reader.boolean()
-  const roles = Array.from({ length: reader.count(LEAST_NAME_BYTES) }, () => reader.string())
+  const roles = Array.from({ length: reader.count(MIN_NAME_BYTES) }, () => reader.string())
   return { name, passwordHash, noPassword, roles }
 }
 
@@ -134,7 +137,7 @@ export function writeRole(writer: Writer, role: AuthRole): void {
 
 export function readRole(reader: Reader): AuthRole {
   const name = reader.string()
-  const length = reader.count(LEAST_PERMISSION_BYTES)
+  const length = reader.count(MIN_PERMISSION_BYTES)
   return { name, permissions: Array.from({ length }, () => readPermission(reader)) }
 }
 
@@ -152,7 +155,10 @@ function writeInterval(writer: Writer, interval: KeyInterval): void {
   writer.bytes(interval.rangeEnd)
 }
 
-/** Copies the keys, because views would retain the entire log entry. */
+/**
+ * Reads a key range. The keys are copied, because a view into the input would keep the entire log
+ * entry in memory.
+ */
 function readInterval(reader: Reader): KeyInterval {
   return { key: reader.bytes().slice(), rangeEnd: reader.bytes().slice() }
 }

@@ -3,14 +3,14 @@ import { toBounds } from '../engine/key.ts'
 import { countNewest } from '../engine/mvcc/reading.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
-import { readsToPlan } from './range.ts'
+import { planNeedsDiskReads } from './range.ts'
 
 /**
- * Whether a command's partial writes must be hidden from readers. Readers can run in the middle of
- * a command that takes several batches or waits for a disk read.
+ * Returns true if the command may yield partway through, because it touches many keys or reads from
+ * disk. Its writes must then be hidden from concurrent readers until it completes.
  */
 export function needsIsolation(store: Store, command: KvCommand): boolean {
-  // Count tombstones too, because the scan visits them.
+  // Include deleted keys in the estimate, because scanning their tombstones also takes time.
   const isLong = (interval: KeyInterval): boolean => {
     if (interval.rangeEnd.length === 0) return false
     const deleted = store.entries - store.keyCount
@@ -31,5 +31,5 @@ export function needsIsolation(store: Store, command: KvCommand): boolean {
 }
 
 function readsMidway({ type, request }: Operation): boolean {
-  return type === 'put' ? request.ignoreValue : type === 'range' && readsToPlan(request)
+  return type === 'put' ? request.ignoreValue : type === 'range' && planNeedsDiskReads(request)
 }

@@ -19,7 +19,7 @@ import type { ReturnedPairs } from './returned-pairs.ts'
  * Validates a put. Returns an error code if the lease does not exist, or if `ignoreValue` or
  * `ignoreLease` is set for a missing key.
  */
-export function errorOfPut(store: Store, request: PutRequest): KvErrorCode | null {
+export function validatePut(store: Store, request: PutRequest): KvErrorCode | null {
   if (request.ignoreValue || request.ignoreLease) {
     if (store.newest(toKey(request.key)) === null) return 'KEY_NOT_FOUND'
   }
@@ -37,15 +37,15 @@ function checkLease(store: Store, lease: bigint): KvErrorCode | null {
 const NEWEST = { revision: null, limit: Infinity }
 
 /**
- * Executes a standalone put. As in etcd, the lease is validated before the key (transactions use
- * the opposite order).
+ * Executes a put outside a transaction. If both the lease and the key are missing, the lease error
+ * is returned, as in etcd. Inside a transaction, the key error takes precedence.
  */
 export function executePut(
   store: Store,
   request: PutRequest,
   returned: ReturnedPairs,
 ): PutResult | KvFailure | IoTask<PutResult> {
-  const code = checkLease(store, request.lease) ?? errorOfPut(store, request)
+  const code = checkLease(store, request.lease) ?? validatePut(store, request)
   if (code === null) return (request.ignoreValue ? putKeepingValue : put)(store, request, returned)
   if (code === 'KEY_NOT_FOUND') store.counts.ranges += 1
   return failure(code)
@@ -62,7 +62,7 @@ export function* putKeepingValue(
   return put(store, { ...request, value: kept?.value ?? new Uint8Array(0) }, returned)
 }
 
-/** Writes the request's value. The request must have passed {@link errorOfPut}. */
+/** Executes a put. The caller must first validate the request with {@link validatePut}. */
 export function put(store: Store, request: PutRequest, returned: ReturnedPairs): PutResult {
   const { value, prevKv, ignoreValue, ignoreLease } = request
   const key = toKey(request.key)

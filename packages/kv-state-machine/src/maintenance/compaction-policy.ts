@@ -6,8 +6,8 @@ export type AutoCompaction =
       readonly mode: 'periodic'
       readonly retentionMs: number
       /**
-       * Disables compaction if the cluster was restored from etcd data, matching etcd's default.
-       * Default: false.
+       * If true, a cluster restored from etcd data is not compacted automatically, because etcd
+       * does not compact by default. Default: false.
        */
       readonly unlessFromEtcd?: boolean
     }
@@ -29,5 +29,5 @@ export function checkAutoCompaction(policy: AutoCompaction): void {
 
 function checkRetention(name: string, value: number, minimum: number): void {
   if (!Number.isSafeInteger(value) || value < minimum)
-    throw new RangeError(`${name} must be a whole number of at least ${minimum}, not ${value}`)
+    throw new RangeError(`${name} must be an integer of at least ${minimum}, not ${value}`)
 }

@@ -7,7 +7,7 @@ import { EtcdError } from '../../protocol/errors.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import type { CallRecord } from '../options/request-logs.ts'
-import { type Circumstances, type Topic, toText } from './subjects.ts'
+import { type DescribeContext, type Topic, toText } from './subjects.ts'
 
 /**
  * Metadata key for the console user's address. Trusted only on in-process calls, to prevent
@@ -25,7 +25,10 @@ export interface EndedCall {
   readonly topic: Topic
   readonly request: object
   readonly call: Call
-  /** Captured when the call starts, because a closed socket has no address. */
+  /**
+   * The client's address. It is saved when the call starts, because it is unavailable once the
+   * socket closes.
+   */
   readonly peer: string | undefined
   /** The response, or an EtcdError. */
   readonly result: object
@@ -48,13 +51,14 @@ export function isDenial(result: object): boolean {
 
 export function toRecord(
   ended: EndedCall,
-  detail: Pick<Circumstances, 'maxItems' | 'toKeyText'>,
+  detail: Pick<DescribeContext, 'maxItems' | 'toKeyText'>,
   { authorizer, options }: Pick<ServiceContext, 'authorizer' | 'options'>,
 ): CallRecord {
   const { method, topic, request, call, peer, result } = ended
   const error = result instanceof EtcdError ? result : null
   const response: { header?: ResponseHeader } | null = error === null ? result : null
-  // Avoid `findIdentity`, which returns null after a successful AuthDisable call.
+  // Use `findCaller` because it still works when authentication is off. With `findIdentity`, the
+  // log would not show who called AuthDisable.
   const user = authorizer.findCaller(call)?.identity.user
   const browser = peer === undefined ? call.metadata(CONSOLE_REMOTE) : undefined
   const certificate =
@@ -76,7 +80,8 @@ export function toRecord(
 }
 
 /**
- * Reuses the client's error classification, so that the log and the client report the same outcome.
+ * Classifies an error as denied, failed or unknown. It uses the same rules as the client library,
+ * so that the log agrees with what the client reports.
  */
 function classify(error: EtcdError, { topic, request }: EndedCall): CallRecord['outcome'] {
   if (isDenial(error)) return 'denied'

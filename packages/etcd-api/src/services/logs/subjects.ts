@@ -12,12 +12,12 @@ type Subject = Readonly<Record<string, unknown>>
 export type KeyFormatter = (key: Uint8Array) => string
 
 interface WithKeys {
-  /** Like `toText`, with redaction. */
+  /** Formats a key for logging, redacting it if necessary. */
   readonly toKeyText: KeyFormatter
 }
 
 /** Context available when describing a request. */
-export interface Circumstances<Response = never> extends WithKeys {
+export interface DescribeContext<Response = never> extends WithKeys {
   /** Null if the call failed. */
   readonly response: Response | null
   /** Maximum number of list items to log. */
@@ -25,7 +25,7 @@ export interface Circumstances<Response = never> extends WithKeys {
   readonly auth: Auth
 }
 
-type Describe = (request: never, circumstances: Circumstances) => Subject | undefined
+type Describe = (request: never, context: DescribeContext) => Subject | undefined
 
 export interface Topic {
   readonly describe: Describe
@@ -37,8 +37,8 @@ export const MAX_TEXT_BYTES = 256
 const NEEDS_ESCAPE = /[^ -~]|\\/
 
 /**
- * Escapes and truncates text for logging. Escaping never produces `\.`, so the truncation marker is
- * unambiguous.
+ * Escapes a string or key for logging. Long input is truncated and ends with `\...`, a sequence
+ * that escaping never produces.
  */
 export function toText(text: Uint8Array | string): string {
   const bytes = typeof text === 'string' ? Buffer.from(text.slice(0, MAX_TEXT_BYTES + 1)) : text
@@ -52,7 +52,10 @@ const nothing: Describe = () => undefined
 const read = (describe: Describe): Topic => ({ describe, isAudited: () => false })
 const audited = (describe: Describe): Topic => ({ describe, isAudited: () => true })
 
-/** Keyed by method name. The two `MoveLeader` methods share a request type. */
+/**
+ * The logging rules for each method, keyed by method name. `MoveLeader` exists in two services, and
+ * both use the same entry.
+ */
 const TOPICS: Readonly<Record<string, Topic>> = {
   Range: read(ofRange),
   RangeStream: read(ofInterval),
@@ -70,8 +73,8 @@ const TOPICS: Readonly<Record<string, Topic>> = {
   LeaseKeepAlive: read(ofLease),
   LeaseTimeToLive: read(ofLease),
   MemberAdd: audited(ofNewMember),
-  MemberAddWithPromotion: audited((request: wire.MemberAddRequest, circumstances) => ({
-    ...ofNewMember(request, circumstances),
+  MemberAddWithPromotion: audited((request: wire.MemberAddRequest, context) => ({
+    ...ofNewMember(request, context),
     learner: true,
   })),
   MemberRemove: audited(ofMember),
@@ -166,7 +169,7 @@ function ofInterval(
 
 function ofRange(
   request: wire.RangeRequest,
-  { response, toKeyText }: Circumstances<Partial<wire.RangeResponse>>,
+  { response, toKeyText }: DescribeContext<Partial<wire.RangeResponse>>,
 ): Subject {
   return {
     ...ofInterval(request, { toKeyText }),
@@ -184,7 +187,7 @@ function ofDelete(
   {
     response,
     toKeyText,
-  }: Pick<Circumstances<Partial<wire.DeleteRangeResponse>>, 'response' | 'toKeyText'>,
+  }: Pick<DescribeContext<Partial<wire.DeleteRangeResponse>>, 'response' | 'toKeyText'>,
 ): Subject {
   return {
     ...ofInterval(request, { toKeyText }),
@@ -194,10 +197,13 @@ function ofDelete(
 
 type TxnAnswer = Partial<wire.TxnResponse> | null
 
-/** Describes the executed writes, or the reads of a read-only transaction. */
+/**
+ * Returns the log fields for a transaction. Only writes are listed, unless the transaction is
+ * read-only.
+ */
 function ofTxn(
   request: wire.TxnRequest,
-  { response, maxItems, toKeyText }: Circumstances<TxnAnswer>,
+  { response, maxItems, toKeyText }: DescribeContext<TxnAnswer>,
 ): Subject {
   const hasWrites = txnWrites(request)
   const operations: Subject[] = []
@@ -211,7 +217,10 @@ function ofTxn(
   return { succeeded, operations, omitted: omitted || undefined }
 }
 
-/** If there is no response, visits both branches, because it is unknown which one ran. */
+/**
+ * Visits the operations in the branch that was executed. If the call failed, that branch is
+ * unknown, so both are visited.
+ */
 function visitOperations(
   { success, failure }: wire.TxnRequest,
   response: TxnAnswer,
@@ -245,7 +254,7 @@ function ofLease({ ID }: { readonly ID: Int64 }): Subject {
 
 function ofGrant(
   request: wire.LeaseGrantRequest,
-  { response }: Circumstances<wire.LeaseGrantResponse>,
+  { response }: DescribeContext<wire.LeaseGrantResponse>,
 ): Subject {
   const { ID, TTL } = response ?? request
   return { lease: toLeaseId(ID), ttl: toSafeInteger(TTL) }
@@ -257,14 +266,20 @@ function ofMember({ ID }: { readonly ID: Int64 }): Subject {
 
 function ofNewMember(
   { peerURLs, isLearner }: wire.MemberAddRequest,
-  { response, maxItems }: Circumstances<wire.MemberAddResponse>,
+  { response, maxItems }: DescribeContext<wire.MemberAddResponse>,
 ): Subject {
   const member = toHex(response?.member?.ID ?? 0)
   return { member, urls: toUrls(peerURLs, maxItems), learner: isLearner }
 }
 
-/** Omits unknown user names, which are often passwords typed into the wrong field. */
-function ofLogin(request: wire.AuthenticateRequest, { auth }: Circumstances): Subject | undefined {
+/**
+ * Returns the log fields for a login. An unknown user name is not logged, because it is often a
+ * password typed into the wrong field.
+ */
+function ofLogin(
+  request: wire.AuthenticateRequest,
+  { auth }: DescribeContext,
+): Subject | undefined {
   return auth.user(request.name) === null ? undefined : ofUser(request)
 }
 

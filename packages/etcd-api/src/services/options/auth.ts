@@ -12,7 +12,10 @@ export interface EtcdAuthOptions {
   readonly tokenTtlMs?: number
   /** The bcrypt cost factor, from 4 to 31. Each increment doubles the hashing time. Default: 10. */
   readonly bcryptCost?: number
-  /** Authenticate clients without a token by the common name of their verified certificate. Default false. */
+  /**
+   * If true, a client that sends no token is authenticated as the user named in its verified
+   * certificate's common name. Default false.
+   */
   readonly clientCertificates?: boolean
   /** Source of time and randomness. Default: the system clock and secure random bytes. */
   readonly environment?: AuthEnvironment
@@ -23,9 +26,9 @@ export function resolveAuth(options: EtcdAuthOptions): Required<EtcdAuthOptions>
   const { clientCertificates = false, environment = systemAuthEnvironment() } = options
   checkOptional(options, { clientCertificates: 'boolean' })
   if (tokens !== 'simple' && typeof tokens !== 'object')
-    throw wrongType('auth.tokens', "'simple' or the options of JWT", tokens)
+    throw wrongType('auth.tokens', "'simple' or a JWT options object", tokens)
   checkWholeNumber('tokenTtlMs', tokenTtlMs, 1)
   if (!Number.isInteger(bcryptCost) || bcryptCost < 4 || bcryptCost > 31)
-    throw new RangeError(`bcryptCost must be a whole number from 4 to 31, not ${bcryptCost}`)
+    throw new RangeError(`bcryptCost must be an integer from 4 to 31, not ${bcryptCost}`)
   return { tokens, tokenTtlMs, bcryptCost, clientCertificates, environment }
 }
