@@ -103,3 +103,4 @@ export type {
   KvVersion,
 } from './kv/inspection.ts'
 export type { Lookup } from './kv/lookup.ts'
+export type { DecodedPair } from './kv/text-lookup.ts'

@@ -37,6 +37,8 @@ export interface LocalMember {
   /** Returns one result per key. */
   get(keys: readonly string[], revision: number): (TextPair | undefined)[] | null
   scan(range: TextRange, revision: number): TextPair[] | null
+  /** Like `scan`, but reads no values. */
+  scanKeys?(range: TextRange, revision: number): readonly string[] | null
 }
 
 interface Reader {

@@ -8,7 +8,7 @@ import { checkRevision } from './range.ts'
 
 /**
  * A request to read either a list of keys or the first `limit` keys of a range, at a given
- * revision. Keys are latin1 strings.
+ * revision. Keys are latin1 strings for `lookUp`, and Unicode strings otherwise.
  *
  * @internal
  */
@@ -23,7 +23,7 @@ export type Lookup = { readonly revision: number } & (
 )
 
 /** Maximum result size. Bounded because the caller decodes the result synchronously. */
-const MAX_BYTES = 2 << 20
+export const MAX_LOOKUP_BYTES: number = 2 << 20
 
 /**
  * Returns matching key-value pairs in the requested order, or null if the read is too large or the
@@ -35,6 +35,6 @@ export function* lookUp(of: Readable, lookup: Lookup): IoTask<KeyValue[] | null>
     'keys' in lookup
       ? selectKeys(of, lookup.keys, lookup.revision)
       : tryWithoutYielding(select(of, { from: lookup.from, to: lookup.to, single: false }, lookup))
-  if (selection === null || selection.bytes > MAX_BYTES) return null
+  if (selection === null || selection.bytes > MAX_LOOKUP_BYTES) return null
   return selection.pairsIfInMemory() ?? (yield* selection.pairs())
 }

@@ -5,6 +5,7 @@ import type { KeyValue } from '../engine/key-value.ts'
 import type { Pairs } from '../engine/pairs.ts'
 import type { KvInspection } from '../kv/inspection.ts'
 import type { Lookup } from '../kv/lookup.ts'
+import type { DecodedPair } from '../kv/text-lookup.ts'
 import type { KvContents } from '../snapshot/contents.ts'
 import type { KvHash } from '../snapshot/hash.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
@@ -60,6 +61,19 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
    */
   readonly lookUp?: (lookup: Lookup) => MaybePromise<KeyValue[] | null>
   /**
+   * Like `lookUp`, but returns cached strings, and undefined for a missing key. Fails on invalid
+   * UTF-8.
+   *
+   * @internal
+   */
+  readonly lookUpText?: (lookup: Lookup) => MaybePromise<(DecodedPair | undefined)[] | null>
+  /**
+   * Like `lookUpText`, but returns only the keys of a range, which needs no disk I/O.
+   *
+   * @internal
+   */
+  readonly lookUpKeys?: (lookup: Exclude<Lookup, { keys: unknown }>) => readonly string[] | null
+  /**
    * Whether the index has a key, possibly deleted, with this Latin-1 prefix. Does no I/O, and is not counted as a read.
    *
    * @internal
@@ -75,6 +89,8 @@ export interface StateMachineTasks {
   range(request: RangeInit, call: Cancellable | undefined): IoTask<RangeReading | KvFailure>
   readTxn(request: TxnInit, call: Cancellable | undefined): IoTask<TxnReading | KvFailure>
   lookUp(lookup: Lookup): IoTask<KeyValue[] | null>
+  lookUpText(lookup: Lookup): IoTask<(DecodedPair | undefined)[] | null>
+  lookUpKeys(lookup: Exclude<Lookup, { keys: unknown }>): readonly string[] | null
   hash(): IoTask<number>
   hashKv(revision: number): IoTask<KvHash | KvFailure>
   /**
@@ -106,6 +122,8 @@ export function cooperative(
     range: (request, cancellable) => run(work.range(request, cancellable), cancellable),
     readTxn: (request, cancellable) => run(work.readTxn(request, cancellable), cancellable),
     lookUp: (lookup) => scheduler.run(work.lookUp(lookup)),
+    lookUpText: (lookup) => scheduler.run(work.lookUpText(lookup)),
+    lookUpKeys: (lookup) => work.lookUpKeys(lookup),
     hash: (cancellable) => run(work.hash(), cancellable),
     hashKv: (revision, cancellable) => run(work.hashKv(revision), cancellable),
     async hashKvBefore(revision, cancellable) {

@@ -18,7 +18,7 @@ import type { HistoryView, KeysView, StoreView } from '../engine/mvcc/store.ts'
 import type { Pairs } from '../engine/pairs.ts'
 import { MAX_HASHED_BYTES } from '../engine/sizes.ts'
 import { hasPrefix, inspect } from '../kv/inspection.ts'
-import { lookUp } from '../kv/lookup.ts'
+import { type Lookup, lookUp } from '../kv/lookup.ts'
 import {
   checkRevision,
   planRange,
@@ -26,6 +26,7 @@ import {
   type RangePlan,
   toRangeResult,
 } from '../kv/range.ts'
+import { TextLookup } from '../kv/text-lookup.ts'
 import { isReadOnly, planTxn, type TxnOf } from '../kv/txn.ts'
 import { CompactionHashes } from '../snapshot/compaction-hashes.ts'
 import type { KvChange, KvContents } from '../snapshot/contents.ts'
@@ -67,6 +68,7 @@ export class Reads {
    * command.
    */
   #isolatedView: (StoreView & KeysView) | null = null
+  #text = new TextLookup()
 
   constructor(
     machine: Machine,
@@ -109,17 +111,18 @@ export class Reads {
   expireAll(): void {
     this.views.expireOldest(Infinity)
     this.compactionHashes.clear()
+    // The next store reuses sequence numbers. Replace the cache instead of clearing it, because a
+    // disk read in flight may still add to it.
+    this.#text = new TextLookup()
   }
 
   tasks(scheduler: IoScheduler): Omit<StateMachineTasks, 'apply' | 'changes' | 'restore'> {
     return {
       range: (request, call) => this.range(request, (plan) => this.#loadPairs(plan, call)),
       readTxn: (request, call) => this.readTxn(request, (plan) => this.#loadPairs(plan, call)),
-      lookUp: (lookup) => {
-        this.#machine.counts.ranges += 'keys' in lookup ? lookup.keys.length : 1
-        this.#machine.counts.endTxn()
-        return lookUp(this.visible, lookup)
-      },
+      lookUp: (lookup) => lookUp(this.#beginLookup(lookup), lookup),
+      lookUpText: (lookup) => this.#text.pairs(this.#beginLookup(lookup), lookup),
+      lookUpKeys: (lookup) => this.#text.keys(this.#beginLookup(lookup), lookup),
       hash: () => this.hash(),
       hashKv: (revision) => this.hashKv(revision),
       compactionHash: (revision) => this.#compactionHash(revision, scheduler),
@@ -128,6 +131,13 @@ export class Reads {
       hasPrefix: (prefix) => hasPrefix(this.visible, prefix),
       inspect: () => inspect(this.#freezeKeys(), scheduler),
     }
+  }
+
+  /** Counts a lookup in the metrics, and returns the state to read. */
+  #beginLookup(lookup: Lookup): Readable {
+    this.#machine.counts.ranges += 'keys' in lookup ? lookup.keys.length : 1
+    this.#machine.counts.endTxn()
+    return this.visible
   }
 
   /**

@@ -1,13 +1,7 @@
 /** A fast path that lets in-process clients read keys and values as strings without an RPC. */
 import type { LocalMember, TextPair } from '@coracle/etcd-client/carrier'
-import type { KeyValue, Lookup } from '@coracle/kv-state-machine'
 import type { NodeStatus } from '@coracle/raft-core'
 import { NO_CLIENT, type ServiceContext } from '../context/context.ts'
-
-/** Strips the byte order mark from values, matching the client's `Pair.text`. */
-const values = new TextDecoder('utf-8', { fatal: true })
-const keys = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-const NOT_ASCII = /[\x80-\uffff]/
 
 export function localMember(context: ServiceContext): LocalMember {
   const { node, stateMachine, environment } = context.options
@@ -15,12 +9,13 @@ export function localMember(context: ServiceContext): LocalMember {
   /** Allow direct reads only when the RPC interceptors would have nothing to check. */
   const mayRead = (): boolean =>
     context.authorizer.isDisabled && context.initialSync.isDone && !context.isRestricted
-  const read = <Result>(lookup: Lookup, convert: (pairs: KeyValue[]) => Result): Result | null => {
+  const read = <Result>(lookUp: () => Result | Promise<unknown> | undefined): Result | null => {
     // Fall back to an RPC on an asynchronous disk read, a disk error or invalid UTF-8.
     try {
-      const pairs = mayRead() ? store.lookUp?.(lookup) : null
-      if (pairs instanceof Promise) pairs.catch(() => {})
-      return Array.isArray(pairs) ? convert(pairs) : null
+      const result = mayRead() ? lookUp() : null
+      if (!(result instanceof Promise)) return result ?? null
+      result.catch(() => {})
+      return null
     } catch {
       return null
     }
@@ -39,22 +34,11 @@ export function localMember(context: ServiceContext): LocalMember {
             () => true,
             () => false,
           ),
-    get(texts, revision) {
-      const wanted = texts.map(toBinary)
-      return read({ keys: wanted, revision }, (pairs) => {
-        let next = 0
-        return wanted.map((key, at) =>
-          hasKey(pairs[next], key)
-            ? toTextPair(texts[at] as string, pairs[next++] as KeyValue)
-            : undefined,
-        )
-      })
-    },
-    scan: ({ from, to, limit, reverse }, revision) =>
-      read(
-        { from: toBinary(from), to: toBinary(to), limit, descends: reverse, revision },
-        (pairs) => pairs.map((pair) => toTextPair(keys.decode(pair.key), pair)),
-      ),
+    get: (keys, revision) => read(() => store.lookUpText?.({ keys, revision })),
+    scan: ({ from, to, limit, reverse: descends }, revision) =>
+      read(() => store.lookUpText?.({ from, to, limit, descends, revision })) as TextPair[] | null,
+    scanKeys: ({ from, to, limit, reverse: descends }, revision) =>
+      read(() => store.lookUpKeys?.({ from, to, limit, descends, revision })),
   }
 }
 
@@ -66,22 +50,4 @@ function isAloneAndIdle({ id, role, membership, appliedIndex, lastIndex }: NodeS
   const { voters, outgoing } = membership
   const isOnlyVoter = voters.length === 1 && voters[0] === id && outgoing.length === 0
   return role === 'leader' && isOnlyVoter && appliedIndex === lastIndex
-}
-
-/** Returns the UTF-8 bytes as a Latin-1 string. */
-function toBinary(text: string): string {
-  return NOT_ASCII.test(text) ? Buffer.from(text).toString('latin1') : text
-}
-
-function hasKey(pair: KeyValue | undefined, binary: string): boolean {
-  if (pair?.key.length !== binary.length) return false
-  for (let at = binary.length - 1; at >= 0; at--)
-    if (pair.key[at] !== binary.charCodeAt(at)) return false
-  return true
-}
-
-function toTextPair(key: string, pair: KeyValue): TextPair {
-  const { createRevision, modRevision, version } = pair
-  const value = values.decode(pair.value)
-  return { key, value, createRevision, modRevision, version, hasLease: pair.lease !== 0n }
 }

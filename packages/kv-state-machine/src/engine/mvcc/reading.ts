@@ -52,10 +52,15 @@ export function* select(
  * Looks up a small list of keys at a revision, preserving their order and skipping missing keys.
  */
 export function selectKeys(of: Readable, keys: readonly Key[], revision: number): Selection {
-  const end = revision === of.readRevision ? Infinity : endOfRevision(of.log, revision)
+  const end = findEnd(of, revision)
   const selection = new Selection(of.pins, false)
   for (const key of keys) addKey(selection, of, key, end)
   return selection
+}
+
+/** Returns the first sequence number that a read at `revision` must not see. */
+export function findEnd(of: Readable, revision: number): Sequence {
+  return revision === of.readRevision ? Infinity : endOfRevision(of.log, revision)
 }
 
 function addKey(
@@ -130,7 +135,7 @@ function isStable(page: Page, end: Sequence): boolean {
  * Scans a range in batches until `visit` returns false. If a page has no live keys as of `end`,
  * only its last entry is visited, which advances the cursor and counts towards the batch size.
  */
-function* scanned(
+export function* scanned(
   root: Root,
   bounds: Bounds,
   { end, descends }: { readonly end: Sequence; readonly descends: boolean },
