@@ -11,6 +11,7 @@ import { QueueHandle } from './queues/queue-handle.ts'
 import { type Context, TableSet } from './tables/context.ts'
 import type { Declarations } from './tables/declarations.ts'
 import { evictDuplicates } from './tables/expiry.ts'
+import { prefetchForIndexes } from './tables/index-prefetch.ts'
 import { checkOwnRows, writeEntries } from './tables/index-updates.ts'
 import type { Run } from './tables/nesting.ts'
 import { checkRowGrowth } from './tables/row-growth.ts'
@@ -40,6 +41,8 @@ export class CallbackRunner {
       (context.isNested && !context.shared.checksNestedUnique)
     )
       return result
+    if (!context.isNested && !context.store.directReader.isOpen)
+      await prefetchForIndexes(context.buffer, this.#declarations.list(context.shared.tables))
     for (const feature of context.shared.features) await declareFeature(context.buffer, feature)
     await this.#followIndexes(context)
     // Check again for unawaited operations. The first check misses code that had no read in flight

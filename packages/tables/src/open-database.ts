@@ -102,7 +102,10 @@ export class DatabaseImpl {
     const { consistency = 'linearizable' } = options
     if (consistency !== 'linearizable' && consistency !== 'local')
       throw new TypeError(`consistency must be linearizable or local, not ${String(consistency)}`)
-    const run: Run = (context) => this.#callbacks.runQuery(context, query)
+    const run: Run = (context) => {
+      if (!context.isNested) context.buffer.attempt.needsReadSet = false
+      return this.#callbacks.runQuery(context, query)
+    }
     const isLocal = consistency === 'local'
     const parent = findParent(this.#store, 'query', options, this.read)
     if (!this.#store.directReader.isOpen)

@@ -61,6 +61,8 @@ export class Attempt {
    * row that is renewed just after the snapshot could appear expired.
    */
   readonly date: number
+  /** False for a top-level `read`, which is neither validated by a commit nor watched. */
+  needsReadSet = true
   #validUntil = Infinity
   readonly #reads = new Map<string, string | undefined>()
   readonly #creations = new Map<string, number>()
@@ -83,6 +85,7 @@ export class Attempt {
     this.date = store.clock.date()
     this.#snapshot = snapshot
     this.#earlier = earlier
+    snapshot.attempts++
   }
 
   get snapshot(): Snapshot {
@@ -206,6 +209,7 @@ export class Attempt {
       this.#snapshot.scan(range, { limit: limit + written.size, reverse }),
     )
     const found = await this.#merge(stored, written, options)
+    if (!this.needsReadSet) return found
     const last = found[limit - 1]?.[0]
     const seen =
       last === undefined
@@ -314,7 +318,7 @@ export class Attempt {
 
   #record(key: string): string | undefined {
     const value = this.peek(key)
-    if (this.#outcome === null) this.#reads.set(key, value)
+    if (this.needsReadSet && this.#outcome === null) this.#reads.set(key, value)
     return value
   }
 

@@ -75,12 +75,25 @@ export class DirectReader {
     return this.#pay(findLocalMember(this.#etcd)?.scan(range, revision))
   }
 
+  scanKeys(range: TextRange, revision: number): readonly string[] | null {
+    const member = findLocalMember(this.#etcd)
+    if (!member?.scanKeys) return this.scan(range, revision)?.map(({ key }) => key) ?? null
+    const keys = member.scanKeys(range, revision)
+    if (keys !== null) this.#spend(keys.length)
+    return keys
+  }
+
   #pay<Pair extends TextPair | undefined>(pairs: Pair[] | null | undefined): Pair[] | null {
     if (!pairs) return null
-    const wasSpent = this.isSpent
-    this.#spent += PAIRS_PER_READ
-    for (const pair of pairs) this.#spent += 1 + (pair?.value.length ?? 0) / BYTES_PER_PAIR
-    if (this.isSpent && !wasSpent) detached(() => this.#clock.schedule(() => (this.#spent = 0)))
+    let bytes = 0
+    for (const pair of pairs) bytes += pair?.value.length ?? 0
+    this.#spend(pairs.length + bytes / BYTES_PER_PAIR)
     return pairs
+  }
+
+  #spend(pairs: number): void {
+    const wasSpent = this.isSpent
+    this.#spent += PAIRS_PER_READ + pairs
+    if (this.isSpent && !wasSpent) detached(() => this.#clock.schedule(() => (this.#spent = 0)))
   }
 }

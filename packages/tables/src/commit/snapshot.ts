@@ -4,12 +4,14 @@ import { TablesError } from '../base/errors.ts'
 import { type Deferred, deferred, Tasks } from '../base/waiting.ts'
 import type { Range } from '../format/keys.ts'
 import { ETCD_SIZES } from './limits.ts'
+import { PrefetchedRanges, type RangeRead } from './prefetched-ranges.ts'
 import {
   type InitialRead,
   FIRST_PAGE_ROWS,
   type ScanOptions,
   type SnapshotOptions,
   Source,
+  toFirstPage,
 } from './source.ts'
 import type { Store } from './store.ts'
 import type { Stored } from './stored.ts'
@@ -44,6 +46,8 @@ export class Snapshot {
   /** Whether any process holds or is waiting for the contention lock. */
   hasLockQueue = false
   reservations: readonly Stored[] = []
+  /** Number of callback executions that have started on this snapshot. */
+  attempts = 0
   readonly isLocal: boolean
   readonly fetches: Tasks = new Tasks()
   readonly #store: Store
@@ -55,6 +59,7 @@ export class Snapshot {
   /** Unsent requests. New keys are appended to the last request. */
   readonly #unsent: Request[] = []
   #first: Promise<void> | null = null
+  #ranges: PrefetchedRanges | null = null
 
   constructor(store: Store, options: SnapshotOptions = {}) {
     this.#store = store
@@ -106,7 +111,15 @@ export class Snapshot {
     await Promise.all(requests)
   }
 
+  /** Announces a scan or count, so that the first request can include it. Sends nothing. */
+  prefetch(range: Range, read: RangeRead): void {
+    if (this.hasBegun || this.attempts !== 1 || this.#store.directReader.isOpen) return
+    this.#ranges ??= new PrefetchedRanges()
+    this.#ranges.add(range, read === 'count' ? read : toFirstPage(read))
+  }
+
   scan(range: Range, options: ScanOptions): Promise<readonly Stored[]> {
+    this.prefetch(range, options)
     const id = `${range.from}\n${range.to}\n${options.limit} ${options.reverse}`
     return this.#once(this.#scans, id, async () => {
       const found = await this.#source.scan(range, options, this.revision)
@@ -118,6 +131,7 @@ export class Snapshot {
 
   /** The number of keys in the range. The server counts them without reading their values. */
   count(range: Range): Promise<number> {
+    this.prefetch(range, 'count')
     const id = `${range.from}\n${range.to}`
     return this.#once(this.#counts, id, () => this.#source.count(range, this.revision))
   }
@@ -135,22 +149,31 @@ export class Snapshot {
     return reading
   }
 
+  /**
+   * Stays within etcd's default limit, because the request may reach a member with a lower limit
+   * than the cached value.
+   */
+  get #maxKeys(): number {
+    return Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - OWN_GETS
+  }
+
+  get #maxBytes(): number {
+    return Math.floor(this.#store.maxRequestBytes / 2)
+  }
+
   #request(key: string): Promise<void> {
     const requested = this.#requested.get(key)
     if (requested !== undefined) return requested
     // Reject an oversized key here, because a server error would fail every call in the request.
-    const [bytes, maxBytes] = [Buffer.byteLength(key), Math.floor(this.#store.maxRequestBytes / 2)]
+    const [bytes, maxBytes] = [Buffer.byteLength(key), this.#maxBytes]
     if (bytes > maxBytes) {
       const message = `a key has ${bytes} bytes, which is more than half of maxRequestBytes`
       return Promise.reject(new TablesError('TOO_LARGE', message))
     }
-    // Stay within etcd's default limit, because the request may reach a member with a lower limit
-    // than the cached value.
-    const maxKeys = Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - OWN_GETS
     let request = this.#unsent.at(-1)
     if (
       request === undefined ||
-      request.keys.length === maxKeys ||
+      request.keys.length === this.#maxKeys ||
       request.bytes + bytes > maxBytes
     ) {
       request = { ...deferred(), keys: [], bytes: 0 }
@@ -185,7 +208,18 @@ export class Snapshot {
 
   async #begin(keys: readonly string[]): Promise<void> {
     this.begunAt = this.#store.clock.now()
-    this.#takeOver(await this.#source.begin(this.#addCatalog(keys)))
+    this.#takeOver(await this.#source.begin(this.#addCatalog(keys), this.#chooseRanges(keys)))
+  }
+
+  /**
+   * Returns the ranges to add to the first request. A request that several calls share gets none,
+   * because a slow or oversized range would delay or fail the other calls.
+   */
+  #chooseRanges(keys: readonly string[]): PrefetchedRanges | null {
+    const ranges = this.#ranges
+    if (ranges === null || this.attempts > 1) return null
+    const bytes = keys.reduce((sum, key) => sum + Buffer.byteLength(key), ranges.bytes)
+    return keys.length + ranges.size <= this.#maxKeys && bytes <= this.#maxBytes ? ranges : null
   }
 
   #addCatalog(keys: readonly string[]): readonly string[] {

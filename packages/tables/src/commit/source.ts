@@ -3,6 +3,7 @@ import type { CallOptions, EtcdClient, Operation } from '@coracle/etcd-client'
 import { TablesLayout } from '@coracle/etcd-protocol'
 import { hasMessage } from '../base/errors.ts'
 import { prefixRange, type Range, successor } from '../format/keys.ts'
+import type { PrefetchedRanges } from './prefetched-ranges.ts'
 import type { Store } from './store.ts'
 import { type Stored, toFound, toStored } from './stored.ts'
 
@@ -49,6 +50,7 @@ const WITHOUT_LEADER: CallOptions = { metadata: { hasleader: 'false' } }
 export class Source {
   readonly #store: Store
   readonly #options: SnapshotOptions
+  #prefetched: PrefetchedRanges | null = null
 
   constructor(store: Store, options: SnapshotOptions) {
     this.#store = store
@@ -70,8 +72,9 @@ export class Source {
     return directReader.isSpent ? null : directReader.get(keys, revision)
   }
 
-  /** Chooses the revision, and reads the first keys. */
-  async begin(keys: readonly string[]): Promise<InitialRead> {
+  /** Chooses the revision, and reads the first keys and ranges. */
+  async begin(keys: readonly string[], ranges: PrefetchedRanges | null): Promise<InitialRead> {
+    this.#prefetched = ranges
     const { directReader, link } = this.#store
     const { isLocal = false } = this.#options
     const { lastCommit } = link
@@ -93,11 +96,11 @@ export class Source {
   }
 
   async scan(range: Range, { limit, reverse }: ScanOptions, revision: number): Promise<Stored[]> {
-    // Use large pages for descending scans, because etcd reads the entire range for each page.
-    const isDescending = reverse && limit !== Infinity
+    const first = toFirstPage({ limit, reverse })
+    const isDescending = first.reverse
     const found: Stored[] = []
     let rest: Rest = range
-    for (let rows = isDescending ? MAX_PAGE_ROWS : FIRST_PAGE_ROWS; ;) {
+    for (let rows = first.limit; ;) {
       const wanted = { limit: Math.min(rows, limit - found.length), reverse: isDescending }
       const { page, more } = await this.#readPage(rest, wanted, revision)
       found.push(...page)
@@ -114,9 +117,11 @@ export class Source {
   }
 
   async count(range: Range, revision: number): Promise<number> {
-    const { count } = await this.#requestAt(revision, (etcd, at, options) =>
-      etcd.range(range, { ...options, ...at, countOnly: true }),
-    )
+    const { count } =
+      this.#prefetched?.find(range, 'count') ??
+      (await this.#requestAt(revision, (etcd, at, options) =>
+        etcd.range(range, { ...options, ...at, countOnly: true }),
+      ))
     return count
   }
 
@@ -142,11 +147,16 @@ export class Source {
     const success: Operation[] = [
       ...keys.map((get) => ({ get, serializable })),
       ...contentionRanges.map(({ range, limit }) => ({ get: range, limit, serializable })),
+      ...(this.#prefetched?.toOperations(serializable) ?? []),
     ]
-    const { results, revision } = await this.#request(serializable, (etcd, options) =>
+    const outcome = await this.#request(serializable, (etcd, options) =>
       etcd.txn({ success }, options),
     )
-    const [reservations = [], queue = []] = results.slice(keys.length)
+    this.#prefetched?.save(outcome)
+    const { results, revision } = outcome
+    const [reservations = [], queue = []] = this.#options.isForCommit
+      ? results.slice(keys.length)
+      : []
     return {
       revision,
       stored: keys.map((key, at) => toStored(key, results[at]?.[0])),
@@ -175,9 +185,12 @@ export class Source {
     const page = isText ? directReader.scan({ from, to, limit, reverse }, revision) : null
     if (page !== null) return { page, more: page.length === limit }
     const order = reverse ? 'descending' : 'ascending'
-    const { pairs, more } = await this.#requestAt(revision, (etcd, at, options) =>
-      etcd.range({ from, to }, { ...options, ...at, order, limit }),
-    )
+    const prefetched = isText ? this.#prefetched?.find({ from, to }, { limit, reverse }) : undefined
+    const { pairs, more } =
+      prefetched ??
+      (await this.#requestAt(revision, (etcd, at, options) =>
+        etcd.range({ from, to }, { ...options, ...at, order, limit }),
+      ))
     return { page: await pacer.map(pairs, toFound), more }
   }
 
@@ -210,6 +223,16 @@ export class Source {
     return serializable && this.#options.isLocal
       ? send(etcd, { ...WITHOUT_LEADER, signal: closed })
       : link.request(send)
+  }
+}
+
+/** Returns the size and direction of a scan's first request. */
+export function toFirstPage({ limit, reverse }: ScanOptions): ScanOptions {
+  // Use large pages for descending scans, because etcd reads the entire range for each page.
+  const isDescending = reverse && limit !== Infinity
+  return {
+    limit: Math.min(limit, isDescending ? MAX_PAGE_ROWS : FIRST_PAGE_ROWS),
+    reverse: isDescending,
   }
 }
 

@@ -44,6 +44,7 @@ export function encodeParts(parts: readonly Scalar[]): string {
 
 /** Returns undefined if the string is not a valid encoded key. */
 export function decodeKey(text: string): Key | undefined {
+  if (text !== '' && !UNUSUAL.test(text)) return text
   const parts = text.split(SEPARATOR).map(decodePart)
   if (parts.some((part) => typeof part === 'number' && !Number.isFinite(part))) return undefined
   if (!isEncodable(text) || encodeParts(parts) !== text) return undefined
@@ -141,6 +142,11 @@ export function tupleRange(key: string): Range {
 /** Returns the smallest string greater than the key. */
 export function successor(key: string): string {
   return `${key}\0`
+}
+
+/** Returns the rest of the range after `key`, in scan direction. */
+export function skipPast(range: Range, key: string, reverse: boolean): Range {
+  return narrow(range, reverse ? { to: key } : { from: successor(key) })
 }
 
 /** Intersects a range with the given bounds. */

@@ -6,8 +6,7 @@
  * late or its worker crashed. The scan detects that case by comparing the number of jobs before the
  * cursor with the number of claims.
  */
-import { narrow, prefixRange, type Range, successor } from '../format/keys.ts'
-import { skipPast } from '../tables/listing.ts'
+import { narrow, prefixRange, type Range, successor, skipPast } from '../format/keys.ts'
 import type { Candidate, JobScan } from './job-scan.ts'
 
 /**

@@ -85,6 +85,15 @@ export class Declarations {
     return this.#indexes.has(name)
   }
 
+  get(name: string): DeclaredIndex {
+    return this.#indexes.get(name) as DeclaredIndex
+  }
+
+  /** Returns the indexes declared on any of the tables. */
+  list(tables: ReadonlySet<string>): DeclaredIndex[] {
+    return [...this.#indexes.values()].filter(({ table }) => tables.has(table))
+  }
+
   /**
    * Returns the table's expiry field. Prefers the local declaration over the catalog, so that
    * expired rows do not reappear after a restore.

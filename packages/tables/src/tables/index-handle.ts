@@ -1,32 +1,39 @@
 /** The index handle passed to a callback. */
+import type { TextRange } from '@coracle/etcd-client/carrier'
 import { checkOptions } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { StoredIndex } from '../format/catalog.ts'
 import { formatField, isEach, toIndexed } from '../format/fields.ts'
-import { parseJson } from '../format/json.ts'
+import { isPlainObject, parseJson } from '../format/json.ts'
 import {
   contains,
   encodeKey,
   encodeParts,
+  type Key,
   prefixRange,
   type Range,
   type Scalar,
+  SEPARATOR,
   tupleRange,
 } from '../format/keys.ts'
 import type { Context } from './context.ts'
 import type { Declarations } from './declarations.ts'
 import type { Bounds, Entry, ListOptions, Page, PageOptions } from './definition.ts'
+import type { DirectBatch } from './direct-listing.ts'
 import { parseOwner, toEntryKeys, toStoredEntryKeys } from './entries.ts'
 import { hasExpired } from './expiry.ts'
+import { readIndexBatch } from './index-batch.ts'
 import {
   checkBoundsDefined,
   COUNT_OPTIONS,
   list,
   LIST_OPTIONS,
+  type Listing,
   page,
   PAGE_OPTIONS,
   planListing,
+  planPage,
   type Selection,
 } from './listing.ts'
 import { dependOnEntries } from './index-updates.ts'
@@ -72,8 +79,7 @@ export class IndexHandle {
         handle.#name,
       )
       const view = { buffer, index, own: new Map(), hasDuplicates: false }
-      const selection = handle.#select(view, [values].flat(), bounds)
-      const { range } = planListing(selection.whole, bounds, selection)
+      const { range } = handle.#plan(view, [values].flat(), bounds)
       const entries = toEntryKeys(buffer.store.layout, index, row.key, row.value)
       return entries.some((entry) => contains(range, entry))
     })
@@ -82,6 +88,11 @@ export class IndexHandle {
   get(values: Values): Promise<Entry | undefined> {
     return this.#context.read(async (buffer) => {
       const parts = [values].flat()
+      const expected = this.#predictView(buffer)
+      if (expected?.index.on.length === parts.length) {
+        if (expected.index.unique) await buffer.attempt.load([this.#locate(expected.index, parts)])
+        else this.#prefetchList(expected, parts, { limit: 1 })
+      }
       const view = await this.#open(buffer)
       const { index, own } = view
       if (parts.length !== index.on.length)
@@ -99,6 +110,8 @@ export class IndexHandle {
   list(...args: [Values?, ListOptions<Scalar, Entry>?]): Promise<Entry[]> {
     return this.#context.read(async (buffer) => {
       const [parts, options] = readArguments('the options of list', args, LIST_OPTIONS)
+      const expected = this.#predictView(buffer)
+      if (expected) this.#prefetchList(expected, parts, options)
       return await list(this.#select(await this.#open(buffer), parts, options), options)
     })
   }
@@ -106,6 +119,11 @@ export class IndexHandle {
   page(...args: [Values?, PageOptions<Scalar>?]): Promise<Page> {
     return this.#context.read(async (buffer) => {
       const [parts, options] = readArguments('the options of page', args, PAGE_OPTIONS)
+      const expected = this.#predictView(buffer)
+      if (expected) {
+        const listing = planPage(this.#select(expected, parts, options), options)
+        buffer.attempt.snapshot.prefetch(listing.range, listing)
+      }
       return await page(this.#select(await this.#open(buffer), parts, options), options)
     })
   }
@@ -113,14 +131,38 @@ export class IndexHandle {
   count(...args: [Values?, Bounds<Scalar>?]): Promise<number> {
     return this.#context.read(async (buffer) => {
       const [parts, options] = readArguments('the options of count', args, COUNT_OPTIONS)
+      const expected = this.#predictView(buffer)
+      if (expected)
+        buffer.attempt.snapshot.prefetch(this.#plan(expected, parts, options).range, 'count')
       const view = await this.#open(buffer)
-      const selection = this.#select(view, parts, options)
-      const { range } = planListing(selection.whole, options, selection)
+      const { range } = this.#plan(view, parts, options)
       // A count does not load the rows, so treat any write to the table as a conflict.
       const rows = buffer.store.layout.space(view.index.table)
       buffer.dependOn((stored) => stored.startsWith(rows))
       return await buffer.attempt.count(range, view.own)
     })
+  }
+
+  /**
+   * Returns the index as declared, if the catalog has yet to be requested from a server. Entries
+   * can then be fetched in the same request. They are used only after `#open` checks the catalog.
+   */
+  #predictView(buffer: WriteBuffer): View | null {
+    const { attempt, store } = buffer
+    if (attempt.snapshot.hasBegun || store.directReader.isOpen || buffer.listWrites().size > 0)
+      return null
+    const index = { ...this.#declarations.get(this.#name), ready: false }
+    return { buffer, index, own: new Map(), hasDuplicates: false }
+  }
+
+  #prefetchList(view: View, parts: readonly Scalar[], options: ListOptions<Scalar, Entry>): void {
+    const listing = this.#plan(view, parts, options)
+    view.buffer.attempt.snapshot.prefetch(listing.range, listing)
+  }
+
+  #plan(view: View, parts: readonly Scalar[], options: ListOptions<Scalar, Entry>): Listing {
+    const selection = this.#select(view, parts, options)
+    return planListing(selection.whole, options, selection)
   }
 
   #select(view: View, parts: readonly Scalar[], bounds: Bounds<Scalar>): Selection<Scalar, Entry> {
@@ -150,6 +192,10 @@ export class IndexHandle {
         return buffer.attempt.scan(range, options, own)
       },
       toRows: (entries) => this.#readRows(view, entries),
+      direct: {
+        attempt: buffer.attempt,
+        readBatch: (range, revision) => this.#readBatch(view, parts, range, revision),
+      },
     }
   }
 
@@ -175,11 +221,47 @@ export class IndexHandle {
     return await pacer.map(owners, ({ entry, key, stored }, at) => {
       const text = texts[at]
       const value = text === undefined ? undefined : parseJson(stored, text)
-      const isCurrent = toStoredEntryKeys(layout, index, key, value).some(
-        (due) => due === entry || toDuplicateKey(due, key) === entry,
-      )
+      const isCurrent = this.#hasEntry(index, entry, key, value)
       return isCurrent && !hasExpired(buffer.attempt, expiry, value) ? { key, value } : null
     })
+  }
+
+  #readBatch(
+    { buffer, index }: View,
+    parts: readonly Scalar[],
+    range: TextRange,
+    revision: number,
+  ): DirectBatch | null {
+    const { attempt, store } = buffer
+    const batch = readIndexBatch(store, index, range, revision)
+    if (batch === null) return null
+    const { entries, owners, stored } = batch
+    const expiry = this.#declarations.findExpiry(attempt, index.table)
+    // If the query fixes every field, comparing the fields is cheaper than encoding them again.
+    const isExact = !index.unique && parts.length === index.on.length
+    const end = this.#locate(index, parts).length
+    const matches = (entry: string, value: unknown): boolean =>
+      entry[end] === SEPARATOR &&
+      isPlainObject(value) &&
+      index.on.every((field, at) => typeof field === 'string' && value[field] === parts[at])
+    return {
+      keys: entries,
+      stored,
+      toRow: (row, at) => {
+        const entry = entries[at] as string
+        const key = owners[at] as Key
+        const value = row.value === undefined ? undefined : parseJson(row.key, row.value)
+        const isCurrent =
+          (isExact && matches(entry, value)) || this.#hasEntry(index, entry, key, value)
+        return !isCurrent || hasExpired(attempt, expiry, value) ? null : { key, value }
+      },
+    }
+  }
+
+  #hasEntry(index: StoredIndex, entry: string, key: Key, value: unknown): boolean {
+    return toStoredEntryKeys(this.#context.store.layout, index, key, value).some(
+      (due) => due === entry || toDuplicateKey(due, key) === entry,
+    )
   }
 
   #locate({ on }: StoredIndex, parts: readonly Scalar[]): string {
@@ -204,7 +286,7 @@ function readArguments<Options extends object>(
   // Distinguish no arguments from an accidental `undefined`, which must not select every row.
   const [values, options = {}] = args.length === 0 ? [[]] : args
   checkOptions(subject, options, known)
-  return [[values].flat() as Scalar[], options]
+  return [(Array.isArray(values) ? [values].flat() : [values]) as Scalar[], options]
 }
 
 function formatFields({ on }: StoredIndex): string {

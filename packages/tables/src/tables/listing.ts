@@ -4,8 +4,9 @@ import type { Found } from '../commit/attempt.ts'
 import type { ScanOptions } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'
 import { formatCursor, parseCursor } from '../format/cursor.ts'
-import { contains, differInType, narrow, type Range, successor } from '../format/keys.ts'
+import { contains, differInType, narrow, type Range, skipPast } from '../format/keys.ts'
 import type { Bounds, Entry, ListOptions, Page, PageOptions } from './definition.ts'
+import { type Candidates, type DirectSource, tryScanDirectly } from './direct-listing.ts'
 
 export const COUNT_OPTIONS: readonly string[] = ['from', 'to']
 export const LIST_OPTIONS: readonly string[] = ['from', 'to', 'after', 'limit', 'reverse']
@@ -33,6 +34,8 @@ export interface Selection<Bound, After> extends Locator<Bound, After> {
   readonly space: string
   /** The range matching the prefix or values, before bounds are applied. */
   readonly whole: Range
+  /** Set if the rows can be read directly from an embedded member. */
+  readonly direct?: DirectSource
   /** Scans a range, including the transaction's uncommitted writes. */
   scan(range: Range, options: ScanOptions): Promise<Found[]>
   /** Resolves scan results to rows. Returns null for expired rows and stale index entries. */
@@ -48,18 +51,30 @@ export function list<Bound, After>(
 
 export async function page<Bound>(
   selection: Selection<Bound, never>,
-  { cursor, limit = PAGE_ROWS, ...others }: PageOptions<Bound>,
+  options: PageOptions<Bound>,
 ): Promise<Page> {
-  const { name, space, whole, bound } = selection
-  checkInteger('limit', limit, 1)
-  const locate = { bound, cursor: (text: string) => locateCursor(selection, text) }
-  const listing = planListing(whole, { ...others, after: cursor ?? undefined }, locate)
+  const { name, space } = selection
+  const listing = planPage(selection, options)
+  const limit = listing.limit - 1
   const keys: string[] = []
-  // Fetch one extra row to detect whether there is a next page.
-  const rows = await collect(selection, { ...listing, limit: limit + 1 }, keys)
+  const rows = await collect(selection, listing, keys)
   if (rows.length <= limit) return { rows, next: undefined }
   const last = keys[limit - 1] as string
   return { rows: rows.slice(0, limit), next: formatCursor(name, last.slice(space.length)) }
+}
+
+/** Plans a scan with one extra row, to detect whether there is a next page. */
+export function planPage<Bound>(
+  selection: Selection<Bound, never>,
+  { cursor, limit = PAGE_ROWS, ...others }: PageOptions<Bound>,
+): Listing {
+  const { whole, bound } = selection
+  checkInteger('limit', limit, 1)
+  const locate = { bound, cursor: (text: string) => locateCursor(selection, text) }
+  return {
+    ...planListing(whole, { ...others, after: cursor ?? undefined }, locate),
+    limit: limit + 1,
+  }
 }
 
 /** Applies the options to a range. */
@@ -96,18 +111,13 @@ export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<un
 function checkBoundType(
   { store, name, space }: Selection<never, never>,
   bound: string,
-  found: readonly Found[],
+  keys: readonly string[],
 ): void {
-  for (const end of [found[0], found.at(-1)])
-    if (end && differInType(bound.slice(space.length), end[0].slice(space.length)))
+  for (const end of [keys[0], keys.at(-1)])
+    if (end && differInType(bound.slice(space.length), end.slice(space.length)))
       store.rejectOrWarn(
         `a bound on ${name} has a different type than the stored values, and excludes none of them: convert it to their type`,
       )
-}
-
-/** Returns the rest of the range after `key`, in scan direction. */
-export function skipPast(range: Range, key: string, reverse: boolean): Range {
-  return narrow(range, reverse ? { to: key } : { from: successor(key) })
 }
 
 /**
@@ -129,19 +139,32 @@ async function collect(
   { range, bounds, limit, reverse }: Listing,
   keys?: string[],
 ): Promise<Entry[]> {
+  const { direct, store } = selection
   const rows: Entry[] = []
   // Double the scan size each time, to skip long runs of expired rows in few requests.
   for (let size = limit, rest = range; ; size *= 2) {
-    const found = await selection.scan(rest, { limit: size, reverse })
-    for (const bound of bounds) checkBoundType(selection, bound, found)
-    const candidates = await selection.toRows(found)
-    candidates.forEach((row, at) => {
+    const options = { limit: size, reverse }
+    const isDirect = direct?.attempt.needsReadSet === false && store.directReader.isOpen
+    const found =
+      (isDirect ? await tryScanDirectly(direct, rest, options) : null) ??
+      (await scan(selection, rest, options))
+    for (const bound of bounds) checkBoundType(selection, bound, found.keys)
+    found.rows.forEach((row, at) => {
       if (row === null || rows.length === limit) return
       rows.push(row)
-      keys?.push((found[at] as Found)[0])
+      keys?.push(found.keys[at] as string)
     })
-    const last = found[size - 1]
+    const last = found.keys[size - 1]
     if (last === undefined || rows.length === limit) return rows
-    rest = skipPast(rest, last[0], reverse)
+    rest = skipPast(rest, last, reverse)
   }
+}
+
+async function scan(
+  selection: Selection<never, never>,
+  range: Range,
+  options: ScanOptions,
+): Promise<Candidates> {
+  const found = await selection.scan(range, options)
+  return { keys: found.map(([key]) => key), rows: await selection.toRows(found) }
 }

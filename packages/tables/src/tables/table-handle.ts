@@ -180,6 +180,17 @@ export class TableHandle implements TableReader, TableWriter {
         `${name}.${verb} has undefined as its prefix, which selects all rows; if that is intended, omit the option`,
       )
     checkBoundsDefined(store, name, options)
+    const rowParser = (): ((stored: string, text: string) => Entry | null) => {
+      const expiry = this.#declarations.findExpiry(attempt, name)
+      return (stored, text) => {
+        const row = { key: parseRowKey(space, stored), value: parseJson(stored, text) }
+        if (typeof prefix === 'string' && Array.isArray(row.key))
+          store.rejectOrWarn(
+            `${name} has composite keys, where a string prefix such as '1' also selects '10': pass an array such as ['1'], or use from and to`,
+          )
+        return hasExpired(attempt, expiry, row.value) ? null : row
+      }
+    }
     return {
       store,
       name,
@@ -190,15 +201,18 @@ export class TableHandle implements TableReader, TableWriter {
       cursor: (key) => check(this.#locate(key)),
       scan: (range, how) => buffer.scan(range, how),
       toRows: (found) => {
-        const expiry = this.#declarations.findExpiry(attempt, name)
-        return store.pacer.map(found, ([stored, text]) => {
-          const row = { key: parseRowKey(space, stored), value: parseJson(stored, text) }
-          if (typeof prefix === 'string' && Array.isArray(row.key))
-            store.rejectOrWarn(
-              `${name} has composite keys, where a string prefix such as '1' also selects '10': pass an array such as ['1'], or use from and to`,
-            )
-          return hasExpired(attempt, expiry, row.value) ? null : row
-        })
+        const parse = rowParser()
+        return store.pacer.map(found, ([stored, text]) => parse(stored, text))
+      },
+      direct: {
+        attempt,
+        readBatch: (range, revision) => {
+          const stored = store.directReader.scan(range, revision)
+          if (stored === null) return null
+          const parse = rowParser()
+          const keys = stored.map(({ key }) => key)
+          return { keys, stored, toRow: ({ key, value }) => parse(key, value as string) }
+        },
       },
     }
   }

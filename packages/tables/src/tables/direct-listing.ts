@@ -1,0 +1,66 @@
+/**
+ * Lists rows straight from an embedded member, for queries that need no read set. Bypasses the
+ * snapshot's cache and the merge with uncommitted writes.
+ */
+import type { TextRange } from '@coracle/etcd-client/carrier'
+import type { Attempt } from '../commit/attempt.ts'
+import { FIRST_PAGE_ROWS, type ScanOptions } from '../commit/source.ts'
+import type { Stored } from '../commit/stored.ts'
+import { type Range, skipPast } from '../format/keys.ts'
+import type { Entry } from './definition.ts'
+
+/** Batches up to this size are parsed without time slicing, in about a millisecond. */
+const SMALL_BATCH_BYTES = 128 << 10
+
+/** The result of a scan. */
+export interface Candidates {
+  /** The scanned storage keys, of either rows or index entries. */
+  readonly keys: readonly string[]
+  /** One row per key, or null for an expired row or a stale index entry. */
+  readonly rows: readonly (Entry | null)[]
+}
+
+/** Scanned keys, and their rows before parsing. */
+export interface DirectBatch {
+  readonly keys: readonly string[]
+  readonly stored: readonly Stored[]
+  readonly toRow: (stored: Stored, at: number) => Entry | null
+}
+
+export interface DirectSource {
+  readonly attempt: Attempt
+  /** Returns null if the embedded member cannot serve the read. */
+  readBatch(range: TextRange, revision: number): DirectBatch | null
+}
+
+/** Returns null if the caller must use the general path, which reads the same revision. */
+export async function tryScanDirectly(
+  source: DirectSource,
+  range: Range,
+  { limit, reverse }: ScanOptions,
+): Promise<Candidates | null> {
+  const { snapshot, store } = source.attempt
+  const { clock, directReader, pacer } = store
+  const keys: string[] = []
+  const rows: (Entry | null)[] = []
+  for (let rest = range; keys.length < limit;) {
+    if (directReader.isSpent) await clock.nextTurn()
+    // Other lists have used up the new budget. The general path queues its reads.
+    if (directReader.isSpent && keys.length === 0) return null
+    if (snapshot.revision === 0 && !snapshot.tryLoadSync([])) return null
+    const size = Math.min(limit - keys.length, FIRST_PAGE_ROWS)
+    const batch = source.readBatch(
+      { from: rest.from, to: rest.to, limit: size, reverse },
+      snapshot.revision,
+    )
+    if (batch === null) return null
+    const { stored, toRow } = batch
+    const bytes = stored.reduce((sum, { value = '' }) => sum + value.length, 0)
+    keys.push(...batch.keys)
+    rows.push(...(bytes <= SMALL_BATCH_BYTES ? stored.map(toRow) : await pacer.map(stored, toRow)))
+    if (stored.length < size || keys.length === limit) break
+    rest = skipPast(rest, keys.at(-1) as string, reverse)
+    await pacer.yield()
+  }
+  return { keys, rows }
+}

@@ -1,0 +1,106 @@
+/** Tests the requests that each call sends to a separate server. */
+import type { EtcdClient, Operation } from '@coracle/etcd-client'
+import { expect, test } from 'vitest'
+import { table, type TransactionTables, typed } from '../src/index.ts'
+import { range, useServer } from './support.ts'
+
+const tables = {
+  rows: table({
+    key: typed<number>(),
+    schema: typed<{ owner: number; code: number }>(),
+    indexes: { byOwner: { on: ['owner'] }, byCode: { on: ['code'], unique: true } },
+  }),
+}
+type Rows = TransactionTables<typeof tables>['rows']
+const server = useServer()
+
+function classify(operations: readonly Operation[]): string {
+  if (!operations.every((each) => 'get' in each)) return 'commit'
+  return operations.every((each) => each.serializable) ? 'local' : 'quorum'
+}
+
+/** Overriding the read methods also disables direct reads. */
+async function openRemote(txn: EtcdClient['txn'] = server.etcd.txn) {
+  const requests: string[] = []
+  const db = server.open(tables, {
+    txn(request, options) {
+      requests.push(classify(request.success ?? []))
+      return txn(request, options)
+    },
+    range(keys, options) {
+      requests.push(options?.serializable ? 'local' : 'quorum')
+      return server.etcd.range(keys, options)
+    },
+  })
+  await db.ready()
+  await db.transaction(({ rows }) => {
+    for (const code of range(20)) rows.put(code, { owner: 1, code })
+  })
+  requests.length = 0
+  return { db, requests }
+}
+
+test.for<[string, string, (rows: Omit<Rows, 'put' | 'delete'>) => unknown]>([
+  ['get', 'quorum', (rows) => rows.get(1)],
+  ['list', 'quorum', (rows) => rows.list()],
+  ['page', 'quorum', (rows) => rows.page({ limit: 5, reverse: true })],
+  ['count', 'quorum', (rows) => rows.count()],
+  ['concurrent page and count', 'quorum', (rows) => Promise.all([rows.page(), rows.count()])],
+  ['unique get', 'quorum local', (rows) => rows.byCode.get(1)],
+  ['index list', 'quorum local', (rows) => rows.byOwner.list(1)],
+  ['index page', 'quorum local', (rows) => rows.byOwner.page(1, { limit: 5 })],
+  ['index count', 'quorum', (rows) => rows.byOwner.count(1)],
+])('a query with %s sends: %s', async ([, expected, query]) => {
+  const { db, requests } = await openRemote()
+  const result = await db.read(({ rows }) => query(rows))
+  expect(requests.join(' ')).toBe(expected)
+  expect(result).toEqual(await server.open(tables).read(({ rows }) => query(rows)))
+})
+
+test.for<[string, string, (rows: Rows) => unknown]>([
+  [
+    'an update',
+    // The second read checks that the row's unchanged index entries exist.
+    'quorum local commit',
+    async (rows) => rows.put(1, { ...(await rows.get(1))!, owner: 2 }),
+  ],
+  ['an insert', 'quorum commit', (rows) => rows.put(20, { owner: 1, code: 20 })],
+  ['a delete', 'quorum commit', (rows) => rows.delete(1)],
+])('a transaction with %s sends: %s', async ([, expected, callback]) => {
+  const { db, requests } = await openRemote()
+  await db.transaction(({ rows }) => callback(rows))
+  expect(requests.join(' ')).toBe(expected)
+})
+
+test('concurrent queries share a quorum read that contains no ranges', async () => {
+  const { db, requests } = await openRemote()
+  await Promise.all([db.read(({ rows }) => rows.count()), db.read(({ rows }) => rows.get(1))])
+  expect(requests).toEqual(['quorum', 'local'])
+})
+
+test("prefetched ranges do not push a request over etcd's operation limit", async () => {
+  const sizes: number[] = []
+  const { db } = await openRemote((request, options) => {
+    sizes.push(request.success!.length)
+    return server.etcd.txn(request, options)
+  })
+  await db.transaction(({ rows }) =>
+    Promise.all([rows.count(), rows.list(), ...range(125).map((key) => rows.get(key))]),
+  )
+  expect(Math.max(...sizes)).toBeLessThanOrEqual(128)
+})
+
+test("a local read discards ranges from a member that lacks the client's last commit", async () => {
+  let revision = 0
+  const { db } = await openRemote(async (request, options) => {
+    if (revision === 0 || classify(request.success!) !== 'local')
+      return server.etcd.txn(request, options)
+    const success = request.success!.map((each) => ({ revision, ...each }))
+    return { ...(await server.etcd.txn({ success }, options)), revision }
+  })
+  revision = (await server.etcd.range('any')).revision
+  await db.transaction(({ rows }) => rows.put(20, { owner: 1, code: 20 }))
+  expect(await db.read(({ rows }) => rows.byOwner.list(1), { consistency: 'local' })).toHaveLength(
+    21,
+  )
+})
