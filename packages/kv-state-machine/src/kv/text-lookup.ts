@@ -46,11 +46,12 @@ const valueDecoder = new TextDecoder('utf-8', { fatal: true })
 const keyDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /**
- * Reads from one store. Methods return null if the read is too large or the revision is
- * unavailable, and throw on invalid UTF-8.
+ * Reads from one store. Methods return null if the read is too large, the revision is
+ * unavailable or the disk is busy, and throw on invalid UTF-8.
  */
 export class TextLookup {
   readonly #cache = new ReadCache<DecodedPair>(CACHE_BYTES)
+  #isFetching = false
 
   keys(of: Readable, lookup: Exclude<Lookup, { keys: unknown }>): readonly string[] | null {
     return findVersions(of, lookup)?.keys ?? null
@@ -76,7 +77,10 @@ export class TextLookup {
     })
     if (cachedBytes + missed.bytes > MAX_LOOKUP_BYTES) return null
     if (missed.length === 0) return pairs
-    const records = yield* fetchRecords(missed)
+    // Callers do not wait for a slow disk, but send a request instead. Starting more reads that are
+    // abandoned would only add to the disk's load.
+    if (this.#isFetching && !missed.isInMemory) return null
+    const records = yield* this.#isFetching ? fetchRecords(missed) : this.#fetch(missed)
     positions.forEach((at, next) => {
       pairs[at] = this.#decode(
         refs[at] as Ref,
@@ -85,6 +89,15 @@ export class TextLookup {
       )
     })
     return pairs
+  }
+
+  *#fetch(list: RecordList): IoTask<Uint8Array[]> {
+    this.#isFetching = true
+    try {
+      return yield* fetchRecords(list)
+    } finally {
+      this.#isFetching = false
+    }
   }
 
   #decode(ref: Ref, key: string, stored: KeyValue): DecodedPair {

@@ -9,6 +9,8 @@ import type { Stored } from '../commit/stored.ts'
 import { type Range, skipPast } from '../format/keys.ts'
 import type { Entry } from './definition.ts'
 
+/** A member performs at most 128 disk reads synchronously. */
+const BATCH_ROWS = FIRST_PAGE_ROWS / 2
 /** Batches up to this size are parsed without time slicing, in about a millisecond. */
 const SMALL_BATCH_BYTES = 128 << 10
 
@@ -48,7 +50,7 @@ export async function tryScanDirectly(
     // Other lists have used up the new budget. The general path queues its reads.
     if (directReader.isSpent && keys.length === 0) return null
     if (snapshot.revision === 0 && !snapshot.tryLoadSync([])) return null
-    const size = Math.min(limit - keys.length, FIRST_PAGE_ROWS)
+    const size = Math.min(limit - keys.length, BATCH_ROWS)
     const batch = source.readBatch(
       { from: rest.from, to: rest.to, limit: size, reverse },
       snapshot.revision,
@@ -60,7 +62,7 @@ export async function tryScanDirectly(
     rows.push(...(bytes <= SMALL_BATCH_BYTES ? stored.map(toRow) : await pacer.map(stored, toRow)))
     if (stored.length < size || keys.length === limit) break
     rest = skipPast(rest, keys.at(-1) as string, reverse)
-    await pacer.yield()
+    if (keys.length % FIRST_PAGE_ROWS === 0) await pacer.yield()
   }
   return { keys, rows }
 }
