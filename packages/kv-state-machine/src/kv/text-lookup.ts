@@ -1,9 +1,9 @@
 /** Small in-process reads that return strings, with a cache of decoded versions. */
 import { assert } from '@coracle/raft-core'
-import { BytePool } from '../bytes/byte-pool.ts'
+import type { Page } from '../engine/index/page.ts'
 import { findPage } from '../engine/index/tree.ts'
 import type { KeyValue } from '../engine/key-value.ts'
-import { type Key, toBytes, toKey } from '../engine/key.ts'
+import { type Key, toKey } from '../engine/key.ts'
 import { locate, newestBefore } from '../engine/log/change-log.ts'
 import { fetchRecords } from '../engine/log/fetch.ts'
 import { RecordList } from '../engine/log/record-list.ts'
@@ -39,7 +39,9 @@ const CACHE_BYTES = 16 << 20
 const ENTRY_BYTES = 200
 const NOT_ASCII = /[\x80-\uffff]/
 
-const pool = new BytePool()
+const MAX_BUFFERED_KEY = 256
+/** One scratch buffer per key length, which avoids allocating a view for each key. */
+const keyBuffers: Uint8Array[] = []
 const encoder = new TextEncoder()
 /** Strips the byte order mark from values, matching the client's `Pair.text`. */
 const valueDecoder = new TextDecoder('utf-8', { fatal: true })
@@ -140,9 +142,9 @@ function findVersions(of: Readable, lookup: Lookup): Versions | null {
   const scan = scanned(root, bounds, { end, descends }, (page, slot) => {
     const ref = newestBefore(log, page.ref(slot), end)
     if (!isLive(ref)) return true
-    const key = page.key(slot)
+    const key = decodeKey(page, slot)
     bytes += key.length
-    keys.push(decodeKey(key))
+    keys.push(key)
     return refs.push(ref) < limit && bytes <= MAX_LOOKUP_BYTES
   })
   return scan.next().done && bytes <= MAX_LOOKUP_BYTES ? { keys, refs } : null
@@ -152,8 +154,15 @@ function encodeKey(text: string): Key {
   return NOT_ASCII.test(text) ? toKey(encoder.encode(text)) : text
 }
 
-function decodeKey(key: Key): string {
-  return NOT_ASCII.test(key) ? keyDecoder.decode(toBytes(key, pool)) : key
+/** Decodes prefix and suffix together, because a concatenated string must be flattened later. */
+function decodeKey(page: Page, slot: number): string {
+  const length = page.keyLength(slot)
+  const bytes =
+    length > MAX_BUFFERED_KEY
+      ? new Uint8Array(length)
+      : (keyBuffers[length] ??= new Uint8Array(length))
+  page.copyKey(slot, bytes, 0)
+  return keyDecoder.decode(bytes)
 }
 
 /** V8 stores ASCII in one byte per character, and other strings in up to two. */
