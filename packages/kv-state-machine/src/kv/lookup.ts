@@ -8,7 +8,7 @@ import { checkRevision } from './range.ts'
 
 /**
  * A request to read either a list of keys or the first `limit` keys of a range, at a given
- * revision. Keys are latin1 strings.
+ * revision. Keys are latin1 strings for `lookUp`, and Unicode strings otherwise.
  *
  * @internal
  */
@@ -26,7 +26,7 @@ export type Lookup = { readonly revision: number } & (
  * The maximum result size in bytes. The caller decodes the result synchronously, so a larger result
  * would block the event loop.
  */
-const MAX_BYTES = 2 << 20
+export const MAX_LOOKUP_BYTES: number = 2 << 20
 
 /**
  * Returns matching key-value pairs in the requested order, or null if the read is too large or the
@@ -38,6 +38,6 @@ export function* lookUp(of: Readable, lookup: Lookup): IoTask<KeyValue[] | null>
     'keys' in lookup
       ? selectKeys(of, lookup.keys, lookup.revision)
       : tryWithoutYielding(select(of, { from: lookup.from, to: lookup.to, single: false }, lookup))
-  if (selection === null || selection.bytes > MAX_BYTES) return null
+  if (selection === null || selection.bytes > MAX_LOOKUP_BYTES) return null
   return selection.pairsIfInMemory() ?? (yield* selection.pairs())
 }

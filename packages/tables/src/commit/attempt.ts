@@ -71,6 +71,8 @@ export class Attempt {
    * extended just after the snapshot.
    */
   readonly date: number
+  /** False for a top-level `read`, which is neither validated by a commit nor watched. */
+  needsReadSet = true
   #validUntil = Infinity
   readonly #reads = new Map<string, string | undefined>()
   readonly #creations = new Map<string, number>()
@@ -93,6 +95,7 @@ export class Attempt {
     this.date = store.clock.date()
     this.#snapshot = snapshot
     this.#earlier = earlier
+    snapshot.attempts++
   }
 
   get snapshot(): Snapshot {
@@ -224,6 +227,7 @@ export class Attempt {
       this.#snapshot.scan(range, { limit: limit + written.size, reverse }),
     )
     const found = await this.#merge(stored, written, options)
+    if (!this.needsReadSet) return found
     const last = found[limit - 1]?.[0]
     const seen =
       last === undefined
@@ -330,7 +334,7 @@ export class Attempt {
 
   #record(key: string): string | undefined {
     const value = this.peek(key)
-    if (this.#outcome === null) this.#reads.set(key, value)
+    if (this.needsReadSet && this.#outcome === null) this.#reads.set(key, value)
     return value
   }
 

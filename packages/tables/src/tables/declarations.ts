@@ -89,6 +89,15 @@ export class Declarations {
     return this.#indexes.has(name)
   }
 
+  get(name: string): DeclaredIndex {
+    return this.#indexes.get(name) as DeclaredIndex
+  }
+
+  /** Returns the indexes declared on any of the tables. */
+  list(tables: ReadonlySet<string>): DeclaredIndex[] {
+    return [...this.#indexes.values()].filter(({ table }) => tables.has(table))
+  }
+
   /**
    * Returns the name of the field that holds a row's expiry time. The table definition takes
    * precedence over the catalog, because a restored catalog may predate the `expiresAt` option.
