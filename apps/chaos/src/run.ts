@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, startCluster } from './cluster.ts'
-import { restoreCluster } from './embedded/restore.ts'
+import { restoreCluster } from './restore-cluster.ts'
 import {
   type FaultContext,
   injectFaults,

@@ -100,12 +100,12 @@ export function testDeployments<Network>(product: Product<Network>): void {
       )
       await Promise.all([fleet.stop([forgotten]), refused])
       await fleet.wipe([forgotten])
-      const retried = restored.then(async (error) => {
+      const retry = async (error: unknown): Promise<void> => {
         if (error === undefined) return
         expect(error).toMatchObject({ code: 'WRONG_STORAGE' })
         await fleet.start([fleet.first])
-      })
-      await Promise.all([fleet.start([forgotten]), joined, retried])
+      }
+      await Promise.all([fleet.start([forgotten]), joined, restored.then(retry)])
     },
   )
 

@@ -8,7 +8,8 @@ const isFull = (descriptor) => descriptor > 2 && fs.existsSync(process.env.DISK_
 const noSpace = () =>
   Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
 
-fs.write = (...args) => (isFull(args[0]) ? setImmediate(args.at(-1), noSpace()) : write(...args))
+fs.write = (...args) =>
+  isFull(args[0]) ? process.nextTick(args.at(-1), noSpace()) : write(...args)
 fs.writeSync = (...args) => {
   if (isFull(args[0])) throw noSpace()
   return writeSync(...args)

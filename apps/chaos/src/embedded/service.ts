@@ -41,8 +41,12 @@ const { member } = await startEmbedded({
     if (type === 'snapshot-installed') log('installed snapshot from leader')
   },
 })
-process.once('SIGTERM', () => member.close().catch(fail))
-process.on('SIGUSR2', () => backUp().catch(fail))
+process.once('SIGTERM', () => {
+  member.close().catch(fail)
+})
+process.on('SIGUSR2', () => {
+  backUp().catch(fail)
+})
 log('ready to serve client requests')
 const failure = await member.stopped
 if (failure !== null) fail(failure)

@@ -26,8 +26,9 @@ export function serveEvents(
 export function serveSpace(worker: ToWorker, space: DiskSpace): void {
   const shortages = new Map<number, () => void>()
   worker.serve({
-    beginShortage: ({ id, error }) =>
-      void shortages.set(id, space.onFull(worker.errors.decode(error))),
+    beginShortage: ({ id, error }) => {
+      shortages.set(id, space.onFull(worker.errors.decode(error)))
+    },
     endShortage(id) {
       shortages.get(id)?.()
       shortages.delete(id)
@@ -53,5 +54,9 @@ export function serveNetwork(
     },
   })
   const reply = (): Promise<string> => Promise.reject(new TypeError('the request is not JSON'))
-  worker.serve({ attach: (endpoint) => void network.attach({ ...endpoint, reply }) })
+  worker.serve({
+    attach: (endpoint) => {
+      network.attach({ ...endpoint, reply })
+    },
+  })
 }

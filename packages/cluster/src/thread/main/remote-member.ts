@@ -46,7 +46,9 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
     ...closeOperations(lifetime, closing, {
       resign: () => worker.call('retire', null),
       // The worker reports any failure through `stopped`.
-      stop: () => void worker.call('close', null).catch(() => {}),
+      stop: () => {
+        worker.call('close', null).catch(() => {})
+      },
     }),
     leave,
     remove: (id, waiting = {}) =>

@@ -45,7 +45,9 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
       const call = { name, args, options: { expectedIndex: waiting.expectedIndex } }
       return worker.call('operate', clone(`an argument of ${name}`, call), signal) as Promise<Value>
     })
-  const close = async (): Promise<void> => void (await succeeds(worker.call('closeNode', null)))
+  const close = async (): Promise<void> => {
+    await succeeds(worker.call('closeNode', null))
+  }
   return {
     id: status().id,
     async propose(command, options = {}) {

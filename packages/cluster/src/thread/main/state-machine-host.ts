@@ -36,7 +36,9 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     else
       worker.serve({
         beginSnapshot: () => this.#track(this.#beginSnapshot(machine)),
-        restore: async (stream) => void (await this.#track(machine.restore(streams.open(stream)))),
+        restore: async (stream) => {
+          await this.#track(machine.restore(streams.open(stream)))
+        },
       })
   }
 

@@ -55,7 +55,10 @@ export class MemberHost {
       this.#main.notify('stopped', cause && this.#main.errors.encode(cause))
     }
     // Respond to `close` and `leave` first, because the report ends this thread.
-    member.stopped.then((cause) => setImmediate(reportStop, cause), reportStop)
+    member.stopped.then(
+      (cause) => systemEnvironment().schedule(() => reportStop(cause)),
+      reportStop,
+    )
   }
 
   #options(): MemberOptions<null> {

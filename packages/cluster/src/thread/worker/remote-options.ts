@@ -59,7 +59,9 @@ export function timeWrites(
     append(batch) {
       const startedAt = now()
       const bytes = batch.entries.reduce((sum, { data }) => sum + data.length, 0)
-      const report = (): undefined => void onWrite({ ms: now() - startedAt, bytes })
+      const report = (): undefined => {
+        onWrite({ ms: now() - startedAt, bytes })
+      }
       return storage.append(batch)?.then(report) ?? report()
     },
   }

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { readFile, rm } from 'node:fs/promises'
 import { restoreEmbedded } from '@coracle/embedded'
-import { expectEqual, list } from '../load/listing.ts'
-import type { Member } from '../member.ts'
-import type { Report } from '../report.ts'
-import { until } from '../until.ts'
+import { expectEqual, list } from './load/listing.ts'
+import type { Member } from './member.ts'
+import type { Report } from './report.ts'
+import { until } from './until.ts'
 
 const VALUES = 100
 const VALUE_BYTES = 100_000
