@@ -56,7 +56,10 @@ export class MemberHost {
     }
     // The main thread terminates this worker when it receives `stopped`. Delay that message, so
     // that the responses to `close` and `leave` are sent first.
-    member.stopped.then((cause) => setImmediate(reportStop, cause), reportStop)
+    member.stopped.then(
+      (cause) => systemEnvironment().schedule(() => reportStop(cause)),
+      reportStop,
+    )
   }
 
   #options(): MemberOptions<null> {
