@@ -63,7 +63,7 @@ interface Base {
   readonly base: Uint8Array | undefined
 }
 
-export interface WorkerCalls extends StreamCalls {
+interface WorkerCalls extends StreamCalls {
   start(setup: WorkerSetup): void
   propose(proposal: SentProposal): Position
   read(consistency: Consistency): LogIndex
