@@ -2,7 +2,7 @@
 import type { EtcdClient, Operation } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { table, type TransactionTables, typed } from '../src/index.ts'
-import { range, useServer } from './support.ts'
+import { range, toCode, useServer } from './support.ts'
 
 const tables = {
   rows: table({
@@ -103,4 +103,22 @@ test("a local read discards ranges from a member that lacks the client's last co
   expect(await db.read(({ rows }) => rows.byOwner.list(1), { consistency: 'local' })).toHaveLength(
     21,
   )
+})
+
+test('a rejected range does not fail a transaction that is being retried', async () => {
+  let counting: Promise<unknown> | undefined
+  let isArmed = false
+  const { db } = await openRemote(async (request, options) => {
+    if (isArmed && classify(request.success!) === 'commit') {
+      isArmed = false
+      await server.open(tables).transaction(({ rows }) => rows.delete(1))
+      counting = toCode(db.transaction(({ rows }) => rows.count()))
+    }
+    if (request.success!.some((each) => 'countOnly' in each)) throw new Error('permission denied')
+    return await server.etcd.txn(request, options)
+  })
+  isArmed = true
+  const retried = toCode(db.transaction(({ rows }) => rows.put(1, { owner: 2, code: 1 })))
+  expect(await retried).toBe('resolved')
+  expect(await counting).toBeDefined()
 })

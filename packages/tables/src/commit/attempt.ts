@@ -277,6 +277,7 @@ export class Attempt {
    */
   async moveTo(snapshot: Snapshot): Promise<boolean> {
     if ([...this.#earlier.keys()].some((key) => this.hasScanned(key))) return false
+    snapshot.isShared = true
     const [scans] = await Promise.all([
       Promise.all(this.#scans.map((scan) => repeatScan(snapshot, scan))),
       snapshot.loadAll(this.#reads.keys()),

@@ -125,6 +125,7 @@ export class Round {
   async #runAll(calls: readonly Call[]): Promise<void> {
     const { clock, pacer } = this.#store
     const moves: Promise<void>[] = []
+    this.snapshot.isShared = calls.length > 1
     await pacer.each(calls, (call) => {
       if (call.attempt === null) this.#start(call)
       else moves.push(this.#move(call, call.attempt))

@@ -48,6 +48,8 @@ export class Snapshot {
   reservations: readonly Stored[] = []
   /** Number of callback executions that have started on this snapshot. */
   attempts = 0
+  /** Set if the snapshot also serves calls that are being revalidated or have not started yet. */
+  isShared = false
   readonly isLocal: boolean
   readonly fetches: Tasks = new Tasks()
   readonly #store: Store
@@ -223,7 +225,7 @@ export class Snapshot {
    */
   #chooseRanges(keys: readonly string[]): PrefetchedRanges | null {
     const ranges = this.#ranges
-    if (ranges === null || this.attempts > 1) return null
+    if (ranges === null || this.attempts > 1 || this.isShared) return null
     const bytes = keys.reduce((sum, key) => sum + Buffer.byteLength(key), ranges.bytes)
     return keys.length + ranges.size <= this.#maxKeys && bytes <= this.#maxBytes ? ranges : null
   }
