@@ -56,6 +56,27 @@ test('each proposal gets its own result, even with one entry per batch', async (
   expect(node.status().appliedIndex).toBe(applied.at(-1)!.index)
 })
 
+test('appliedIndex includes every command that a read can observe', async () => {
+  let last = 0
+  const stateMachine = machine({ apply: (commands) => commands.map(({ index }) => (last = index)) })
+  const { node } = await start({ stateMachine, maxApplyBytes: 1 })
+  // Each proposal resolves after the next batch is applied, but before the worker knows that.
+  const measureLag = () => node.propose(COMMAND).then(() => last - node.status().appliedIndex)
+  expect(Math.max(...(await Promise.all(Array.from({ length: 20 }, measureLag))))).toBe(0)
+})
+
+test.each([
+  ['has no prototype', Object.create(null) as unknown],
+  ['cannot be cloned', { message: 'cancelled', name() {}, stack: [() => {}] }],
+])('an abort reason that %s affects only its own request', async (_, reason) => {
+  const { node } = await start()
+  const reading = new AbortController()
+  const read = node.read({ consistency: { atLeast: 1_000 }, signal: reading.signal })
+  reading.abort(reason)
+  await expect(read).rejects.toBe(reason)
+  expect((await node.propose(COMMAND)).result).toBe(1)
+})
+
 test('errors from the worker thread keep their class and code', async () => {
   const location = await newDirectory()
   const { node } = await start({ location, maxCommandBytes: 10, maxPendingProposals: 1 })
@@ -112,6 +133,17 @@ test('a worker crash stops the member and releases its port and directory', asyn
   expect(await member.fetchHealth()).toMatchObject({ isReady: false, leader: null })
   await leading
   expect((await (await start(options)).node.propose(COMMAND)).result).toBe(2)
+})
+
+test('fetchHealth returns the local report if the worker does not respond', async () => {
+  const spawned = new Promise<Worker>((resolve) => process.once('worker', resolve))
+  const member = await start({ requestTimeoutTicks: 80 })
+  const worker = await spawned
+  vi.spyOn(worker, 'postMessage').mockImplementation(() => {})
+  expect(await member.fetchHealth()).toMatchObject({ id: member.node.id })
+  const pending = member.fetchHealth()
+  await worker.terminate()
+  expect(await pending).toMatchObject({ isReady: false })
 })
 
 test('no command is applied while a snapshot reads live state', async () => {

@@ -60,11 +60,15 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
     health,
     async fetchHealth(waiting = {}) {
       waiting.signal?.throwIfAborted()
-      if (isUnresponsive()) return health()
+      if (lifetime.signal.aborted || isUnresponsive()) return health()
       try {
-        return qualify(await requests.run('reads', waiting, () => worker.call('fetchHealth', null)))
+        const fetching = requests.run('reads', waiting, () => worker.call('fetchHealth', null))
+        // The worker may have stalled too recently for the check above to notice.
+        const fetched = await lifetime.within(settings.stallMs, fetching)
+        return fetched === undefined ? health() : qualify(fetched)
       } catch (error) {
-        if (error instanceof RaftError && !waiting.signal?.aborted) return health()
+        const isUnavailable = error instanceof RaftError || lifetime.signal.aborted
+        if (isUnavailable && !waiting.signal?.aborted) return health()
         throw error
       }
     },

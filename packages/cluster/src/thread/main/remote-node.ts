@@ -28,7 +28,12 @@ interface Parts<Result> {
 /** Creates a main-thread proxy for the Raft node that runs in the worker thread. */
 export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   const { worker, requests, machine } = parts
-  const status = (): NodeStatus => parts.status.read()
+  const status = (): NodeStatus => {
+    // A batch is visible on this thread before the worker learns that it was applied.
+    const shared = parts.status.read()
+    const { appliedIndex } = machine
+    return appliedIndex > shared.appliedIndex ? { ...shared, appliedIndex } : shared
+  }
   const watchers = new Watchers(status())
   worker.serve({ statusChanged: () => watchers.notifyIfChanged(status()) })
   const stopped = parts.stopped.finally(() => {

@@ -1,3 +1,4 @@
+import { format } from 'node:util'
 import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
 
 /** A thrown value in a form that can be sent to another thread. */
@@ -45,7 +46,7 @@ export class ErrorCodec {
   encode(thrown: unknown, depth = 0): SentError {
     const id = ++this.#lastId
     const isError = typeof (thrown as Partial<Error> | null)?.message === 'string'
-    const error = isError ? (thrown as Error) : new Error(String(thrown))
+    const error = isError ? (thrown as Error) : new Error(format('%s', thrown))
     this.#originals.set(id, error).delete(id - MAX_ORIGINALS)
     const { name, message, stack, cause } = error
     const nested = (inner: unknown): SentError => this.encode(inner, depth + 1)
@@ -53,9 +54,10 @@ export class ErrorCodec {
     return {
       id,
       originalId: this.#copies.get(error),
-      name,
+      // An abort reason can be any object, and a field that cannot be cloned would stop the member.
+      name: typeof name === 'string' ? name : 'Error',
       message,
-      stack,
+      stack: typeof stack === 'string' ? stack : undefined,
       fields: Object.fromEntries(Object.entries(error).filter(([, value]) => isScalar(value))),
       cause: mayNest && cause !== undefined ? nested(cause) : undefined,
       errors: mayNest && error instanceof AggregateError ? error.errors.map(nested) : undefined,
