@@ -10,6 +10,7 @@ import {
   readIdentity,
   recordIdentity,
   addIdentityChecksum,
+  withIdentity,
 } from '../src/member/data-dir/identity.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { createLog } from '../src/base/log/log.ts'
@@ -58,4 +59,10 @@ test('adds a checksum to a member.json from an earlier release', async () => {
   await writeFile(file, JSON.stringify(await readIdentity(config.dataDir)))
   await addIdentityChecksum(config)
   expect(await readFile(file, 'utf8')).toBe(sealed)
+})
+
+test('a member that restarts without --initial-cluster-token keeps its stored token', async () => {
+  const identity = await readIdentity(config.dataDir)
+  expect(withIdentity(config, { ...identity, token: 'stored' }).clusterToken).toBe('stored')
+  expect(withIdentity({ ...config, clusterToken: 'flag' }, identity).clusterToken).toBe('flag')
 })

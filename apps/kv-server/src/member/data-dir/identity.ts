@@ -218,8 +218,11 @@ async function restrictAccess(dataDir: string, log: Log): Promise<void> {
  */
 export function withIdentity(config: ServerConfig, identity: Identity): ServerConfig {
   const isInitialMember = identity.joined !== true && formatClusterId(config) === identity.clusterId
+  // Bootstrap flags are optional after the first start, but `--auto-join` peers check the token.
+  const isTokenUnset = config.clusterToken === CLUSTER_FLAGS['initial-cluster-token'].default
   return {
     ...config,
+    clusterToken: (isTokenUnset ? identity.token : undefined) ?? config.clusterToken,
     member: {
       ...config.member,
       id: memberIdOf(identity.memberId),
