@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { type DecodedPair, type KvStateMachine, kvStateMachine } from '../src/index.ts'
 import { ReadCache } from '../src/kv/read-cache.ts'
+import { loop, metaAt, open, signal, SlowFiles } from './on-disk.ts'
 import { applyCompact, applyDelete, applyPut } from './requests.ts'
 
 function lookUp(machine: KvStateMachine, revision = machine.revision) {
@@ -45,3 +46,26 @@ test('the cache stays within its size, and keeps a hot entry during a scan', () 
   expect([kept.length, kept[0]]).toEqual([100, 1])
   expect(kept[1]).toBeGreaterThan(5_000)
 })
+
+test.each(['fulfilled', 'rejected'])(
+  'only one lookup reads from a slow disk until that read is %s',
+  async (status) => {
+    const files = new SlowFiles()
+    await using machine = await open(files, { eventLoop: loop, onFault() {} })
+    for (let at = 0; at < 40; at++) applyPut(machine, `k${at}`, 'v'.repeat(60))
+    await machine.persist(metaAt(1), { signal })
+    applyPut(machine, 'recent', 'in memory')
+    const store = machine.cooperative(loop)
+    const get = (key: string) => store.lookUpText!({ keys: [key], revision: machine.revision })
+    await get('k0')
+    const { delay } = files
+    if (status === 'rejected') files.delay = () => Promise.reject(new Error('EIO'))
+    const pending = get('k1')
+    expect(get('k0')).toMatchObject([{ key: 'k0' }])
+    expect(get('recent')).toMatchObject([{ value: 'in memory' }])
+    expect(get('k2')).toBeNull()
+    expect(await Promise.allSettled([pending])).toMatchObject([{ status }])
+    files.delay = delay
+    expect(await get('k2')).toMatchObject([{ key: 'k2' }])
+  },
+)
