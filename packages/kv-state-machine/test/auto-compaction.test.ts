@@ -124,7 +124,7 @@ describe('periodic mode', () => {
         await member.pass(lifeMs)
         await member.restart(downMs)
         // The test writes one revision every 30 minutes, so a one-hour retention must keep at least
-        // two.
+        // two revisions.
         if (stateMachine.compactRevision > 0)
           expect(stateMachine.revision - stateMachine.compactRevision).toBeGreaterThanOrEqual(2)
         expect(stateMachine.revision - Math.max(1, stateMachine.compactRevision)).toBeLessThan(9)

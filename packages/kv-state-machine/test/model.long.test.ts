@@ -12,7 +12,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('restore') }) },
 )
 
-// Options for immediate, very slow and intermediate compaction.
+// Options for three compaction speeds: immediate, very slow and medium.
 const pace = fc.constantFrom({}, { sweepAtOnce: 0, sweepPerCommand: 1 }, { sweepAtOnce: 2 })
 
 describe('model-based tests', () => {

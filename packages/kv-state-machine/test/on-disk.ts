@@ -24,7 +24,9 @@ export function metaAt(index: number): SnapshotMeta {
   return { position: { index, term: 1 }, membership: bootstrapMembership([]), membershipIndex: 0 }
 }
 
-/** Opens a store with tiny sizes, so that a few commands fill segments and files. */
+/**
+ * Opens a store with small segment and file sizes, so that a few commands fill segments and files.
+ */
 export async function open(
   files: StateFiles,
   options: DurableKvStateMachineOptions = {},

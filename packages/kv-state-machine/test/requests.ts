@@ -101,7 +101,6 @@ export const op = {
   txn: (request: Partial<TxnRequest>): Operation => ({ type: 'txn', request: txn(request) }),
 }
 
-/** Applies one command. */
 export function apply(machine: KvStateMachine, command: KvCommand): KvResult {
   return machine.apply([{ index: 1, term: 1, data: encodeCommand(command) }])[0]!
 }

@@ -100,9 +100,9 @@ test('a store on a slow disk behaves like the reference model', async () => {
       const watchers: [WatchRecord, WatchRecord][] = []
       const reads: [Promise<unknown>, unknown][] = []
       const run = async (next: KvCommand): Promise<void> => {
-        // Let watchers catch up before compacting, or the compaction could legitimately cancel
-        // them. Do not wait for events that are merely delayed by a disk read, because those must
-        // survive a compaction.
+        // Let lagging watchers catch up first, or the compaction would cancel them. Do not wait for
+        // events delayed by a disk read, because the test checks that compaction does not lose
+        // those events.
         if (next.type === 'compact' || next.type === 'new-cluster') {
           stream.resume()
           await until(() => machine.watchCounts().behind === 0)

@@ -71,7 +71,7 @@ const step = fc.oneof(
       type: fc.constant('watch'),
       stream,
       request,
-      /** The watcher pauses the stream after receiving this many batches. 0 disables pausing. */
+      /** The number of batches after which the watcher pauses the stream. 0 disables pausing. */
       pauseAfter: fc.nat(3),
     }),
   },

@@ -19,18 +19,21 @@ type Refusal = AuthErrorCode | null
  * error code, or null if access is allowed. All checks pass while authentication is disabled.
  */
 export interface Access {
-  /** Requires any authenticated user. */
+  /** Checks that the user is authenticated. */
   user(): Refusal
-  /** Requires the root role. */
+  /** Checks that the user has the root role. */
   root(): Refusal
-  /** Requires read permission on the entire key range. */
+  /** Checks that the user has read permission on the entire key range. */
   read(interval: KeyInterval): Refusal
   write(interval: KeyInterval): Refusal
-  /** Requires permission for every operation in both branches, including nested transactions. */
+  /**
+   * Checks that the user may run every operation in both branches of a transaction, including
+   * nested transactions.
+   */
   txn(request: TxnRequest): Refusal
   /**
-   * Requires read or write permission on all keys attached to a lease. Any user may access a lease
-   * with no keys.
+   * Checks that the user has read or write permission on all keys attached to a lease. Any user may
+   * access a lease with no keys.
    */
   keysOfLease(id: bigint, type: 'read' | 'write'): Refusal
   /** Checks permission to view a user. Non-root users can only view themselves. */
@@ -117,7 +120,8 @@ class UserAccess implements Access {
   }
 
   /**
-   * Authorizes a log command. The switch is exhaustive, so no command type can skip authorization.
+   * Authorizes a command from the Raft log. The switch is exhaustive, so no command type can skip
+   * authorization.
    */
   command(command: KvCommand): Refusal {
     switch (command.type) {
@@ -134,8 +138,8 @@ class UserAccess implements Access {
       case 'lease-grant':
         return this.user()
       case 'lease-revoke':
-        // Only clients need permission to revoke a lease. The leader also revokes leases when they
-        // expire, and marks those requests with a non-zero `renewal`.
+        // Skip the permission check when the leader revokes an expired lease. Such requests have a
+        // non-zero `renewal`, whereas client requests have 0.
         return command.request.renewal === 0 ? this.keysOfLease(command.request.id, 'write') : null
       case 'auth':
         return command.request.type === 'authenticate' ? null : this.root()

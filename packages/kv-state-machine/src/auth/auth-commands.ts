@@ -10,7 +10,7 @@ export type AuthOutcome =
 
 const DONE: AuthOutcome = { code: null, token: '' }
 
-/** Applies an authorized auth request from the log entry at `index`. */
+/** Applies an authorized auth request from the Raft log entry at `index`. */
 export function changeAuth(
   auth: AuthStore,
   request: AuthRequest,
@@ -57,8 +57,8 @@ function checkAuthentication(
 type Keeping = Extract<AuthRequest, { type: 'keep-tokens' }>
 
 /**
- * Stores the tokens. Fails if the auth revision changed after the tokens were validated, because
- * the change may have revoked them.
+ * Stores auth tokens in the replicated state. Fails if users or roles changed after the tokens were
+ * validated, because the change may have revoked the tokens.
  */
 function keepTokens(auth: AuthStore, { revision, now, tokens }: Keeping): AuthErrorCode | null {
   if (!auth.enabled) return 'AUTH_NOT_ENABLED'

@@ -26,7 +26,7 @@ class IntervalUnion {
     return from < interval.to && to !== null && to <= interval.to
   }
 
-  /** The last interval that starts at or before the key. */
+  /** Returns the last interval that starts at or before `key`. */
   #lastFrom(key: Key): Interval | null {
     let low = 0
     let high = this.#intervals.length
@@ -49,7 +49,7 @@ function merged(intervals: readonly Bounds[]): readonly Interval[] {
   return union
 }
 
-/** The combined permissions of all roles of a user. */
+/** The permissions from all of a user's roles, merged. */
 export interface UserPermissions {
   readonly read: IntervalUnion
   readonly write: IntervalUnion

@@ -8,7 +8,7 @@ const SWITCH = 1
 const ROLE = 2
 const USER = 3
 
-/** Fills a block with records. Returns the number written, or 0 when none remain. */
+/** Fills a snapshot block with auth records. Returns the number written, or 0 when none remain. */
 export type FillBlock = (writer: Writer, maxBytes: number) => number
 
 /** Encodes users and roles into blocks. The encoding is deterministic. */
@@ -38,7 +38,10 @@ export function authBlocks({ enabled, revision, roles, users }: AuthState): Fill
   }
 }
 
-/** Loads a block and returns its record count. Throws a CodecError on invalid records. */
+/**
+ * Loads a snapshot block of users and roles, and returns its record count. Throws a CodecError on
+ * invalid records.
+ */
 export function loadAuthBlock(reader: Reader, auth: AuthStore): number {
   let count = 0
   for (; reader.remaining > 0; count++) {

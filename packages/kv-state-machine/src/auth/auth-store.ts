@@ -24,7 +24,7 @@ export class AuthStore implements Auth {
   enabled = false
   revision = 1
   readonly tokens: TokenStore = new TokenStore()
-  /** Records are immutable, so that snapshots can share them. */
+  /** User and role objects are immutable, so that snapshots can share them. */
   readonly #users = new Map<string, AuthUser>()
   readonly #roles = new Map<string, AuthRole>()
   /**
@@ -136,7 +136,7 @@ export class AuthStore implements Auth {
    * Grants a permission, replacing any existing permission for the same range.
    *
    * If several permissions share a start key, only the first is considered for replacement, which
-   * can leave a duplicate. etcd has the same bug. It is preserved here so that old logs replay
+   * can leave a duplicate. etcd has the same bug. The bug is preserved so that old Raft logs replay
    * identically, and the API layer revokes the duplicate.
    */
   grantPermission(name: string, permission: Permission): Change {

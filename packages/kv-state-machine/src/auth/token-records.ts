@@ -34,8 +34,8 @@ export function takeTokens(cluster: ClusterState, { tokens, revision }: AuthStor
     const [until, writtenAt] = clientUrls.map(Number)
     if (until === undefined || !Number.isSafeInteger(until))
       throw new CodecError('a token without an expiry time')
-    // Discard the token if users or roles changed after it was saved. The user's password may have
-    // changed on a member running the previous release, which does not revoke saved tokens.
+    // Discard the token if users or roles changed after it was saved. Members running the previous
+    // release do not revoke saved tokens on a password change, so the token may no longer be valid.
     if (writtenAt === revision) kept.push({ digest: id.slice(PREFIX.length), user, until })
   }
   tokens.keep(kept, 0)

@@ -6,7 +6,10 @@ import type { KeptToken } from '../commands/auth-types.ts'
 
 /** Maximum number of stored tokens. Above this limit, the tokens closest to expiry are evicted. */
 const MAX_TOKENS = 10_000
-/** Number of tokens left after eviction. Evicting in batches amortizes the sort. */
+/**
+ * Number of tokens left after eviction. Evicting in batches avoids sorting the tokens on every
+ * insert.
+ */
 const KEPT_TOKENS = 9_000
 
 export class TokenStore {
@@ -17,8 +20,8 @@ export class TokenStore {
   }
 
   /**
-   * Adds tokens, then deletes all tokens that have expired by `now`. Adding an existing token can
-   * only extend its lifetime.
+   * Adds tokens, then deletes all tokens that have expired by `now`. Adding an existing token may
+   * extend its lifetime, but never shortens it.
    */
   keep(tokens: readonly KeptToken[], now: number): void {
     for (const token of tokens)

@@ -1,6 +1,9 @@
 import { checkBytes } from '@coracle/raft-core/checks'
 
-/** Buffers incoming chunks so that they can be read in exact lengths. */
+/**
+ * Buffers incoming chunks, so that the caller can read an exact number of bytes regardless of chunk
+ * boundaries.
+ */
 export class ByteQueue {
   readonly #chunks: Uint8Array[] = []
   #length = 0

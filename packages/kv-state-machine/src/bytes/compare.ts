@@ -1,4 +1,4 @@
-/** Lexicographic order of unsigned bytes. */
+/** Compares two byte arrays lexicographically. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length)
   for (let at = 0; at < length; at++) {

@@ -6,7 +6,7 @@
  */
 import type { KeyInterval } from '../engine/key-interval.ts'
 
-/** The authenticated user of a request. */
+/** The authenticated user who made a request. */
 export interface Identity {
   readonly user: string
   /**
@@ -25,11 +25,11 @@ export interface Permission extends KeyInterval {
 export interface AuthUser {
   readonly name: string
   /**
-   * The password hash. Hashing happens before proposal, so the log never contains plaintext
-   * passwords.
+   * The password hash. Passwords are hashed before the command is proposed, so the Raft log never
+   * contains plaintext passwords.
    */
   readonly passwordHash: string
-  /** The user can only authenticate with a certificate. */
+  /** If true, the user has no password and can authenticate only with a certificate. */
   readonly noPassword: boolean
   /** Role names, sorted bytewise. */
   readonly roles: readonly string[]

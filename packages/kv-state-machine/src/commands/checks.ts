@@ -63,10 +63,10 @@ interface TxnLimits extends CheckOptions {
 }
 
 /**
- * Validates a transaction's size, depth and operations. The size is the length of `compare`,
- * `success` or `failure`, whichever is longest. It is subtracted from the limit for nested
- * transactions: with a limit of 128 and a size of 100, each nested transaction may have 28
- * operations.
+ * Validates a transaction's size, nesting depth and operations. Its size is the length of the
+ * longest of `compare`, `success` and `failure`. Nested transactions share the size limit with
+ * their parent: if the limit is 128 and the parent has 100 operations, each nested transaction may
+ * have 28.
  */
 function checkShape(request: TxnRequest, room: TxnLimits): KvCheckCode | null {
   const { compare, success, failure } = request
@@ -94,7 +94,7 @@ function checkOperation(operation: Operation, room: TxnLimits): KvCheckCode | nu
   }
 }
 
-/** All keys that a list of operations can write, in any branch of its nested transactions. */
+/** The keys that a list of operations may write, including both branches of nested transactions. */
 interface Keys {
   readonly puts: ReadonlySet<Key>
   readonly deletes: readonly Interval[]

@@ -1,6 +1,6 @@
 /**
- * Helpers that decode the version, type and flag bytes of a command. This release never writes an
- * unknown value, so such a value indicates a command from a newer release.
+ * Helpers that decode the version, type and flag bytes of a command. An unrecognised value means
+ * that a newer release wrote the command.
  */
 import { CodecError, type Reader } from '@coracle/raft-core/codec'
 

@@ -26,8 +26,8 @@ export interface RangeRequest extends KeyInterval {
   readonly keysOnly: boolean
   readonly countOnly: boolean
   /**
-   * Skips keys last modified before this revision. This filter and the three below are disabled
-   * when 0, and do not affect `count`.
+   * Skips keys last modified before this revision. All four revision filters are disabled when 0,
+   * and do not affect `count`.
    */
   readonly minModRevision: number
   readonly maxModRevision: number
@@ -240,8 +240,8 @@ export interface LeaseRenewResult {
 export interface LeaseCheckpoint {
   readonly id: bigint
   /**
-   * The lease's `renewal` number when `remainingTtl` was measured. The checkpoint is ignored if the
-   * lease was renewed afterwards.
+   * The lease's renewal counter at the time `remainingTtl` was measured. If the lease has been
+   * renewed since, the TTL update is ignored.
    */
   readonly renewal: number
   /** Remaining TTL in seconds, rounded up. */

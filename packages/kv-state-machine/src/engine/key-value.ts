@@ -7,6 +7,6 @@ export interface KeyValue {
   readonly modRevision: number
   /** The key's version, which starts at 1 and increments with each put. */
   readonly version: number
-  /** The attached lease, or 0n. */
+  /** The id of the attached lease, or 0n if there is none. */
   readonly lease: bigint
 }

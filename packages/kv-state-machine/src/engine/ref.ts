@@ -1,6 +1,6 @@
 /**
- * The position of a change in the log. Sequence numbers start at 1, stay below 2^52 and are never
- * reused.
+ * The position of a change in the change log. Sequence numbers start at 1, stay below 2^52 and are
+ * never reused.
  */
 export type Sequence = number
 

@@ -14,10 +14,12 @@ export const SEGMENT_SLOTS = 4096
 export const PAGE_BYTES = 4096
 /** Target segment file size. An oversized segment gets its own file. */
 export const FILE_BYTES: number = 8 << 20
-/** Writes are blocked when there is enough unflushed data to fill this many files. */
+/**
+ * The limit on unflushed data, as a multiple of the segment file size. Writes block at this limit.
+ */
 export const MAX_UNFLUSHED_FILES = 8
 /**
- * Stores up to this size are hashed in full at each compaction. For larger stores, only the changes
- * since the previous compaction are hashed.
+ * The maximum store size for which each compaction computes a full KV hash. For larger stores, only
+ * the changes since the previous compaction are hashed.
  */
 export const MAX_HASHED_BYTES: number = 64 << 20

@@ -145,7 +145,7 @@ function* versions(view: KeysView, key: Key, revision: number): Iterable<KvVersi
 
 /**
  * Looks up a record, and returns null if it was compacted. A compacted tombstone may still be in
- * the log until background cleanup removes it, so its revision is checked too.
+ * the change log until background cleanup removes it, so its revision is checked too.
  */
 function retained(view: KeysView, ref: Ref): Located | null {
   const at = ref === NO_REF ? null : locate(view.log, ref)

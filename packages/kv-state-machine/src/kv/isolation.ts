@@ -7,7 +7,7 @@ import { planNeedsDiskReads } from './range.ts'
 
 /**
  * Returns true if the command may yield partway through, because it touches many keys or reads from
- * disk. Its writes must then be hidden from concurrent readers until it completes.
+ * disk. Concurrent readers must be isolated from such a command's partial writes.
  */
 export function needsIsolation(store: Store, command: KvCommand): boolean {
   // Include deleted keys in the estimate, because scanning their tombstones also takes time.

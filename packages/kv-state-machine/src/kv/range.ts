@@ -110,7 +110,7 @@ function* passing(all: Selection, request: RangeRequest): IoTask<Selection> {
   )
 }
 
-/** Whether `revision` is between `min` and `max`, inclusive. A limit of 0 is ignored. */
+/** Whether `revision` is between `min` and `max`, inclusive. A bound of 0 is ignored. */
 function isBetween(min: number, revision: number, max: number): boolean {
   return revision >= min && (max === 0 || revision <= max)
 }

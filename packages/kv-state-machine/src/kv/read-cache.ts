@@ -1,13 +1,16 @@
 import type { Ref } from '../engine/ref.ts'
 
 /**
- * A full cache admits only one miss in this many. Otherwise, a scan would evict the working set,
- * and uniform access to a large store would spend more on garbage collection than hits save.
+ * When the cache is full, only every nth miss is cached. This keeps scans from evicting the working
+ * set, and limits garbage collection overhead when the hit rate is low.
  */
 const ADMISSION_INTERVAL = 16
-/** Limits the size of one entry to a fraction of the cache. */
+/** Entries larger than `maxBytes / MIN_ENTRIES` are not cached. */
 const MIN_ENTRIES = 64
-/** Bounds the work of one insertion when every entry has been used. */
+/**
+ * The maximum number of recently used entries to skip during eviction, which bounds the cost of an
+ * insert.
+ */
 const MAX_SECOND_CHANCES = 16
 
 interface Entry<Value> {
@@ -17,17 +20,19 @@ interface Entry<Value> {
 }
 
 /**
- * A size-limited cache of decoded key versions. Versions are immutable, so writes invalidate
- * nothing. References are unique only within one store, so a new store needs a new cache.
- *
- * Eviction uses the second-chance algorithm, in which a hit only sets a flag.
+ * A size-limited cache of decoded key versions, with second-chance (CLOCK) eviction. Versions are
+ * immutable, so entries never need to be invalidated. Cache keys are unique only within one store,
+ * so each store needs its own cache.
  */
 export class ReadCache<Value> {
   readonly #entries = new Map<Ref, Entry<Value>>()
   readonly #maxBytes: number
   #bytes = 0
   #misses = 0
-  /** Points at the oldest entry. A new iterator would have to skip all deleted slots first. */
+  /**
+   * An iterator positioned at the oldest entry. It is reused because, in V8, a new Map iterator
+   * must skip over all deleted entries.
+   */
   #oldest: Iterator<[Ref, Entry<Value>]> | null = null
 
   constructor(maxBytes: number) {
@@ -40,7 +45,7 @@ export class ReadCache<Value> {
     return entry?.value
   }
 
-  /** Records a miss, and returns whether the caller should add the value. */
+  /** Records a cache miss, and returns whether the value should be cached. */
   admits(bytes: number): boolean {
     if (bytes > this.#maxBytes / MIN_ENTRIES) return false
     return this.#bytes + bytes <= this.#maxBytes || ++this.#misses % ADMISSION_INTERVAL === 0

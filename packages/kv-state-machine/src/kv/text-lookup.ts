@@ -1,4 +1,7 @@
-/** Small in-process reads that return strings, with a cache of decoded versions. */
+/**
+ * Fast path for small in-process reads. Returns keys and values as strings, and caches the decoded
+ * strings.
+ */
 import { assert } from '@coracle/raft-core'
 import type { Page } from '../engine/index/page.ts'
 import { findPage } from '../engine/index/tree.ts'
@@ -16,7 +19,7 @@ import { checkRevision } from './range.ts'
 import { ReadCache } from './read-cache.ts'
 
 /**
- * A key-value pair decoded as UTF-8. Readers share it, and must not modify it.
+ * A key-value pair decoded as UTF-8. The object is cached and must not be modified.
  *
  * @internal
  */
@@ -48,8 +51,8 @@ const valueDecoder = new TextDecoder('utf-8', { fatal: true })
 const keyDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /**
- * Reads from one store. Methods return null if the read is too large, the revision is
- * unavailable or the disk is busy, and throw on invalid UTF-8.
+ * Reads keys and values from a store as strings. Methods return null if the read is too large, the
+ * revision is unavailable or the disk is busy. They throw on invalid UTF-8.
  */
 export class TextLookup {
   readonly #cache = new ReadCache<DecodedPair>(CACHE_BYTES)
@@ -79,8 +82,8 @@ export class TextLookup {
     })
     if (cachedBytes + missed.bytes > MAX_LOOKUP_BYTES) return null
     if (missed.length === 0) return pairs
-    // Callers do not wait for a slow disk, but send a request instead. Starting more reads that are
-    // abandoned would only add to the disk's load.
+    // Do not start a disk read while another is pending. When the disk is slow, callers fall back
+    // to a normal request, so the result would be discarded.
     if (this.#isFetching && !missed.isInMemory) return null
     const records = yield* this.#isFetching ? fetchRecords(missed) : this.#fetch(missed)
     positions.forEach((at, next) => {
@@ -108,8 +111,9 @@ export class TextLookup {
     const hasLease = stored.lease !== 0n
     const bytes = ENTRY_BYTES + heapBytes(key, stored.key) + heapBytes(value, stored.value)
     if (this.#cache.admits(bytes)) {
-      // The caller's key may be a slice that retains a much larger string. A separate object literal
-      // also keeps V8 from allocating the short-lived pairs below in its old generation.
+      // Cache a copy of the key, because a substring can keep its much larger parent string in
+      // memory. Also use a separate object literal for cached pairs, or V8 would allocate uncached
+      // pairs in the old generation too (pretenuring).
       const copy = keyDecoder.decode(stored.key)
       this.#cache.add(
         ref,
@@ -154,7 +158,10 @@ function encodeKey(text: string): Key {
   return NOT_ASCII.test(text) ? toKey(encoder.encode(text)) : text
 }
 
-/** Decodes prefix and suffix together, because a concatenated string must be flattened later. */
+/**
+ * Decodes a key from an index page. The prefix and suffix are joined as bytes, because V8 would
+ * have to flatten a concatenated string.
+ */
 function decodeKey(page: Page, slot: number): string {
   const length = page.keyLength(slot)
   const bytes =
@@ -165,7 +172,10 @@ function decodeKey(page: Page, slot: number): string {
   return keyDecoder.decode(bytes)
 }
 
-/** V8 stores ASCII in one byte per character, and other strings in up to two. */
+/**
+ * Estimates a string's heap size. V8 uses one byte per character for ASCII strings, and up to two
+ * bytes otherwise.
+ */
 function heapBytes(text: string, utf8: Uint8Array): number {
   return text.length === utf8.length ? text.length : 2 * text.length
 }

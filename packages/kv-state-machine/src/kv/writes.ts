@@ -1,4 +1,4 @@
-/** Puts and deletions. */
+/** Executes put and delete requests. */
 import { failure } from '../commands/failure.ts'
 import type {
   DeleteRangeRequest,

@@ -44,8 +44,8 @@ import type { Reads } from './reads.ts'
 import type { WorkObservers } from './work-observers.ts'
 
 /**
- * The highest allowed revision. It is one below the largest safe integer, because the file format
- * adds 1 to the compacted revision.
+ * The highest allowed revision. The file format stores the compacted revision plus 1, which must
+ * still be a safe integer.
  */
 const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1
 const LONG_COMMAND_BYTES = 1 << 20
@@ -74,11 +74,13 @@ interface Parts {
   readonly workObservers: WorkObservers
 }
 
-/** Applies commands one at a time. Each is authorized, executed and made visible atomically. */
+/**
+ * Applies commands one at a time. Each command is authorized, executed and made visible atomically.
+ */
 export class Applier {
   /**
-   * Set while a long command is being applied, and resolves when the command completes. Background
-   * tasks must await it before modifying the store.
+   * Resolves when the current long-running command completes, or null if there is none. Background
+   * tasks must await this promise before modifying the store.
    */
   commandInProgress: Promise<void> | null = null
   readonly #state: State
@@ -153,9 +155,8 @@ export class Applier {
       setCluster: (cluster) => {
         this.#state.cluster = cluster
       },
-      // An unknown command normally stops the node, because it indicates a newer release. Skip that
-      // check for nested commands, which can be malformed if chunks from different requests were
-      // mixed up.
+      // Do not stop the node if a command reassembled from chunks is unrecognised. The cause may be
+      // interleaved chunks from different requests, rather than a newer release.
       apply: (data) => this.#apply({ ...command, data }),
     }
   }

@@ -34,7 +34,9 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   readonly keyCount: number
   /** Estimated store size in bytes, in memory and on disk. */
   readonly size: number
-  /** Estimated portion of {@link size} occupied by live data. */
+  /**
+   * Estimated size of the live data in bytes. Unlike {@link size}, it excludes reclaimable space.
+   */
   readonly sizeInUse: number
   /** This member's operation counters since startup. */
   readonly counts: KvCounts
@@ -49,14 +51,15 @@ export interface KvStateMachine extends StateMachine<KvResult> {
    */
   range(request: RangeInit): RangeResult | KvFailure
   /**
-   * Executes a read-only transaction. Throws a TypeError if a branch contains anything but ranges.
+   * Executes a read-only transaction. Throws a TypeError if a branch contains an operation other
+   * than a range read.
    */
   readTxn(request: TxnInit): TxnResult | KvFailure
   /** Returns a point-in-time view of the entire state, for export to other formats. */
   contents(): KvContents
   /**
-   * A checksum of the whole state: keys, history, members, leases, users. Equal on members that
-   * have applied the same commands.
+   * Returns a checksum of the entire state, including keys, history, members, leases and users.
+   * Members that have applied the same commands return the same checksum.
    */
   hash(): number
   /**
@@ -88,7 +91,10 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   keysOfLease(id: bigint): readonly Uint8Array[]
   /** Subscribes to lease changes. Returns an unsubscribe function. */
   followLeases(observer: LeaseObserver): () => void
-  /** Returns the number of watch streams, watchers, and watchers that are catching up. */
+  /**
+   * Returns the number of watch streams, the total number of watchers, and the number of watchers
+   * that are catching up.
+   */
   watchCounts(): WatchCounts
   /** Users and roles. */
   readonly auth: Auth
@@ -142,14 +148,14 @@ export interface KvStateMachineOptions {
    */
   readonly replayBatchBytes?: number
   /**
-   * Limits the memory that slow readers can hold, in bytes. A lazily loaded result keeps compacted
-   * data in memory, and expires once more than this amount has been discarded since the read.
+   * The maximum number of bytes of compacted data that a slow reader can keep in memory. A lazily
+   * loaded result expires once the store has discarded more than this amount since the read began.
    * Default 256 MiB.
    */
   readonly maxHeldBytes?: number
   /**
-   * The size of a log segment in bytes. Memory for the history is allocated and reclaimed one
-   * segment at a time. Default 256 KiB.
+   * The size of a change log segment in bytes. Memory for the history is allocated and reclaimed
+   * one segment at a time. Default 256 KiB.
    */
   readonly segmentBytes?: number
   /**
@@ -168,7 +174,7 @@ export interface KvStateMachineOptions {
    * state can diverge. If false (the default), the command is skipped and returns
    * `UNKNOWN_COMMAND`.
    *
-   * Enable this option for mixed-version clusters, provided that the log contains only this
+   * Enable this option for mixed-version clusters, provided that the Raft log contains only this
    * package's commands.
    */
   readonly stopAtUnknownCommand?: boolean

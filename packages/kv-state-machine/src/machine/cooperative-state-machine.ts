@@ -30,9 +30,9 @@ export interface TxnReading extends Omit<TxnResult, 'results'> {
 }
 
 /**
- * The state machine with cooperative scheduling. An operation longer than a few milliseconds is
- * executed in batches, and returns a promise. Commands are isolated: readers do not see a partially
- * applied command, and a read sees a single revision.
+ * The state machine with cooperative scheduling. Operations that take more than a few milliseconds
+ * yield to the event loop between batches, and return a promise. Commands are isolated: readers do
+ * not see a partially applied command, and a read sees a single revision.
  */
 export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
   range(request: RangeInit, cancellable?: Cancellable): MaybePromise<RangeReading | KvFailure>
@@ -61,14 +61,14 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
    */
   readonly lookUp?: (lookup: Lookup) => MaybePromise<KeyValue[] | null>
   /**
-   * Like `lookUp`, but returns cached strings, and undefined for a missing key. Fails on invalid
-   * UTF-8.
+   * Like `lookUp`, but returns keys and values as cached strings. The result for a missing key is
+   * undefined. Fails on invalid UTF-8.
    *
    * @internal
    */
   readonly lookUpText?: (lookup: Lookup) => MaybePromise<(DecodedPair | undefined)[] | null>
   /**
-   * Like `lookUpText`, but returns only the keys of a range, which needs no disk I/O.
+   * Like `lookUpText`, but returns only the keys in a range. Performs no disk I/O.
    *
    * @internal
    */
@@ -84,7 +84,7 @@ export interface CooperativeKvStateMachine extends StateMachine<KvResult> {
 
 /** State machine operations, expressed as schedulable tasks. */
 export interface StateMachineTasks {
-  /** The total number of changes so far. */
+  /** Returns the total number of key changes applied so far. */
   changes(): number
   apply(command: Command): KvResult | IoTask<KvResult>
   range(request: RangeInit, call: Cancellable | undefined): IoTask<RangeReading | KvFailure>

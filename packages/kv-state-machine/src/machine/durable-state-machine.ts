@@ -60,8 +60,9 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
    * It is called between steps, and can return a promise to delay the next step. Default: no
    * throttling.
    *
-   * To keep background jobs from falling behind, the callback is used only while garbage collection
-   * is at least twice as fast as client writes, or a transfer is at least 16 times as fast.
+   * To keep background jobs from falling behind, throttling is skipped if garbage collection
+   * throughput is less than twice the client write throughput. For snapshot transfers, the
+   * threshold is 16 times the client write throughput.
    */
   readonly throttle?: () => Promise<void> | undefined
 }

@@ -111,8 +111,8 @@ export class Reads {
   expireAll(): void {
     this.views.expireOldest(Infinity)
     this.compactionHashes.clear()
-    // The next store reuses sequence numbers. Replace the cache instead of clearing it, because a
-    // disk read in flight may still add to it.
+    // Discard the read cache, because the new store reuses sequence numbers. Clearing the cache is
+    // not enough, because an in-flight disk read could add a stale entry afterwards.
     this.#text = new TextLookup()
   }
 
@@ -240,13 +240,13 @@ export class Reads {
   /**
    * Starts a compaction, and hashes the pre-compaction state in the background.
    *
-   * The order matters if hashing finds a corrupt record. Corruption in a compacted record is not
-   * fatal, so the compacted revision must be updated first.
+   * The compacted revision is updated before hashing starts. Otherwise, corruption in a record that
+   * is being compacted would be treated as fatal.
    */
   beginCompaction(revision: number): void {
     const { store, scheduler } = this.#machine
     const isLarge = store.sizeInUse > MAX_HASHED_BYTES
-    // Discard the hashes saved by earlier compactions. In a large store they are only partial, and
+    // Discard the hashes saved by earlier compactions. A large store saves only partial hashes, and
     // this compaction removes the records needed to complete them.
     if (isLarge) this.compactionHashes.clear()
     const view = store.freezeHistory()
@@ -278,7 +278,8 @@ export class Reads {
   }
 
   /**
-   * Runs a task, and prevents the log's current files from being deleted until the task finishes.
+   * Runs a task, and prevents the change log's current files from being deleted until the task
+   * finishes.
    */
   #pinned<Result>(task: IoTask<Result>): IoTask<Result> {
     const { pins, log } = this.#freezeHistory()

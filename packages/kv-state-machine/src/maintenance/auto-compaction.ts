@@ -1,9 +1,9 @@
 /**
  * Automatic history compaction, like etcd's `--auto-compaction-mode`.
  *
- * Only the leader proposes compactions, but every member samples the revision over time so that it
- * can take over. A recently restarted leader has no samples that are old enough. It uses a revision
- * and timestamp saved in the replicated state instead (`RevisionTimestamp`).
+ * Only the leader proposes compactions, but every member samples the revision over time in case it
+ * becomes leader. Samples are lost on restart, so a recently restarted leader uses a revision and
+ * timestamp saved in the replicated state instead (`RevisionTimestamp`).
  */
 import type { Environment, RaftNode } from '@coracle/raft-core'
 import { encodeCommand } from '../commands/command-codec.ts'
@@ -19,19 +19,16 @@ export interface CompactorOptions {
   readonly environment: Pick<Environment, 'now' | 'every'>
   /** Wall-clock time in milliseconds since the Unix epoch. */
   readonly timeOfDay: () => number
-  /** Proposes a command. The proposal must be authorized to run a compaction. */
+  /** Proposes a command to Raft, with permission to run a compaction. */
   readonly propose: (command: Uint8Array) => Promise<unknown>
 }
 
-/**
- * How often to check for compaction when retention is a number of revisions. etcd uses the same
- * interval.
- */
+/** The interval between compaction checks in `revision` mode. etcd uses the same interval. */
 const REVISION_INTERVAL_MS = 300_000
 /**
- * A saved revision is compacted once its timestamp is this many retention periods old. One period
- * would be enough with perfect clocks, but the timestamp may come from another member, so a margin
- * is added for clock skew.
+ * The number of retention periods to wait before compacting to a revision saved in the replicated
+ * state. The second period is a safety margin for clock skew, because another member may have
+ * written the timestamp.
  */
 const RETENTIONS_PER_NOTE = 2
 
@@ -104,7 +101,7 @@ function planCompaction(
  * Returns the compaction commands for a leader that has not been running for a full retention
  * period. Such a leader relies on the revision and timestamp saved in the replicated state. If the
  * timestamp is old enough, the commands compact to the saved revision and then save the current
- * one.
+ * revision.
  */
 function planByTimestamp(
   state: KvStateMachine,
@@ -116,8 +113,8 @@ function planByTimestamp(
   if (revision <= Math.max(compactRevision, 1)) return []
   const next = encodeRevisionTimestamp({ revision, at: now })
   const note = readRevisionTimestamp(state)
-  // Replace the saved record if it is in the future. Clock skew can cause a future timestamp, and a
-  // repair that lost writes can cause a future revision.
+  // Replace the saved revision and timestamp if either is in the future. This can happen because of
+  // clock skew, or after a repair that lost writes.
   const isFromFuture = note !== null && (note.at > now + retentionMs || note.revision > revision)
   if (note === null || note.revision <= compactRevision || isFromFuture) return [next]
   const isOld = now - note.at >= RETENTIONS_PER_NOTE * retentionMs
@@ -126,7 +123,10 @@ function planByTimestamp(
 
 interface Target {
   readonly intervalMs: number
-  /** Returns the revision to compact to, or less than 1 to skip. Called on every check. */
+  /**
+   * Returns the revision to compact to. A result below 1 means that no compaction is needed. Called
+   * on every compaction check.
+   */
   next(now: number, revision: number): number
 }
 

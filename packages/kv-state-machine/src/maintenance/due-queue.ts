@@ -2,7 +2,7 @@
 
 export interface DueQueue {
   readonly size: number
-  /** Adds `id` or changes its time. */
+  /** Adds `id` to the queue, or updates its due time. */
   set(id: bigint, due: number): void
   delete(id: bigint): void
   clear(): void

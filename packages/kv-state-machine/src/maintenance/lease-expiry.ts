@@ -33,15 +33,18 @@ export function minLeaseTtl(electionTimeoutMs: number): number {
 
 /** Interval between expiry checks, well below the one-second TTL granularity. */
 const CHECK_INTERVAL_MS = 200
-/** etcd's rate limit for revocations, so that many simultaneous expiries do not delay other requests. */
+/**
+ * Rate limit for revoking expired leases, so that mass expiry does not delay other requests. etcd
+ * uses the same limit.
+ */
 const REVOKES_PER_SECOND = 1_000
 const REVOKES_IN_FLIGHT = 16
 const REVOKES_PER_CHECK = (REVOKES_PER_SECOND * CHECK_INTERVAL_MS) / 1_000
 const CHECKPOINTS_PER_CHECK = 1_000
 /**
- * A lease's remaining TTL is checkpointed when half of it has elapsed, or after the maximum
- * interval. Intervals below the minimum are skipped. Most leases are renewed before they need a
- * checkpoint.
+ * Bounds on the lease checkpoint interval, which is normally half of the remaining TTL. If the
+ * interval would be below the minimum, the lease is not checkpointed. Most leases are renewed
+ * before a checkpoint is due.
  */
 const MIN_CHECKPOINT_MS = 5_000
 const MAX_CHECKPOINT_MS = 300_000
@@ -56,10 +59,7 @@ export function leaseExpiry(options: LeaseExpiryOptions, deadlines: LeaseDeadlin
   return new LeaderExpiry(options, deadlines)
 }
 
-/**
- * The time of a lease's next TTL checkpoint. The time is valid only while the lease's `renewal`
- * number is unchanged.
- */
+/** The time of a lease's next TTL checkpoint. Renewing the lease invalidates the schedule. */
 interface Schedule {
   readonly renewal: number
   readonly checkpointAt: number
@@ -77,7 +77,9 @@ class LeaderExpiry implements LeaseExpiry {
   readonly #queue: DueQueue = dueQueue()
   readonly #schedules = new Map<bigint, Schedule>()
   readonly #undo: readonly (() => void)[]
-  /** The term for which the queue was built, or null if this member is not the leader. */
+  /**
+   * The Raft term in which the expiry queue was built, or null if this member is not the leader.
+   */
   #term: Term | null = null
   #lastCheck: number
   #wasMigrating = false
@@ -113,16 +115,17 @@ class LeaderExpiry implements LeaseExpiry {
     // process pause.
     const pauseMs = Math.max(this.#options.electionTimeoutMs, 2 * CHECK_INTERVAL_MS)
     const wasPaused = now - this.#lastCheck > pauseMs
-    // After a shorter block of the event loop, timers run before the renewals that arrived during
-    // it. Skip one check, but never two in a row, so that a busy leader still expires leases.
+    // If the event loop was blocked briefly, renewals may still be waiting to be processed, because
+    // timers run first. Skip this expiry check to let them through. Never skip two checks in a row,
+    // so that a busy leader still expires leases.
     this.#isSkipping =
       !this.#isSkipping && !wasPaused && now - this.#lastCheck > 2 * CHECK_INTERVAL_MS
     this.#lastCheck = now
     const { node, stateMachine } = this.#options
     const { role, term } = node.status()
     if (role !== 'leader') return this.#stopLeading()
-    // Copied leases cannot expire during a migration. If the migration is abandoned, they may
-    // already be overdue, so give clients a grace period to renew them.
+    // Leases copied from the source cluster do not expire during a migration. If the migration is
+    // abandoned, they may already be overdue, so give clients a grace period to renew them.
     const isMigrating = migrationOf(stateMachine).phase !== 'none'
     const isDropped = this.#wasMigrating && !isMigrating
     this.#wasMigrating = isMigrating
@@ -248,9 +251,8 @@ class LeaderExpiry implements LeaseExpiry {
   }
 
   /**
-   * Proposes a command. Returns null on failure, and a later check retries. The proposal must not
-   * be forwarded to a new leader, because that leader extends all leases and the proposal would be
-   * out of date.
+   * Proposes a command, and returns null on failure. A later expiry check retries the command.
+   * Forwarding is disabled, because a new leader extends all leases, which makes the command stale.
    */
   async #propose(command: KvCommand, term: Term): Promise<KvResult | null> {
     const isWanted = (): boolean => this.#leads(term)

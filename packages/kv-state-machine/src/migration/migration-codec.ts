@@ -61,7 +61,7 @@ export interface LoggedReplay extends Omit<MigrationReplay, 'revisions'> {
   readonly revisions: readonly Uint8Array[]
 }
 
-/** One chunk of a command that is too large for a single log entry. */
+/** One chunk of a command that is too large for a single Raft log entry. */
 export interface Part {
   readonly type: 'part'
   /** Checksum of the complete command, which identifies the chunks that belong together. */
@@ -78,8 +78,8 @@ const PHASES = ['following', 'switched', 'finished'] as const
 const PART_HEADER_BYTES = 18
 
 /**
- * Encodes a migration command, splitting it into log entries of at most `maxBytes` each. Propose
- * the entries in order. The command takes effect when the last entry is applied, without a
+ * Encodes a migration command, splitting it into Raft log entries of at most `maxBytes` each.
+ * Propose the entries in order. The command takes effect when the last entry is applied, without a
  * permission check.
  *
  * Applying an entry returns either a failure or a transaction result, whose `succeeded` field is

@@ -1,4 +1,6 @@
-/** Applies migration commands. Each has preconditions, so retries never apply a write twice. */
+/**
+ * Applies migration commands. Each command has preconditions, so retries never apply a write twice.
+ */
 import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
 import { tryDecode } from '../commands/codes.ts'
 import { failure } from '../commands/failure.ts'
@@ -29,7 +31,7 @@ export interface MigratingMachine {
   readonly leaseObserver: LeaseObserver
   cluster(): ClusterState
   setCluster(cluster: ClusterState): void
-  /** Applies an encoded command as if it were a separate log entry. */
+  /** Applies an encoded command as if it were a separate Raft log entry. */
   apply(command: Uint8Array): KvResult | IoTask<KvResult>
 }
 
@@ -70,8 +72,8 @@ function* transition(
     copiedRenewal,
   }
   machine.setCluster(withMigration(machine.cluster(), after))
-  // Renew the leases copied from the source cluster, because clients may have renewed them there
-  // just before it stopped.
+  // Renew the copied leases, because clients may have renewed them on the source cluster just
+  // before it was shut down.
   if (phase === 'finished') {
     const held = [...store.leases.all()].filter((lease) => isLeaseHeld(before, lease))
     yield* forEach(yield* inOrder(held), ({ id }) => {

@@ -6,7 +6,7 @@ import { type ClusterState, forgetMembers, publishMember } from '../cluster/clus
 import type { Lease, MemberAttributes } from '../commands/types.ts'
 
 /**
- * - `none`: no migration.
+ * The phase of a migration into this cluster:NL- `none`: no migration.
  * - `copied`: restored from a running cluster and able to replicate from it. The first write resets
  *   the phase to `none`.
  * - `following`: keys are modified only by replication from the source.
@@ -24,18 +24,17 @@ export type MigrationPhase = 'none' | 'copied' | 'following' | 'switched' | 'fin
  */
 export interface Migration {
   readonly phase: MigrationPhase
-  /** Fencing token, incremented on each transition so that stale transitions are ignored. */
+  /** Fencing token, incremented on each phase transition so that stale transitions are ignored. */
   readonly epoch: number
-  /** The revision at the last transition. */
+  /** The store revision at the last phase transition. */
   readonly revision: number
   /** The source cluster's id in hexadecimal, or empty if not yet known. */
   readonly source: string
   /** The client URLs of the source's members. */
   readonly sourceUrls: readonly string[]
   /**
-   * The value of the lease renewal counter at the last phase change. A lease whose
-   * {@link Lease.renewal} is not greater than this was copied from the source, and has not been
-   * renewed in this cluster.
+   * The lease renewal counter at the last phase transition. Leases with a {@link Lease.renewal} up
+   * to this value were copied from the source cluster and have not been renewed since.
    */
   readonly copiedRenewal: number
 }
@@ -53,7 +52,7 @@ export const MIGRATION_RECORDS = {
    */
   following: 'following',
   state: 'migration',
-  /** Buffered chunks of a command that spans multiple log entries. */
+  /** Buffered chunks of a command that spans multiple Raft log entries. */
   parts: 'migration parts',
 } as const
 

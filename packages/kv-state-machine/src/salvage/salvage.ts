@@ -25,11 +25,11 @@ import { contentsByIndex } from './without-checkpoint.ts'
 export interface SalvagedLog {
   /** The snapshot in the Raft storage, if any. */
   readonly snapshot: StoredSnapshot | null
-  /** The log's index range, or null if the log is corrupt. */
+  /** The Raft log's index range, or null if the log is corrupt. */
   readonly stored: Pick<Stored, 'compacted' | 'lastIndex'> | null
   /**
-   * Yields the log entries after `position`, in batches. Yields nothing if the log has a gap or
-   * conflict at that position.
+   * Yields the Raft log entries after `position`, in batches. Yields nothing if the log has a gap
+   * or conflict at that position.
    */
   entriesAfter(position: Position): AsyncIterable<readonly Entry[]>
 }
@@ -42,8 +42,8 @@ export interface KvSalvageOptions {
 
 export interface KvSalvage {
   /**
-   * The recovered state, or null if nothing could be recovered. Past revisions with corrupt data
-   * are marked as compacted.
+   * The recovered state, or null if nothing could be recovered. Historical revisions that contain
+   * corrupt data are marked as compacted.
    */
   readonly contents: KvContents | null
   /**
@@ -58,8 +58,8 @@ export interface KvSalvage {
 
 /**
  * Recovers the intact data from a `durableKvStateMachine`'s files and replays the Raft log on top
- * of it. The files are not modified. Rejects with a StorageError if they use a newer format or
- * `scratch` is not writable.
+ * of that data. The files are not modified. Rejects with a StorageError if the files use a newer
+ * format or `scratch` is not writable.
  */
 export async function salvageKvState(
   files: StateFiles,
@@ -125,8 +125,8 @@ async function fromCheckpoint(
         `a transaction after revision ${scratch.revision} compares a corrupt key, so its outcome may differ from the original`,
       )
   })
-  // Mark the incomplete history as compacted only after replaying the log. If this were done first,
-  // replayed transactions that read old revisions would fail.
+  // Mark the incomplete history as compacted only after replaying the Raft log. If this were done
+  // first, replayed transactions that read old revisions would fail.
   const contents = {
     ...scratch.contents(),
     compactRevision: Math.max(scratch.compactRevision, completeFrom),
@@ -164,7 +164,7 @@ async function load(
   await store.adopt(new AbortController())
 }
 
-/** Replays the log into the scratch store and returns the last applied index. */
+/** Replays the Raft log into the scratch store and returns the last applied index. */
 async function replay(
   from: Position,
   { log, scratch }: KvSalvageOptions,

@@ -38,7 +38,7 @@ export interface Verification {
   /** Index entries that point to a missing or corrupt record. */
   readonly orphans: ReadonlyMap<Key, Newest>
   /**
-   * The history is intact from this revision onwards. The value is -1 if the entire history is
+   * The first revision from which the history is intact. The value is -1 if the entire history is
    * intact, or Infinity if the extent of the corruption is unknown.
    */
   readonly completeFrom: number

@@ -44,8 +44,8 @@ export function* hashChanges(view: HistoryView, revision: number): IoTask<KvHash
   const hashRevision = revision === 0 ? view.revision : revision
   const to = endOfRevision(view.log, hashRevision)
   const isVisible = yield* visibleBefore(view, to)
-  // Exclude versions from before the compaction that are no longer current. As in etcd, nothing is
-  // excluded if the store has no keys at the hashed revision.
+  // Exclude key versions that survived the last compaction but have since been overwritten. As in
+  // etcd, they are included if the store has no keys at the hashed revision.
   const isExcluded: Filter = (segment, slot) =>
     isVisible !== null && segment.main(slot) <= compactRevision && !isVisible(segment, slot)
   const { hash } = yield* hashLog(view, { to, isExcluded })
@@ -91,8 +91,8 @@ export function* completeHash(recent: RecentHash, view: HistoryView): IoTask<KvH
 type Filter = (segment: Segment, slot: number) => boolean
 
 /**
- * Returns a predicate that selects the key versions that were current at log position `end`.
- * Returns null if the store had no keys at that position.
+ * Returns a predicate that selects the key versions that were current at sequence number `end`.
+ * Returns null if the store had no keys at that point.
  */
 function* visibleBefore(
   { log, sweep, compactRevision }: HistoryView,

@@ -198,7 +198,6 @@ export async function readSnapshot(
   return loader.finish()
 }
 
-/** Encoded size of a lease. */
 const LEASE_BYTES = 32
 
 function* splitIntoChunks<T>(
@@ -292,7 +291,7 @@ export class Loader {
   readonly #store: Store
   readonly #history: Pick<Store, 'load'>
 
-  /** If `history` is given, decoded changes are loaded into `history` instead of `store`. */
+  /** If `history` is given, it receives the decoded changes instead of `store`. */
   constructor(store: Store, history: Pick<Store, 'load'> = store) {
     this.#store = store
     this.#history = history

@@ -27,7 +27,10 @@ export interface KvStoreOptions extends StartOptions<KvResult> {
  * An aborted write may still be applied.
  */
 export interface KvStore extends Closable {
-  /** The Raft node, for its status, snapshots and membership changes. */
+  /**
+   * The underlying Raft node. Use it to get the node's status, take snapshots and change
+   * membership.
+   */
   readonly node: StartedNode<KvResult>
   /** Sets a key. With `lease`, the key is deleted when that lease expires or is revoked. */
   put(
@@ -35,9 +38,12 @@ export interface KvStore extends Closable {
     value: KvBytes,
     options?: Waiting & { readonly lease?: KvLease | bigint | undefined },
   ): Promise<{ readonly revision: number }>
-  /** Reads a key; null if it does not exist. Linearizable unless `consistency` is set. */
+  /** Reads a key, and returns null if it does not exist. The read is linearizable by default. */
   get(key: KvBytes, options?: Omit<KvRangeOptions, 'limit' | 'after'>): Promise<KvPair | null>
-  /** Reads keys in byte order, at a single revision. Linearizable unless `consistency` is set. */
+  /**
+   * Reads a range of keys at a single revision, sorted bytewise. The read is linearizable by
+   * default.
+   */
   range(keys: KvKeys, options?: KvRangeOptions): Promise<KvRange>
   /** Deletes keys atomically and returns the number deleted. */
   delete(
@@ -94,8 +100,8 @@ export interface KvPair extends KeyValue {
 
 export interface KvRangeOptions extends Waiting {
   /**
-   * Read consistency. `maxLagMs` allows results up to that many milliseconds stale. Default
-   * `linearizable`.
+   * The read consistency level. Pass `{ maxLagMs }` to allow stale reads, with a maximum staleness
+   * in milliseconds. Default `linearizable`.
    */
   readonly consistency?: 'linearizable' | { readonly maxLagMs: number }
   /** The maximum number of pairs, at least 1. Default: no limit. */
@@ -149,7 +155,7 @@ export type KvOperation =
   | { readonly get: KvKeys }
 
 export interface KvTxnOutcome {
-  /** Whether all comparisons held. */
+  /** Whether all comparisons were true. */
   readonly succeeded: boolean
   /** The pairs read by each executed operation. Writes produce an empty array. */
   readonly results: readonly (readonly KvPair[])[]
@@ -158,7 +164,7 @@ export interface KvTxnOutcome {
 
 export interface KvEvent {
   readonly type: 'put' | 'delete'
-  /** For a deletion, only the key and `modRevision` are set. */
+  /** The key-value pair after the change. For a delete, only the key and `modRevision` are set. */
   readonly pair: KvPair
 }
 

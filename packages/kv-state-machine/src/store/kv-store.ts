@@ -35,8 +35,8 @@ import { Watches } from './watches.ts'
 
 const DEFAULT_COMPACTION: AutoCompaction = { mode: 'periodic', retentionMs: 300_000 }
 /**
- * The number of proposal slots reserved for lease expiry and compaction, so that client writes
- * cannot starve these tasks.
+ * The number of pending Raft proposals reserved for lease expiry and compaction, so that client
+ * writes cannot starve these tasks.
  */
 const MAINTENANCE_PROPOSALS = 32
 
@@ -183,7 +183,7 @@ function createLeases(
   execute: Execute,
   { environment, electionTimeoutMs }: LeaseExpiryOptions,
 ): KvStore['leases'] {
-  // Start at a random id to avoid collisions across members and restarts.
+  // Start at a random lease id to avoid collisions across members and restarts.
   let lastId = BigInt(Math.floor(environment.random() * 2 ** 62))
   return {
     async grant(ttlSeconds, options = {}) {

@@ -97,7 +97,7 @@ export function toLeaseId(lease: KvLease | bigint): bigint {
 
 export function toTxn(txn: KvTxn): TxnRequest {
   checkFields('the transaction', txn, ['compare', 'success', 'failure'])
-  // An explicit `compare: undefined` is rejected, so that it cannot make the writes unconditional.
+  // Reject an explicit `compare: undefined`, which would otherwise make the writes unconditional.
   const lists = { compare: [], success: [], failure: [], ...txn }
   for (const [name, list] of Object.entries(lists)) {
     checkArray(name, list)
@@ -118,8 +118,8 @@ export function toTxn(txn: KvTxn): TxnRequest {
 }
 
 /**
- * Whether a branch puts a key that is also covered by a delete with no upper bound. `checkTxn` does
- * not detect this conflict, because etcd does not.
+ * Whether a branch puts a key that is also covered by a delete with no upper bound. For
+ * compatibility with etcd, `checkTxn` ignores this conflict.
  */
 function overlapsUnboundedDelete(branch: readonly Operation[]): boolean {
   const puts = branch.filter((operation) => operation.type === 'put')

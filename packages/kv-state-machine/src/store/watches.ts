@@ -53,7 +53,7 @@ export class Watches {
     }
   }
 
-  /** Fails all watches with `error`, or completes them normally if it is null. */
+  /** Closes all watches. Their iterators throw `error`, or finish normally if `error` is null. */
   close(error: Error | null): void {
     this.#isClosed = true
     this.#error = error

@@ -38,7 +38,10 @@ const BATCHES_PER_SLICE = 50
 export const synchronous: IoScheduler = { run: finish }
 
 export function taskScheduler(loop: EventLoop): IoScheduler {
-  /** Queued tasks: each call runs one batch and returns whether more remain. */
+  /**
+   * The run queue. Each function runs one batch of a task, and returns true if the task has more
+   * batches.
+   */
   const waiting: (() => boolean)[] = []
   let isTurnScheduled = false
   const scheduleTurn = (): void => {

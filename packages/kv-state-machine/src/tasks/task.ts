@@ -92,7 +92,7 @@ export function isBatchEnd(at: number): boolean {
   return at % BATCH_SIZE === BATCH_SIZE - 1
 }
 
-/** Visits all items, with a yield after each batch. */
+/** Visits all items, yielding after each batch. */
 export function* forEach<Item>(
   items: ArrayLike<Item>,
   visit: (item: Item, at: number) => void,

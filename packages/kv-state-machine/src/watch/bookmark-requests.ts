@@ -49,9 +49,9 @@ export class BookmarkRequests {
 }
 
 /**
- * Returns the lowest revision that a progress notification on this stream may report. Clients
- * resume from the reported revision after reconnecting, so a lower value would give them duplicate
- * events or events from before their start revision.
+ * Returns the lowest revision that a progress notification on this stream may report. A client
+ * resumes from the reported revision after reconnecting. If that revision were too low, the client
+ * would receive duplicate or unrequested events.
  */
 function minBookmark({ watches, behind }: Stream): number {
   if (watches.size === 0 || behind.size > 0) return Infinity

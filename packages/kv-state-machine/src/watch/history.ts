@@ -43,8 +43,8 @@ export class HistoryWindow extends RecordList {
     const { length, span } = this
     const isNewRevision = length === 0 || segment.main(slot) !== this.main(length - 1)
     if (isNewRevision) this.#revisions += 1
-    // In the middle of a revision, allow twice the size limit. Revisions are delivered as a unit,
-    // so stopping here would only require another read.
+    // Double the size limit to finish the current revision. Its events must be delivered together,
+    // so stopping partway would only cause an extra read.
     const maxBytes = isNewRevision ? span.maxBytes : 2 * span.maxBytes
     this.isTruncated =
       length >= span.maxChanges || this.bytes >= maxBytes || this.#revisions > MAX_REVISIONS
@@ -53,7 +53,7 @@ export class HistoryWindow extends RecordList {
   }
 }
 
-/** Selects the next batch of changes for all keys, by scanning the log. */
+/** Selects the next batch of changes for all keys, by scanning the change log. */
 export function planAll(store: Store, span: Span): HistoryWindow {
   const window = new HistoryWindow(span)
   forEachChange(store.log, span, (segment, slot) => window.offer(segment, slot))
@@ -74,8 +74,8 @@ export function planKey(store: Store, key: Key, span: Span): HistoryWindow {
 
 /**
  * Selects the next batch of changes in a key range, using the index. If the range has too many keys
- * or changes, the search gives up and `window` is null. `steps` reports how many entries were
- * visited.
+ * or changes, the search is abandoned and the returned `window` is null. `steps` reports how many
+ * entries were visited.
  */
 export function planInterval(
   store: Store,
@@ -115,7 +115,7 @@ export interface FetchedChange {
 
 /**
  * Loads a batch of changes. Also loads each key's previous value if a watcher requested `prevKv`.
- * The batch is cut short if the previous values exceed the size limit.
+ * The batch is truncated if the previous values exceed the size limit.
  */
 export function* fetchChanges(
   store: Store,

@@ -37,17 +37,17 @@ export interface Published {
 }
 
 /**
- * The fixed cost of one history read, expressed as a number of changes. It ensures that reads that
- * find nothing still use up the work budget.
+ * The fixed overhead of a history read, in units of changes read. It ensures that empty reads also
+ * count towards the work limit per event-loop iteration.
  */
 const READ_COST = 8
-/** Visiting this many index entries costs about as much as reading one change. */
+/** The cost of reading one change, relative to the cost of visiting one index entry. */
 const STEPS_PER_CHANGE = 16
 
 /**
  * Replays history to watchers that are catching up. For a single key or a rarely modified range,
- * changes are found through the index. All other watchers scan the log, and one scan can serve many
- * watchers.
+ * changes are found through the index. All other watchers scan the change log, and one scan can
+ * serve many watchers.
  *
  * Scheduling alternates between two policies:
  * - Serve the watcher whose log scan is furthest behind. Once it catches up with other watchers,
@@ -63,8 +63,8 @@ export class Replay implements TaskSource {
   /** Streams that are not paused and have watchers that need to catch up. */
   readonly #ready = new RoundRobin<Stream>()
   /**
-   * The watchers that catch up by scanning the log instead of using the index. This set must not
-   * change while a batch is being read.
+   * The watchers that catch up by scanning the change log instead of using the index. This set must
+   * not change while a batch is being read.
    */
   readonly #scanners = new Set<Watch>()
   readonly #scannersByKey = new IntervalIndex<Watch>()
@@ -108,8 +108,8 @@ export class Replay implements TaskSource {
   }
 
   /**
-   * Of the watchers that scan the log, returns the one that is furthest behind. Also removes those
-   * that have caught up, been paused or been cancelled.
+   * Returns the log-scanning watcher that is furthest behind. Also removes synced, paused and
+   * cancelled watchers from `#scanners`.
    */
   #slowestScanner(): Watch | undefined {
     let last: Watch | undefined
@@ -179,8 +179,8 @@ export class Replay implements TaskSource {
     // revision could include `prevKv` while others do not.
     const isValid = (): boolean =>
       this.#hub.store === store && store.compactRevision === compactRevision && !leader.isEnded
-    // The revision that the watchers will have reached after this batch. It is the latest published
-    // revision, even if there are no events, unless the batch hits a size limit below.
+    // The last revision that this batch covers. It is the latest published revision, unless the
+    // batch is truncated below.
     let revision = this.#hub.published
     for (let window = first; window.length > 0;) {
       let changes: FetchedChange[]
@@ -208,8 +208,8 @@ export class Replay implements TaskSource {
     const isAll = revision === this.#hub.published
     batch.deliver(revision, isAll && !this.#hub.isWithinRevision)
     // Compute the batch's cost. A full batch uses the entire budget for this event-loop iteration.
-    // A partial batch is charged in proportion to its length or its size in bytes, whichever costs
-    // more.
+    // The cost of a partial batch is based on its change count or its byte size, whichever gives
+    // the higher cost.
     if (!isAll || first.isTruncated) return changesPerTurn
     return Math.max(first.length, Math.floor((changesPerTurn * first.bytes) / batchBytes))
   }

@@ -3,7 +3,6 @@ import { type IoTask, runBatch } from '../tasks/task.ts'
 
 /** Provides background tasks that deliver watch events. */
 export interface TaskSource {
-  /** Whether there is pending work. */
   readonly hasWork: boolean
   start(): IoTask<void>
 }

@@ -48,8 +48,8 @@ export class WatchHub implements Hub, Published, TaskSource {
   readonly #replaying: TaskRunner
   readonly #publishing: TaskRunner
   /**
-   * Schedules background work. The function is borrowed from one of the streams, and remains usable
-   * after that stream closes.
+   * Schedules background work for all streams. This is one stream's `schedule` option, which must
+   * keep working after that stream closes.
    */
   #schedule: WatchStreamOptions['schedule'] = () => {}
   #store: Store
@@ -59,7 +59,7 @@ export class WatchHub implements Hub, Published, TaskSource {
    * The revision whose events are being collected, or `#published` if no revision is in progress.
    */
   #collecting: number
-  /** Log position of the next change to collect. */
+  /** The sequence number of the next change to convert to watch events. */
   #position: Sequence
   /**
    * The compacted revision as last seen by this class. Used to detect a compaction while events are
@@ -68,9 +68,9 @@ export class WatchHub implements Hub, Published, TaskSource {
   #compacted: number
   /** Streams with pending events in the current revision. */
   readonly #matched: Stream[] = []
-  /** Incremented to invalidate any in-flight fetch. */
+  /** A generation counter, incremented to invalidate in-flight disk reads. */
   #epoch = 0
-  /** True if publishing is lagging because of a slow disk read. */
+  /** True if event delivery is lagging because of a slow disk read. */
   #isDelayed = false
   #isPublishing = false
 
@@ -129,7 +129,7 @@ export class WatchHub implements Hub, Published, TaskSource {
       this.#bookmarkRequests.add(stream, this.#store.revision, listener)
   }
 
-  /** Publishes the changes of the last command. Called after each command. */
+  /** Delivers the last command's events to watchers. Called after each command. */
   publish(): void {
     if (!this.hasWork) return
     if (this.#index.size === 0) this.#skip()
@@ -187,9 +187,9 @@ export class WatchHub implements Hub, Published, TaskSource {
 
   add(watch: Watch): void {
     if (this.#index.size === 0 && !this.#publishing.isSuspended) this.#skip()
-    // By default, a watcher starts after the last revision visible to readers. If a command's
-    // events are being delivered right now, its revision is not visible yet, so the new watcher
-    // must receive it.
+    // By default, a watcher starts after the last revision visible to readers. A revision whose
+    // events are still being delivered is not visible yet, so the new watcher must receive those
+    // events.
     const seen = this.#publishing.isSuspended ? this.#published : this.#store.revision
     watch.next = watch.start > 0 ? watch.start : seen + 1
     this.#index.add(watch.bounds, watch)
@@ -218,7 +218,8 @@ export class WatchHub implements Hub, Published, TaskSource {
   }
 
   /**
-   * Marks all revisions as published without reading them. Used when no synced watcher needs them.
+   * Advances to the current revision without creating events. Used when no up-to-date watcher needs
+   * the events.
    */
   #skip(): void {
     this.#discardCollected()

@@ -27,8 +27,8 @@ export interface WatchEvent {
   /** The new pair. For a delete, only `key` and `modRevision` are set. */
   readonly kv: KeyValue
   /**
-   * The pair as of the previous revision; null if it did not exist, was not requested, or was
-   * compacted.
+   * The key-value pair at the previous revision. Null if the key did not exist, `prevKv` was not
+   * requested, or that revision was compacted.
    */
   readonly prevKv: KeyValue | null
 }
@@ -54,8 +54,8 @@ export interface WatchSink {
   compacted(compactRevision: number): void
   /**
    * Called when a disk read error cancels the watcher. The client can resume the watch on another
-   * member. If this method is not provided, the error is thrown from the callback passed to
-   * `schedule`.
+   * member. If this method is not provided, the background callback that was passed to the stream's
+   * `schedule` option throws the error.
    */
   failed?(error: unknown): void
 }
@@ -87,13 +87,16 @@ export interface WatchStream extends Disposable {
    * called with the revision that the stream has reached. The request is ignored if any watcher is
    * still catching up or is waiting for a future start revision.
    *
-   * If several requests are pending, only the latest listener may be called. Streams created by
-   * this package always implement this method.
+   * If several requests are pending, they may be coalesced, in which case only the latest listener
+   * is called. Streams created by this package always implement this method.
    */
   requestBookmark?(listener: (revision: number) => void): void
   /** Starts a watcher. Only `key` is required. The sink is never called synchronously. */
   watch(request: Init<WatchRequest, 'key'>, sink: WatchSink): Watcher
-  /** Closes the stream, like `Symbol.dispose`. Always present on streams from this package. */
+  /**
+   * Closes the stream, like `Symbol.dispose`. Streams created by this package always implement this
+   * method.
+   */
   close?(): void
   /**
    * Pauses delivery to apply backpressure. After {@link resume}, watchers catch up from history.

@@ -41,8 +41,8 @@ export class Stream implements WatchStream {
   /** The watchers in this stream that are catching up from history. */
   readonly behind: RoundRobin<Watch> = new RoundRobin()
   /**
-   * The first watcher with pending events. These watchers form a linked list, which avoids
-   * allocating an array for each stream on every write.
+   * The head of a linked list of watchers with pending events. A linked list avoids allocating an
+   * array for each stream on every write.
    */
   firstMatch: Watch | null = null
   #lastMatch: Watch | null = null
@@ -140,8 +140,8 @@ export class Watch implements Watcher {
   isBehind: boolean = false
   isEnded: boolean = false
   /**
-   * The events collected for the current revision. If the array has only one event, other watchers
-   * share it and it must not be modified.
+   * The events collected for the current revision. Single-event arrays are shared between watchers
+   * and must not be modified.
    */
   collected: WatchEvent[] | null = null
   /** Next entry in the stream's list of watchers with pending events. */

@@ -14,8 +14,8 @@ export interface SegmentInfo {
   readonly file: number
   readonly at: number
   /**
-   * The number of records that the checkpoint includes. The file may contain newer records, which
-   * recovery ignores because it replays those changes from the Raft log.
+   * The number of records in this segment at checkpoint time. The file may contain newer records,
+   * which recovery ignores because it replays those changes from the Raft log.
    */
   readonly count: number
   /** Bitmap of compacted records, or null if there are none. */

@@ -31,9 +31,9 @@ export interface StoredCheckpoint {
 }
 
 /**
- * Lower bound on the checkpoint size reported to Raft, in bytes per segment. Raft takes checkpoints
- * more often when they are small. Without this bound, a store with few keys and large values would
- * be checkpointed too often.
+ * The minimum number of bytes that each segment contributes to the checkpoint size reported to
+ * Raft. The checkpoint interval is proportional to that size. Without a minimum, a store with few
+ * keys and large values would be checkpointed too often.
  */
 const COST_PER_SEGMENT = 1024
 
@@ -45,8 +45,8 @@ const COST_PER_SEGMENT = 1024
  *
  * 1. A file is synced before it gets its final name, and is immutable afterwards.
  * 2. The checkpoint file is written after all files it references, and acts as the commit record.
- * 3. A file is deleted only when the latest durable checkpoint, the live log and all readers no
- *    longer need it.
+ * 3. A file is deleted only when it is not referenced by the latest durable checkpoint, the change
+ *    log or any reader.
  */
 export class Checkpoints<State extends HasStore = HasStore> {
   readonly codec: StateCodec<State>
@@ -79,8 +79,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
   /** Loads the latest checkpoint into an empty store. Returns null if there is no checkpoint. */
   async open(store: Store, run: Run): Promise<State | null> {
     const file = await this.#directory.open()
-    // There is no checkpoint file. In case it was deleted by accident, leave the data files alone
-    // until the next checkpoint, so that an operator can still salvage them.
+    // There is no checkpoint file, possibly because it was deleted by accident. Keep the data files
+    // until the next checkpoint, so that an operator can still recover them.
     if (file === null) return null
     // If this checkpoint is corrupt, fail instead of loading an older one. The Raft log may no
     // longer contain the entries needed to catch up from an older checkpoint.
@@ -104,8 +104,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
 
   /**
    * Writes a checkpoint of the current state. Once the checkpoint is durable, resolves with a size
-   * estimate in bytes, which is used to schedule the next one. Call {@link removeUnused} afterwards
-   * to delete the old files.
+   * estimate in bytes, which is used to schedule the next checkpoint. Call {@link removeUnused}
+   * afterwards to delete the old files.
    */
   async write(meta: SnapshotMeta, of: State, run: Run): Promise<number> {
     const { scheduler, signal } = run
@@ -151,11 +151,11 @@ export class Checkpoints<State extends HasStore = HasStore> {
   async flushReceived(segments: readonly Segment[], run: Run): Promise<void> {
     const parts = segments.map((segment) => ({ segment, count: segment.count }))
     await this.#mutex.run(() => this.#flusher.write(parts, run))
-    // Bypass the cache, because a snapshot may not fit in memory.
+    // Evict the flushed segments immediately, because the received snapshot may not fit in memory.
     for (const { records } of segments) records.evict()
   }
 
-  /** Returns the number of bytes on disk that belong to segments that are no longer in use. */
+  /** Returns the disk space used by obsolete segments, in bytes. */
   unusedBytes({ segments }: LogView): number {
     let bytes = this.#directory.recordBytes
     for (const { records } of segments) bytes -= records.findExtent(0)?.length ?? 0
@@ -163,8 +163,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
   }
 
   /**
-   * Deletes files that neither the latest checkpoint nor the current log references. If a reader
-   * has pinned a file, deletion waits until the file is unpinned. Do not call this while a
+   * Deletes files that neither the latest checkpoint nor the current change log references. If a
+   * reader has pinned a file, deletion waits until the file is unpinned. Do not call this while a
    * checkpoint is being written or received.
    */
   async removeUnused(live: () => LogView, { scheduler, signal }: Run): Promise<void> {
@@ -178,7 +178,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
     await this.#directory.removeObsolete(signal)
   }
 
-  /** Pins a checkpoint so that it stays readable after it is superseded. */
+  /** Pins a checkpoint's files, so that they are not deleted when a newer checkpoint is written. */
   pin({ state, index }: StoredCheckpoint): Unpin {
     return this.pins.pin(state.view.log.segments, [index])
   }
@@ -190,8 +190,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
 
   /** Runs a flush under the mutex, then advances the store's `flushedBytes`. */
   async #flushing<Result>(store: Store, work: () => Promise<Result>): Promise<Result> {
-    // Read `writtenBytes` before flushing, because the flush does not include data written while it
-    // runs.
+    // Read `writtenBytes` before flushing, because the flush does not include concurrent writes.
     const { writtenBytes } = store
     const result = await this.#mutex.run(work)
     store.flushedBytes = writtenBytes
@@ -200,8 +199,8 @@ export class Checkpoints<State extends HasStore = HasStore> {
 }
 
 /**
- * Returns the files referenced by the current log or the latest checkpoint. Files pinned by readers
- * are tracked separately.
+ * Returns the files referenced by the current change log or the latest checkpoint. Files pinned by
+ * readers are tracked separately.
  */
 function* filesInUse(
   live: LogView,
@@ -220,7 +219,7 @@ function* filesInUse(
 
 const NO_KEYS = new Store({ atOnce: 0, perCommand: 1 }).freezeHistory()
 
-/** Encodes all non-key state as a snapshot with no keys. */
+/** Encodes the state other than keys, such as leases and users, in snapshot format. */
 async function encodeRest(state: EncodableState, scheduler: IoScheduler): Promise<Uint8Array> {
   const view = { ...state.view, log: NO_KEYS.log, sweep: NO_KEYS.sweep }
   const writer = new Writer()
@@ -228,7 +227,7 @@ async function encodeRest(state: EncodableState, scheduler: IoScheduler): Promis
   return writer.finish()
 }
 
-/** Lists the segments and files of a fully flushed log. */
+/** Lists the segments and files of a fully flushed change log. */
 function* describeSegments(log: LogView): Task<{
   readonly files: readonly StoredFile[]
   readonly segments: readonly SegmentInfo[]

@@ -13,8 +13,8 @@ export interface DiskSizes {
 }
 
 /**
- * Writes log segments to disk and caches the most recent ones in memory. A segment stays in memory
- * at least until its file is synced. Methods must not be called concurrently.
+ * Writes change log segments to disk and caches the most recent ones in memory. A segment stays in
+ * memory at least until its file is synced. Methods must not be called concurrently.
  */
 export class Flusher {
   readonly #directory: StateDirectory
@@ -42,7 +42,7 @@ export class Flusher {
     for (const { records } of inMemory) this.#cache(records)
   }
 
-  /** Flushes every record in the log view to disk. */
+  /** Flushes every record in the change log view to disk. */
   async flushAll(log: LogView, run: Run): Promise<void> {
     await this.write(await run.scheduler.run(slicesToFlush(log, this.#sizes.fileBytes)), run)
     // All segments are already on disk. This call only adds them to the cache, so that they can be
@@ -100,8 +100,8 @@ export function countBytes({ segment, count }: SegmentSlice): number {
  * Selects the data that a checkpoint must write. This includes all unflushed records, and the
  * contents of small files, which are merged to keep the file count low.
  *
- * A small file is merged only if the new file will be at least 1.5 times as large. Each record is
- * therefore rewritten only O(log n) times.
+ * A small file is merged only if the merged file will be at least 1.5 times the small file's size.
+ * Each record is therefore rewritten only O(log n) times.
  */
 function* slicesToFlush(log: LogView, fileBytes: number): Task<SegmentSlice[]> {
   const parts = yield* listSlices(log)
@@ -110,13 +110,12 @@ function* slicesToFlush(log: LogView, fileBytes: number): Task<SegmentSlice[]> {
   const files = yield* mapped(parts, (part) => {
     const file = findExtent(part)?.file
     if (file !== undefined) usedBytes.set(file, (usedBytes.get(file) ?? 0) + countBytes(part))
-    // Do not count the last segment as new data. It is still growing, so every checkpoint writes it
-    // again.
+    // Exclude the active segment from the new data size, because every checkpoint rewrites that
+    // segment until it is full.
     else if (part !== parts.at(-1)) bytes += countBytes(part)
     return file
   })
-  // The files whose contents will be written. `undefined` stands for data that is not in any file
-  // yet.
+  // The files to merge into the new file. The `undefined` entry represents unflushed data.
   const toFlush = new Set<StoredFile | undefined>([undefined])
   for (const [file, used] of [...usedBytes].sort(([, a], [, b]) => a - b)) {
     if (used > 2 * bytes || used + bytes > fileBytes / 2) break
@@ -126,7 +125,10 @@ function* slicesToFlush(log: LogView, fileBytes: number): Task<SegmentSlice[]> {
   return yield* filtered(parts, (_, at) => toFlush.has(files[at]))
 }
 
-/** Groups slices into files of about `fileBytes`. A small remainder is added to the last file. */
+/**
+ * Groups segment slices into files of about `fileBytes` bytes. If the last group is small, it is
+ * merged with the previous group.
+ */
 function* groupIntoFiles(
   parts: readonly SegmentSlice[],
   fileBytes: number,

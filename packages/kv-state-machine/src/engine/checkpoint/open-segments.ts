@@ -10,7 +10,8 @@ import type { Checkpoint } from './checkpoint-file.ts'
 import { revisionBefore, unwrappedColumns } from './wrapped-revisions.ts'
 
 /**
- * Segments to decode before yielding to the event loop. A batch takes at most a few milliseconds.
+ * Number of segments to decode before yielding to the event loop. A batch takes at most a few
+ * milliseconds.
  */
 const SEGMENTS_PER_YIELD = 64
 

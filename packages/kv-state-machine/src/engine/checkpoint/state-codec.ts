@@ -1,4 +1,6 @@
-/** Interfaces that let the engine persist non-key state, such as users, as opaque data. */
+/**
+ * Interfaces that let the engine persist additional state, such as users and roles, as opaque data.
+ */
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import type { Store, StoreView } from '../mvcc/store.ts'
 
@@ -14,7 +16,7 @@ export interface EncodableState {
   encode(view: StoreView, scheduler: IoScheduler): AsyncIterable<Uint8Array>
 }
 
-/** Converts between a state and its snapshot. */
+/** Encodes and decodes the state in snapshot format. */
 export interface StateCodec<State extends HasStore> {
   freeze(state: State): EncodableState
   /** Loads a snapshot into an empty store. */

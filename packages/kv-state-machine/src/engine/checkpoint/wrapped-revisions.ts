@@ -54,16 +54,16 @@ export function unwrappedColumns(candidate: OverflowCandidate): Columns {
 }
 
 /**
- * Returns the highest revision that the preceding record can have. `main` is the revision of
- * `record` itself.
+ * Given a record and its revision (`main`), returns an upper bound on the previous record's
+ * revision.
  */
 export function revisionBefore(record: Uint8Array, main: number): number {
   return readSub(record) > 0 ? main : main - 1
 }
 
 /**
- * Recovers each row's revision. A put record contains its revision. A delete record does not, so
- * its revision is inferred from the next change.
+ * Recovers the revision of each record in a segment. A put record contains its revision. A delete
+ * record does not, so its revision is inferred from the next change.
  */
 function withRevisions(parsed: readonly Parsed[], lastRevision: number): Row[] {
   let latest = lastRevision

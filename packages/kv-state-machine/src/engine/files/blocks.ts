@@ -1,5 +1,5 @@
 /**
- * Common layout of state files. Each starts with a header. Data loaded at startup is stored in
+ * Common layout of state files. Each file starts with a header. Data loaded at startup is stored in
  * blocks, each consisting of a length, a CRC-32 and the payload.
  */
 import { crc32, Reader, Writer } from '@coracle/raft-core/codec'

@@ -45,7 +45,7 @@ export class Disk implements DiskHealth {
   }
 
   /**
-   * Whether changes can still be persisted. Becomes false after a write error or an internal bug.
+   * Whether changes can still be persisted. This is false after a write error or an internal bug.
    */
   get isWritable(): boolean {
     return this.#fatal === null || this.#fatal.kind === 'corruption'

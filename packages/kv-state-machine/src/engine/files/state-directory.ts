@@ -32,14 +32,14 @@ export class StateDirectory {
       const file = this.#add({ name, bytes: Infinity, blocksAt: FILE_HEADER.byteLength })
       const { number } = file
       if (name.startsWith('checkpoint-') && number > (newest?.number ?? 0)) newest = file
-      // Track the highest number of any file, even an unused one, so that new files get unique
+      // Include unused files when finding the highest file number, so that new files get unique
       // names.
       this.#lastNumber = Math.max(this.#lastNumber, number)
     }
     return newest
   }
 
-  /** Registers a file referenced by a checkpoint. Throws if it is missing. */
+  /** Registers a file referenced by a checkpoint. Throws if the file is missing. */
   named(info: FileInfo): StoredFile {
     if (!this.#existing.has(info.name))
       throw new StoredFile(this.#disk, info).corrupted('is missing')

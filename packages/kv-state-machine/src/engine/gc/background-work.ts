@@ -39,7 +39,7 @@ export class BackgroundWork {
   #gc: Job = IDLE
   /**
    * The garbage collection and defragmentation passes in progress. Passes can safely overlap,
-   * because rewriting a segment that was already replaced is a no-op.
+   * because a pass skips segments that another pass has already rewritten.
    */
   readonly #passes = new Set<GcPass>()
   /**
@@ -90,7 +90,7 @@ export class BackgroundWork {
     await Promise.allSettled([whenDone(this.#flushing), whenDone(this.#gc), ...rewrites])
   }
 
-  /** The number of files that the unflushed data would fill. */
+  /** The amount of unflushed data, as a multiple of the segment file size. */
   get #unflushedFiles(): number {
     const { writtenBytes, flushedBytes } = this.#machine.store
     return (writtenBytes - flushedBytes) / this.#checkpoints.sizes.fileBytes
@@ -111,14 +111,13 @@ export class BackgroundWork {
   }
 
   async #collectAfterCompaction(run: Run): Promise<void> {
-    // Save the compacted revision before the pass starts. If another compaction happens during the
-    // pass, the revisions will differ and a new pass will follow. Saving it first also prevents a
-    // failed pass from being retried in a loop.
+    // Record the compacted revision before garbage collection starts, so that a concurrent
+    // compaction triggers another pass. This also keeps a failed pass from being retried in a loop.
     this.#lastGcRevision = this.#machine.store.compactRevision
     await this.#inBackground(this.#collectGarbage(MAX_GARBAGE_RATIO, run), run)
     this.#gc = IDLE
-    // Check for more work now. The check normally runs when a command is applied, but an idle store
-    // receives no commands.
+    // Start any remaining background work. Applying a command normally triggers this work, but an
+    // idle store receives no commands.
     this.start(run)
   }
 
@@ -141,9 +140,9 @@ export class BackgroundWork {
   }
 
   /**
-   * Starts a flush if needed, and returns a promise if garbage collection must wait for it. Client
-   * writes stall when unflushed data reaches a limit, so garbage collection pauses early, at 25% of
-   * that limit.
+   * Starts a flush if needed, and returns a promise if garbage collection must wait for the flush.
+   * Garbage collection pauses at 25% of the unflushed data limit, so that it does not cause client
+   * writes to stall.
    */
   #keepFlushing(run: Run): Promise<void> | null {
     this.start(run)

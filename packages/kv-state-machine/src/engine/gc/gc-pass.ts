@@ -18,7 +18,10 @@ export interface GcMachine {
 interface PassParts {
   readonly machine: GcMachine
   readonly throttle: Throttle
-  /** Starts flushing rewritten records. Returns a promise if the pass must wait for the flush. */
+  /**
+   * Starts flushing rewritten records. Returns a promise if garbage collection must wait for the
+   * flush.
+   */
   readonly keepFlushing: () => Promise<void> | null
   /**
    * Returns true if writes are waiting for background work. Garbage collection is not throttled in
@@ -39,7 +42,7 @@ interface PassParts {
 type PassState =
   /** Waiting for compaction to finish, then selecting the files to rewrite. */
   | { readonly name: 'selecting' }
-  /** Rewriting one segment's live records. */
+  /** Copying the live records of one segment. */
   | { readonly name: 'rewriting'; readonly done: Promise<void> }
   /** Waiting for a flush or a throttling delay before rewriting the next segment. */
   | { readonly name: 'paused' }
@@ -47,8 +50,8 @@ type PassState =
 
 /**
  * A garbage collection pass. It copies the live records out of files that contain garbage, so that
- * those files can be deleted. The pass is crash-safe: it only modifies the in-memory log, and the
- * old files are kept as long as a checkpoint references them.
+ * those files can be deleted. The pass is crash-safe: it only modifies the in-memory change log,
+ * and the old files are kept as long as a checkpoint references them.
  */
 export class GcPass {
   readonly #parts: PassParts
@@ -113,9 +116,9 @@ export class GcPass {
     const [read] = await Promise.allSettled([segment.sealed(segment.count)])
     // Yield explicitly, because the read may have completed synchronously.
     await this.#run.scheduler.run(pause())
-    // Wait until no command is being applied, because rewriting modifies the log. Use a loop, since
-    // the next command can start before this function resumes. Do not add an `await` between here
-    // and the rewrite.
+    // Wait until no command is being applied, because rewriting modifies the change log. Use a
+    // loop, since the next command can start before this function resumes. Do not add an `await`
+    // between here and the rewrite.
     while (machine.commandInProgress !== null) await machine.commandInProgress
     // Save a read error for later, so that one unreadable file does not stop the entire pass.
     if (read.status === 'rejected') this.#readErrors.push(read.reason)

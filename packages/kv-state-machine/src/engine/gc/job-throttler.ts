@@ -7,14 +7,14 @@ import type { KvCounts } from '../mvcc/counts.ts'
 export type Throttle = () => Promise<void> | undefined
 
 /**
- * Garbage collection is throttled only if it runs at least this many times faster than client
- * writes, so that it does not fall behind.
+ * The minimum ratio of garbage collection throughput to client write throughput. Below this ratio,
+ * garbage collection is not throttled, so that it can keep up.
  */
 const GC_THROUGHPUT_RATIO = 2
 /**
- * A snapshot transfer is throttled only if it runs at least this many times faster than client
- * writes. The ratio is high because the receiving member is unavailable and the Raft log keeps
- * growing until the transfer completes.
+ * The minimum ratio of snapshot transfer throughput to client write throughput. Below this ratio,
+ * the transfer is not throttled. Transfers must finish quickly, because the receiving member is
+ * unavailable and the Raft log keeps growing in the meantime.
  */
 export const TRANSFER_THROUGHPUT_RATIO = 16
 
@@ -43,8 +43,8 @@ export class JobThrottler {
     const before = this.#operations
     this.#operations = countOperations(this.#counts)
     this.#bytes += bytes
-    // Pause only if there were client requests since the last call, and the job has processed much
-    // more data than clients have written.
+    // Throttle only if clients are active and the job's throughput is well above their write
+    // throughput.
     const isAhead = this.#bytes >= this.#minRatio * (this.#counts.putBytes - this.#putBytesAtStart)
     return isAhead && this.#operations > before ? this.#throttle() : undefined
   }

@@ -22,7 +22,7 @@ export function* selectGcSegments(log: LogView, maxGarbageRatio: number): Task<S
     const file = segment.records.findExtent()?.file
     if (file === undefined) return
     // Use the file's total size instead of adding up its segments. Segments that were removed from
-    // the log still take up space in the file.
+    // the change log still take up space in the file.
     const usage = byFile.get(file) ?? { file, bytes: countRecordBytes(file), liveBytes: 0 }
     byFile.set(file, usage)
     usage.liveBytes += segment.liveBytes

@@ -39,13 +39,13 @@ export class Leases {
   /** Lease objects are immutable, so that snapshots can share them. */
   readonly #leases = new Map<bigint, Lease>()
   readonly #keys = new Map<bigint, Set<Key>>()
-  /** Counts grants and renewals, to give each a unique number. */
+  /** A counter that assigns a unique sequence number to each lease grant and renewal. */
   #renewals = 0
   #attachments = 0
   /**
-   * An undo log for the current command: for each lease and modified key, whether the key was
-   * attached before the command started. Concurrent readers use it to see the old state. Null when
-   * no isolation is needed.
+   * An undo log that lets concurrent readers see each lease's keys as they were before the current
+   * command. For each modified key, it records whether the key was attached to the lease. Null if
+   * the command needs no isolation.
    */
   #before: Map<bigint, Map<Key, boolean>> | null = null
 
@@ -89,8 +89,8 @@ export class Leases {
   }
 
   /**
-   * Starts hiding changes from readers. Until {@link show} is called, `keysOf` keeps returning the
-   * keys that are attached now.
+   * Isolates readers from subsequent changes. Until {@link show} is called, `keysOf` returns the
+   * keys that were attached at the time of this call.
    */
   hide(): void {
     this.#before = new Map()
@@ -109,7 +109,7 @@ export class Leases {
     return this.#set({ id, ttl, remainingTtl: ttl, renewal })
   }
 
-  /** Resets the TTL. Returns null if the lease does not exist. */
+  /** Resets a lease's TTL. Returns null if the lease does not exist. */
   renew(id: bigint): Lease | null {
     const lease = this.#leases.get(id)
     if (lease === undefined) return null

@@ -119,12 +119,12 @@ export class Page {
     return this.#live
   }
 
-  /** A reference to the last log record that created or deleted a key in this page. */
+  /** A reference to the most recent key creation or deletion in this page. */
   get stableSince(): Ref {
     return this.#stableSince
   }
 
-  /** Counts the entries in the index range [from, to) that are not tombstones. */
+  /** Counts the live (non-tombstone) entries at positions [from, to) in this page. */
   liveBetween(from: number, to: number): number {
     if (this.#live === this.#count) return to - from
     if (to - from === this.#count) return this.#live
@@ -137,7 +137,10 @@ export class Page {
     return this.#offset(this.#count)
   }
 
-  /** Binary search. Returns the key's slot, or the bitwise complement of its insertion point. */
+  /**
+   * Finds a key by binary search. Returns its position, or the bitwise complement of the insertion
+   * point if the key is missing.
+   */
   find(key: Key): number {
     const from = this.#prefix.length
     if (!key.startsWith(this.#prefix)) return key < this.#prefix ? ~0 : ~this.#count
@@ -146,8 +149,8 @@ export class Page {
     const length = key.length - from
     let low = 0
     let high = this.#count
-    // Track the length of the prefix that `key` shares with the entries at each end of the search
-    // range. All entries in between share the shorter prefix, so comparisons can skip it.
+    // Skip the common prefix when comparing keys. If `key` shares its first n bytes with both
+    // bounds of the search range, it also shares them with every entry in between.
     let lowShared = 0
     let highShared = 0
     while (low < high) {
@@ -188,7 +191,7 @@ export class Page {
     return this.#prefix.length + this.#enter(slot)
   }
 
-  /** Returns an upper bound on the total size of the keys in the index range [from, to). */
+  /** Returns an upper bound on the total size of the keys at positions [from, to). */
   maxKeyBytes(from: number, to: number): number {
     return (to - from) * this.#prefix.length + this.#offset(to) - this.#offset(from)
   }
@@ -361,13 +364,12 @@ export class Page {
     }
   }
 
-  /** Copies the `encoded` scratch buffer into the page. */
   #write(start: number, length: number): void {
     for (let at = 0; at < length; at++) this.#bytes[start + at] = encoded[at] as number
   }
 }
 
-/** The entries of a page in [from, to). */
+/** A slice of a page: the entries at positions [from, to). */
 interface Part {
   readonly page: Page
   readonly from: number

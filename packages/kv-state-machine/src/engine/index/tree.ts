@@ -29,7 +29,7 @@ type TreeNode = Page | Inner
 
 type Successor = (previous: Newest | null) => Newest
 
-/** An immutable version of the tree. */
+/** The root node of an immutable snapshot of the tree. */
 export type Root = TreeNode
 
 /**
@@ -48,7 +48,7 @@ export class Tree {
     return this.#root
   }
 
-  /** The number of keys, including deleted ones. */
+  /** The number of index entries, including tombstones. */
   get entries(): number {
     return this.#entries
   }
@@ -209,7 +209,9 @@ export class Tree {
   }
 }
 
-/** The newest version of a key, which may be a tombstone; null if there is none. */
+/**
+ * Returns a key's latest version, which may be a tombstone, or null if the key is not in the index.
+ */
 export function findNewest(root: Root, key: Key): Newest | null {
   const page = findPage(root, key)
   const slot = page.find(key)
@@ -217,8 +219,8 @@ export function findNewest(root: Root, key: Key): Newest | null {
 }
 
 /**
- * Visits the entries with keys in [from, to), in order, until `visit` returns false. Returns
- * whether it reached the end.
+ * Visits the entries with keys in [from, to), in order, until `visit` returns false. Returns false
+ * if the scan stopped early.
  */
 export function scan(
   node: Root,
@@ -232,9 +234,9 @@ export function scan(
 }
 
 /**
- * Like {@link scan}, but calls `visit` once per page, passing the index range of the matching
- * entries. Pages without matches are skipped. If `descending` is true, pages are visited in reverse
- * order.
+ * Like {@link scan}, but calls `visit` once per page, passing the start and end positions of the
+ * matching entries. Pages without matches are skipped. If `descending` is true, pages are visited
+ * in reverse order.
  */
 export function scanPages(
   node: Root,
@@ -264,7 +266,7 @@ export function* walkPages(node: Root): Generator<Page, void, undefined> {
   else if (node.count > 0) yield node
 }
 
-/** The number of live keys less than `key`. */
+/** Counts the live keys that sort before `key`. */
 export function rank(root: Root, key: Key): number {
   let node = root
   let before = 0
@@ -283,7 +285,7 @@ export function findPage(root: Root, key: Key): Page {
   return node
 }
 
-/** The first slot whose key is not less than `key`. */
+/** Returns the position of the page's first key that is >= `key`. */
 function slotFrom(page: Page, key: Key): number {
   const slot = page.find(key)
   return slot < 0 ? ~slot : slot
@@ -304,7 +306,7 @@ function childAt(node: Inner, at: number): TreeNode {
   return node.children[at] as TreeNode
 }
 
-/** The first index whose key is not less than `key`. */
+/** Returns the position of the first key that is >= `key`. */
 function lowerBound(keys: readonly Key[], key: Key): number {
   let low = 0
   let high = keys.length
@@ -316,7 +318,7 @@ function lowerBound(keys: readonly Key[], key: Key): number {
   return low
 }
 
-/** The first index whose key is greater than `key`. */
+/** Returns the position of the first key that is > `key`. */
 function upperBound(keys: readonly Key[], key: Key): number {
   let low = 0
   let high = keys.length

@@ -10,7 +10,7 @@ import { Segment } from './segment.ts'
  */
 const SEGMENTS_AT_ONCE = 4
 
-/** An immutable view of the log, containing changes with sequence numbers below `end`. */
+/** An immutable view of the change log, containing changes with sequence numbers below `end`. */
 export interface LogView {
   readonly segments: readonly Segment[]
   /** The first sequence number of each segment, in one array for fast binary search. */
@@ -18,7 +18,7 @@ export interface LogView {
   readonly end: Sequence
 }
 
-/** The position of a record. */
+/** The location of a record in the change log. */
 export interface Located {
   readonly segment: Segment
   readonly slot: number
@@ -54,7 +54,10 @@ export class ChangeLog implements LogView {
     this.#segmentBytes = segmentBytes
   }
 
-  /** Builds a log from segments given in any order. `end` is the next sequence number to assign. */
+  /**
+   * Builds a change log from segments given in any order. `end` is the next sequence number to
+   * assign.
+   */
   static of(segments: readonly Segment[], end: Sequence, segmentBytes: number): ChangeLog {
     const log = new ChangeLog(segmentBytes)
     log.#segments = segments.toSorted((a, b) => a.first - b.first)
@@ -86,7 +89,7 @@ export class ChangeLog implements LogView {
     return this.#allocatedBytes
   }
 
-  /** The portion of {@link allocatedBytes} that is unused or holds compacted records. */
+  /** The number of allocated bytes that are unused or hold compacted records. */
   get freeBytes(): number {
     return this.#freeBytes
   }
@@ -101,19 +104,19 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Total size of all segment buffers that the log has discarded so far. Slow readers may still be
-   * keeping some of these buffers in memory.
+   * Total size of all segment buffers that the change log has discarded so far. Slow readers may
+   * still be keeping some of these buffers in memory.
    */
   get releasedBytes(): number {
     return this.#releasedBytes
   }
 
-  /** Total bytes written to the in-memory log, including rewritten records. */
+  /** Total bytes written to the in-memory change log, including rewritten records. */
   get writtenBytes(): number {
     return this.#writtenBytes
   }
 
-  /** Returns an immutable view of the current log. */
+  /** Returns an immutable view of the current change log. */
   freeze(): LogView {
     this.#owner = {}
     this.#shared = true
@@ -121,8 +124,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Appends a put or delete to the log. `previous` points to the key's previous version, or is
-   * `NO_REF` for a new key.
+   * Appends a put or delete to the change log. `previous` points to the key's previous version, or
+   * is `NO_REF` for a new key.
    */
   append(change: Change, previous: Ref): void {
     const tail = this.#tailFor(change)
@@ -135,7 +138,7 @@ export class ChangeLog implements LogView {
     this.#end += 1
   }
 
-  /** Finds a version's record. Returns null if it was compacted. */
+  /** Returns the location of a key version's record, or null if the version was compacted. */
   locate(ref: Ref): Located | null {
     return locate(this, ref)
   }
@@ -169,8 +172,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Frees memory by dropping pointers to key versions that have been compacted. Applies to the
-   * segments that end after sequence number `from` and no later than `to`.
+   * Frees memory by dropping pointers to key versions that have been compacted. Processes each
+   * segment that ends in the sequence number range (from, to].
    */
   dropLinks(from: Sequence, to: Sequence): void {
     const end = segmentIndex(this.#firsts, to)
@@ -240,8 +243,8 @@ export class ChangeLog implements LogView {
   }
 
   /**
-   * Finds small neighbouring segments that can be merged with the given segment. Returns the index
-   * range to merge.
+   * Finds small neighbouring segments that can be merged with the given segment. Returns their
+   * start and end positions in the segment list.
    */
   #rangeAround(at: number): [from: number, to: number] {
     const last = this.#segments.length - 1
@@ -357,7 +360,7 @@ function isDefragmented(segment: Segment): boolean {
   return !needsNoFile(segment) || segment.allocatedBytes === segment.liveBytes
 }
 
-/** Finds a version's record. Returns null if it was compacted. */
+/** Returns the location of a key version's record, or null if the version was compacted. */
 export function locate(view: LogView, ref: Ref): Located | null {
   const sequence = toSequence(ref)
   const segment = view.segments[segmentIndex(view.firsts, sequence)]
@@ -400,7 +403,7 @@ export function forEachChange(
   }
 }
 
-/** The sequence number of the first change after revision `main`. */
+/** Returns the sequence number of the first change after the given revision. */
 export function endOfRevision(view: LogView, main: number): Sequence {
   const { segments } = view
   let low = 0
@@ -418,7 +421,10 @@ export function endOfRevision(view: LogView, main: number): Sequence {
   return Math.min(segments[low]?.first ?? view.end, view.end)
 }
 
-/** The last segment that starts at or before `sequence`; -1 if there is none. */
+/**
+ * Returns the index of the last segment that starts at or before `sequence`, or -1 if there is
+ * none.
+ */
 export function segmentIndex(firsts: readonly Sequence[], sequence: Sequence): number {
   let low = 0
   let high = firsts.length

@@ -9,7 +9,7 @@ import { Columns, NO_ANCESTRY, type Row } from './columns.ts'
 const HAS_SEQUENCES = 1
 const HAS_LINKS = 2
 
-/** Maximum encoded size of a row: six varints of up to eight bytes each. */
+/** Maximum encoded size of one record's metadata: six varints of up to eight bytes each. */
 const MAX_ROW_BYTES = 48
 
 /**
@@ -18,7 +18,7 @@ const MAX_ROW_BYTES = 48
  */
 let scratch = new Uint8Array(0)
 
-/** Encodes the first `count` rows. */
+/** Encodes the metadata of the first `count` records. */
 export function encodeColumns(columns: Columns, count: number): Uint8Array {
   if (scratch.length <= count * MAX_ROW_BYTES) scratch = new Uint8Array(1 + count * MAX_ROW_BYTES)
   const bytes = scratch
@@ -37,8 +37,8 @@ export function encodeColumns(columns: Columns, count: number): Uint8Array {
     next = sequence + 1
     if (!hasLinks) continue
     const previous = columns.previous(slot)
-    // Store the distance back to the key's previous version. A real distance is always positive, so
-    // 0 means that there is no previous version.
+    // Store the link to the key's previous version as a delta. Deltas are always positive, so 0
+    // means that there is no previous version.
     at = writeVarint(bytes, at, previous === NO_REF ? 0 : 2 * sequence - previous)
     if (previous === NO_REF) continue
     at = writeVarint(bytes, at, 2 * sequence - columns.jump(slot))
@@ -47,7 +47,7 @@ export function encodeColumns(columns: Columns, count: number): Uint8Array {
   return bytes.slice(0, at)
 }
 
-/** Decodes `count` rows. The input is assumed to be protected by a checksum. */
+/** Decodes the metadata of `count` records. The caller must have verified the input's checksum. */
 export function decodeColumns(
   bytes: Uint8Array,
   { first, firstRevision, count }: Pick<Columns, 'first' | 'firstRevision' | 'count'>,
@@ -71,9 +71,8 @@ export function decodeColumns(
 }
 
 /**
- * Reads the remaining fields of a metadata row: the sequence number and the pointers to older
- * versions. The sequence number is stored relative to `next`, which is the previous row's number
- * plus one.
+ * Decodes a record's sequence number and its pointers to older versions. The sequence number is
+ * stored as a delta from `next`, the expected sequence number.
  */
 export function readRestOfRow(
   reader: VarintReader,

@@ -71,8 +71,7 @@ export class Columns {
   }
 
   /**
-   * Whether a sequence number and a revision are close enough to the segment's first record to be
-   * stored as deltas.
+   * Whether the sequence number and revision fit in 32-bit deltas from the segment's first record.
    */
   reaches(sequence: Sequence, main: number): boolean {
     return sequence - this.first < MAX_DISTANCE && main - this.firstRevision < MAX_DISTANCE
@@ -141,8 +140,8 @@ export class Columns {
   }
 
   /**
-   * Returns the index of the first record whose revision is > `main`, or `count` if there is no
-   * such record.
+   * Returns the index of the first record whose revision is greater than the given revision, or
+   * `count` if there is no such record.
    */
   slotAfterRevision(main: number): number {
     return this.#search((slot) => this.main(slot) <= main)

@@ -7,7 +7,7 @@ import { toSequence } from '../ref.ts'
 import type { RecordList } from './record-list.ts'
 import { isIntact, view } from './record.ts'
 
-/** Two reads that are at most this many bytes apart are merged into one, to save a system call. */
+/** The maximum gap, in bytes, between two reads that are coalesced into one system call. */
 const MAX_GAP_BYTES = 4096
 /**
  * The number of disk reads to perform before yielding to the event loop. Reads may be synchronous,
@@ -42,9 +42,9 @@ interface Extent {
 const NOT_FETCHED = new Uint8Array(0)
 
 /**
- * Fetches the listed records, verifies their checksums and returns them in list order. The caller
- * must limit their total size. `into` is an optional buffer, large enough for all the records, that
- * disk reads may fill directly to avoid a copy.
+ * Reads the listed records, verifies their checksums and returns them in list order. The caller
+ * must limit their total size. To avoid a copy, pass an output buffer as `into`. The buffer must be
+ * large enough for all the records.
  */
 export function* fetchRecords(list: RecordList, into?: Uint8Array): IoTask<Uint8Array[]> {
   const records: Uint8Array[] = []

@@ -28,8 +28,8 @@ export function assertColumns(columns: Columns, count: number): void {
 }
 
 /**
- * Asserts that a segment's last record matches its metadata. Revisions are stored relative to the
- * first record, so an integer overflow would always affect the last one.
+ * Asserts that a segment's last record matches its metadata. Checking the last record is enough to
+ * detect an integer overflow, because it has the largest revision delta.
  */
 export function assertLastRecord(columns: Columns, count: number, records: Uint8Array): void {
   assert(records.length === columns.offset(count), 'the columns cover all records')

@@ -35,8 +35,8 @@ export class Pins {
     return () => {
       if (!this.#pins.delete(pin)) return
       for (const file of pin.files) file.unpin()
-      // Let the segments be garbage-collected. A stalled request can keep this function, and
-      // therefore `pin`, alive for a long time.
+      // Drop the segment references to free memory. A stalled request can retain this closure for a
+      // long time.
       pin.segments = []
     }
   }

@@ -20,9 +20,8 @@ const NONE = new Uint8Array(0)
  * share one instance. Bytes are only ever appended, so slices returned earlier remain valid.
  */
 export class RecordBytes {
-  /** The size of all records. */
   length = 0
-  /** Offset up to which record checksums have been computed. */
+  /** The number of leading bytes whose records already have checksums. */
   sealedBytes = 0
   /** The in-memory buffer, or null if the records are only on disk. */
   #memory: Uint8Array | null
@@ -94,7 +93,7 @@ export class RecordBytes {
   }
 
   /**
-   * Records where the data was written on disk. The file may hold only the first part of the
+   * Sets the segment's on-disk location after a flush. The file may hold only the first part of the
    * segment.
    */
   storedAt(extent: FileExtent): void {

@@ -3,7 +3,8 @@ import type { Ref } from '../ref.ts'
 import type { Segment } from './segment.ts'
 
 /**
- * A list of log records to read. It holds only their locations, so building it needs no disk I/O.
+ * A list of change log records to read. It holds only their locations, so building it needs no disk
+ * I/O.
  */
 export class RecordList {
   /**
@@ -12,7 +13,6 @@ export class RecordList {
    */
   readonly segments: Segment[] = []
   readonly #slots: number[] = []
-  /** The size of all records. */
   bytes = 0
 
   get length(): number {
@@ -46,8 +46,8 @@ export class RecordList {
   }
 
   /**
-   * Returns a batch of records starting at index `from`. The batch holds at least one record, and
-   * up to about `maxBytes` bytes.
+   * Returns a batch of records starting at index `from`. `maxBytes` is a soft limit: the batch
+   * always has at least one record.
    */
   batchFrom(from: number, maxBytes: number = FETCH_BYTES): RecordList {
     const batch = new RecordList()

@@ -11,8 +11,8 @@ import type { Key } from '../key.ts'
 export interface Change {
   readonly key: Key
   /**
-   * The revision of the change. As in etcd, `sub` numbers the changes within one revision, starting
-   * at 0.
+   * The revision of the change (etcd's "main" revision). `sub` is the change's zero-based position
+   * within that revision.
    */
   readonly main: number
   readonly sub: number

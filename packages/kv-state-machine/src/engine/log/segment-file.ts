@@ -49,7 +49,6 @@ export async function* segmentFile(
   yield block(columns.finish())
 }
 
-/** A segment in a file. */
 export interface StoredSegment {
   /** File offset of the first record. */
   readonly offset: number

@@ -11,8 +11,9 @@ import { type Change, isIntact, maxRecordBytes, sealRecord, view, writeRecord } 
 const FIRST_BYTES = 4096
 
 /**
- * A section of the log, with its records packed into one buffer. For small values, this takes half
- * as much memory as one object per record. The buffer is append-only, so slices of it remain valid.
+ * A section of the change log, with its records packed into one buffer. For small values, this
+ * takes half as much memory as one object per record. The buffer is append-only, so slices of it
+ * remain valid.
  */
 export class Segment {
   readonly owner: object
@@ -68,16 +69,16 @@ export class Segment {
   }
 
   /**
-   * Returns a copy that shares the record data but has its own bitmap of compacted records. Do not
-   * append to the original afterwards.
+   * Returns a copy of the segment that shares the record data but has its own bitmap of compacted
+   * records. Do not append to the original afterwards.
    */
   copyFor(owner: object): Segment {
     return this.#copyWith(owner)
   }
 
   /**
-   * Returns a copy that omits the links to older key versions. Use it only after those versions
-   * have been compacted.
+   * Returns a copy of the segment that omits the links to older key versions. Use it only after
+   * those versions have been compacted.
    */
   withoutLinks(owner: object): Segment {
     return this.#copyWith(owner, this.columns.withoutLinks())
@@ -149,8 +150,8 @@ export class Segment {
   }
 
   /**
-   * Returns the index of the first record whose revision is > `main`, or `count` if there is no
-   * such record.
+   * Returns the index of the first record whose revision is greater than the given revision, or
+   * `count` if there is no such record.
    */
   slotAfterRevision(main: number): number {
     return this.columns.slotAfterRevision(main)
@@ -197,7 +198,10 @@ export class Segment {
     return this.#dead !== null && ((this.#dead[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0
   }
 
-  /** Marks a record as compacted. Returns the number of bytes freed, 0 if it was already marked. */
+  /**
+   * Marks a record as compacted. Returns the number of bytes freed, or 0 if the record was already
+   * marked.
+   */
   markDead(slot: number): number {
     if (this.isDead(slot)) return 0
     const dead = this.#marksFor(slot)

@@ -24,8 +24,8 @@ interface Run {
 }
 
 /**
- * A batch of keys that are encoded together. Its counters include deleted keys, so they may
- * overestimate the output size.
+ * A batch of keys that are encoded together. Its size is an upper bound, because deleted keys are
+ * counted too.
  */
 interface Batch {
   readonly runs: Run[]
@@ -61,8 +61,8 @@ export class KeyList {
   readonly #revisionBytes: number
   readonly #batches: Batch[] = []
   /**
-   * The store that the keys come from. {@link freeze} clears this reference, so that the list does
-   * not keep the entire index in memory.
+   * The store that is being read. {@link freeze} clears this reference, so that the list does not
+   * keep the entire index in memory.
    */
   #source: KeySource | null
 
@@ -81,11 +81,11 @@ export class KeyList {
     this.#source = null
   }
 
-  /** Adds the live keys in slots [from, to). */
+  /** Adds the live keys at positions [from, to) of an index page. */
   addNewest(page: Page, from: number, to: number): void {
     this.length += page.liveBetween(from, to)
-    // Limit the number of keys added at a time, based on key length. Pages are prefix-compressed,
-    // so the full keys of one page can exceed the batch size.
+    // Add long keys in smaller groups. Pages are prefix-compressed, so one page can exceed the
+    // batch size once its keys are decompressed.
     const step = Math.min(BATCH_SIZE, Math.ceil(FETCH_BYTES / (page.keyLength(from) + 1)))
     for (let at = from; at < to; at += step)
       this.#add({ page, from: at, to: Math.min(at + step, to), older: null })
@@ -178,8 +178,8 @@ export class KeyList {
   }
 
   /**
-   * Returns a key's mod revision. The index does not store it, so it is looked up in the log. As a
-   * fast path, a key that was never updated uses its create revision.
+   * Returns a key's mod revision. The index does not store it, so it is looked up in the change
+   * log. As a fast path, a key that was never updated uses its create revision.
    */
   #revisionOf({ ref, version, createRevision }: Newest): number {
     if (version === 1) return createRevision

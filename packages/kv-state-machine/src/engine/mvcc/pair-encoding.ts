@@ -9,7 +9,8 @@ const MAX_LENGTH_BYTES = 5
 
 /**
  * Encodes log records as a repeated protobuf field. Each record already contains an encoded
- * `KeyValue`, so only its header is replaced, by a protobuf tag and length padded to the same size.
+ * `KeyValue`. Only the record header needs to be overwritten with a protobuf tag and length, which
+ * are padded to the header's size.
  *
  * `target` must be exactly as large as all records combined. Records that were read directly into
  * `target` are not copied again.

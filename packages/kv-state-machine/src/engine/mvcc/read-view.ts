@@ -188,8 +188,8 @@ class ViewOfRecords extends View<Selection> {
   }
 
   /**
-   * Updates the locations of records whose files have been deleted. This happens when garbage
-   * collection moves records that the reader did not pin.
+   * Finds the new locations of records that garbage collection has moved. This is needed only if
+   * the reader did not pin the old files.
    */
   #relocated(list: RecordList): RecordList {
     const isGone = ({ records }: Segment): boolean =>

@@ -24,8 +24,8 @@ interface SelectOptions {
   readonly revision: number | null
   readonly limit: number
   /**
-   * Whether the result should also reference each key's index entry. Required to read keys or their
-   * metadata without loading the records.
+   * Whether to include each key's index entry in the result. The entries provide keys and metadata
+   * without a disk read.
    */
   readonly hasEntries?: boolean
   /** Whether to scan in descending key order. */
@@ -61,7 +61,7 @@ export function selectKeys(of: Readable, keys: readonly Key[], revision: number)
   return selection
 }
 
-/** Returns the first sequence number that a read at `revision` must not see. */
+/** Returns the sequence number of the first change that is not visible at `revision`. */
 export function findEnd(of: Readable, revision: number): Sequence {
   return revision === of.readRevision ? Infinity : endOfRevision(of.log, revision)
 }
@@ -122,14 +122,14 @@ export function* count(of: Readable, bounds: Bounds, revision: number | null): T
   return total
 }
 
-/** The current number of keys in an interval, in logarithmic time. */
+/** Counts the live keys in a range at the latest revision, in logarithmic time. */
 export function countNewest(root: Root, { from, to, single }: Bounds): number {
   if (single) return Number(isLive(findNewest(root, from)?.ref ?? NO_REF))
   const below = to === null ? root.live : rank(root, to)
   return Math.max(below - rank(root, from), 0)
 }
 
-/** Whether the page's set of keys has stayed the same since sequence number `end`. */
+/** Returns true if no key in the page has been created or deleted since sequence number `end`. */
 function isStable(page: Page, end: Sequence): boolean {
   return toSequence(page.stableSince) < end
 }
@@ -137,8 +137,8 @@ function isStable(page: Page, end: Sequence): boolean {
 /**
  * Scans a key range until `visit` returns false, yielding between batches.
  *
- * Pages that contain only deleted keys are skipped, except for their last entry. Visiting that
- * entry ensures that a scan over many such pages still yields regularly.
+ * In a page that contains only tombstones, only the last entry is visited. That entry counts
+ * towards the batch size, so that a scan over many such pages still yields regularly.
  */
 export function* scanned(
   root: Root,
@@ -160,7 +160,6 @@ export function* scanned(
       return left > 0
     }
     scanPages(root, rest, visitPage, descends)
-    // If the batch is not full, the scan is complete.
     if (left > 0) return
     yield
   }
@@ -184,7 +183,6 @@ function* scannedPages(
       if (left <= 0) next = `${page.key(to - 1)}\0`
       return left > 0
     })
-    // If the batch is not full, the scan is complete.
     if (left > 0) return
     yield
   }

@@ -34,8 +34,8 @@ export class Selection extends RecordList {
   }
 
   /**
-   * Adds the version of a key that was current just before sequence number `end`. Does nothing if
-   * the key did not exist at that point.
+   * Adds a key's latest version whose sequence number is less than `end`. Does nothing if the key
+   * did not exist at that point.
    */
   addVersion(log: LogView, page: Page, entry: number, end: Sequence): void {
     const newest = page.ref(entry)
@@ -80,7 +80,10 @@ export class Selection extends RecordList {
     })
   }
 
-  /** Returns the create revision, version and lease of the key at the given index. */
+  /**
+   * Returns the create revision, version and lease of the key at the given position in the
+   * selection.
+   */
   head(at: number): Newest {
     return this.#olderHeads?.get(this.ref(at)) ?? this.#page(at).newest(this.#entry(at))
   }

@@ -54,12 +54,12 @@ export interface Put {
   readonly lease: bigint
 }
 
-/** Store metadata persisted alongside the index and the log. */
+/** Store metadata persisted alongside the index and the change log. */
 export interface KeysInfo {
   /**
-   * An id for the log's numbering scheme. If two members have the same id, the same sequence number
-   * refers to the same record on both, so they can use incremental snapshots. The id is initially
-   * 0. Loading a full snapshot renumbers the records and changes the id.
+   * Identifies how sequence numbers were assigned to changes. Members with the same id use the same
+   * sequence numbers, which incremental snapshots require. The id starts at 0, and changes when
+   * loading a full snapshot renumbers the changes.
    */
   readonly numbering: number
   /** The sequence number of the next change. */
@@ -70,18 +70,18 @@ export interface KeysInfo {
 }
 
 /**
- * An immutable view of the log, without the index. It is cheaper than a full view, which forces
- * later writes to copy the index pages they modify.
+ * An immutable view of the change log, without the index. It is cheaper than a full view, which
+ * forces later writes to copy the index pages they modify.
  */
 export interface HistoryView extends KeysInfo, Omit<Readable, 'root'> {
   readonly revision: number
   readonly keyCount: number
 }
 
-/** An immutable view of the index and the log. */
+/** An immutable view of the index and the change log. */
 export interface KeysView extends HistoryView, Readable {}
 
-/** An immutable view of the log and the leases, used to write snapshots. */
+/** An immutable view of the change log and the leases, used to write snapshots. */
 export interface StoreView extends HistoryView {
   readonly leases: LeasesView
 }
@@ -95,11 +95,11 @@ export interface StoreView extends HistoryView {
  */
 export class Store implements Readable {
   readonly leases: Leases = new Leases()
-  /** The portion of {@link writtenBytes} that has been flushed to disk. */
+  /** The number of written bytes (see {@link writtenBytes}) that have been flushed to disk. */
   flushedBytes = 0
   /** See {@link KeysInfo.numbering}. */
   numbering = 0
-  /** Operation counters. They are passed on to the new store when a snapshot is restored. */
+  /** Operation counters. They are preserved when a snapshot is restored. */
   readonly counts: Counts
   readonly pins: Pins
   #tree = new Tree()
@@ -115,7 +115,9 @@ export class Store implements Readable {
   /** Number of changes made by the current request. */
   #changes = 0
   #keyBytes = 0
-  /** The sequence number at which defragmentation will resume. 0 means the start of the log. */
+  /**
+   * The sequence number at which defragmentation will resume. 0 means the start of the change log.
+   */
   #defragmentCursor: Sequence = 0
 
   readonly #pace: SweepLimits
@@ -178,12 +180,12 @@ export class Store implements Readable {
     return this.#tree.root
   }
 
-  /** A read-only view of the live log. */
+  /** A read-only view of the live change log. */
   get log(): LogView {
     return this.#log
   }
 
-  /** Total bytes written to the in-memory log, including rewritten records. */
+  /** Total bytes written to the in-memory change log, including rewritten records. */
   get writtenBytes(): number {
     return this.#log.writtenBytes
   }
@@ -243,7 +245,7 @@ export class Store implements Readable {
     this.#changes += 1
   }
 
-  /** Deletes a key that exists. */
+  /** Deletes a key. The key must exist. */
   delete(key: Key): void {
     this.#set({ ...DELETION, key, main: this.#revision + 1, sub: this.#changes })
     this.#changes += 1
@@ -270,8 +272,8 @@ export class Store implements Readable {
    * compaction must have finished.
    */
   beginCompaction(revision: number): void {
-    // Start scanning at the previously compacted revision rather than after it. A compaction keeps
-    // the tombstones of its own revision, so they must be removed now.
+    // Include the previous compaction's revision in the scan. That compaction kept the tombstones
+    // at exactly that revision, so this compaction must remove them.
     const next = this.endOfRevision(this.#compactRevision - 1)
     this.#compactRevision = revision
     this.#sweep = { next, end: this.endOfRevision(revision), revision }
@@ -305,7 +307,7 @@ export class Store implements Readable {
     )
   }
 
-  /** Increases the revision by `by` and compacts all earlier history. */
+  /** Increases the revision by the given amount and compacts all earlier history. */
   skipAhead(by: number): void {
     this.#revision += by
     finish(this.compact(this.#revision))
@@ -329,7 +331,7 @@ export class Store implements Readable {
     return { ...this.freezeHistory(), leases: this.leases.freeze() }
   }
 
-  /** Returns an immutable view of the index and the log in constant time. */
+  /** Returns an immutable view of the index and the change log in constant time. */
   freezeKeys(): KeysView {
     return { ...this.freezeHistory(), root: this.#tree.freeze() }
   }
@@ -354,7 +356,7 @@ export class Store implements Readable {
     return endOfRevision(this.#log, revision)
   }
 
-  /** Finds a version's record. Returns null if it was compacted. */
+  /** Returns the location of a key version's record, or null if the version was compacted. */
   locate(ref: Ref): Located | null {
     return this.#log.locate(ref)
   }
@@ -367,7 +369,9 @@ export class Store implements Readable {
     return segment.isDead(slot) || finish(removedBy(this.#sweep, this.#log)).has(segment, slot)
   }
 
-  /** Finds a key's first change with a sequence number >= `from`, without scanning the log. */
+  /**
+   * Finds a key's first change with a sequence number >= `from`, without scanning the change log.
+   */
   oldestChange(key: Key, from: Sequence): Located | null {
     return this.#log.oldestFrom(this.#tree.get(key)?.ref ?? NO_REF, from)
   }
@@ -431,8 +435,8 @@ export class Store implements Readable {
 
   /**
    * Removes compacted tombstones from the index, about `limit` at a time. Tombstones are found by
-   * scanning the index, because reading their keys from the log could require disk I/O or hit a
-   * corrupt record.
+   * scanning the index, because reading their keys from the change log could require disk I/O or
+   * hit a corrupt record.
    */
   #purge(from: Key, limit: number): void {
     const firstKept = 2 * this.endOfRevision(this.#compactRevision - 1)

@@ -45,9 +45,9 @@ export function sharedEnd(
   base: Base,
 ): Sequence {
   if (base.numbering !== numbering || base.compactRevision > compactRevision) return 0
-  // If the sender is partway through a compaction, also send the records that it has not compacted
-  // yet. The receiver will resume that compaction from the same point, but may already have deleted
-  // its own copies of those records.
+  // If the sender has a compaction in progress, also send the records that the compaction has not
+  // processed yet. The receiver needs them to resume the compaction, and may have deleted its own
+  // copies.
   const sweepsAgain = base.compactRevision === compactRevision && sweep.next < sweep.end
   const end = sweepsAgain ? Math.min(base.end, sweep.next) : base.end
   return log.firsts[segmentIndex(log.firsts, end)] ?? 0

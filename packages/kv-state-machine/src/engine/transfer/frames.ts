@@ -12,8 +12,8 @@ export const TRANSFER_HEADER: Uint8Array = Uint8Array.of(0x43, 0x4b, 0x56, 0x54,
 /** Frame types, in stream order. */
 export const FRAME = {
   /**
-   * Contains all state other than keys, and the sequence number at which the transferred records
-   * start.
+   * The store's metadata (such as leases and users), and the sequence number of the first
+   * transferred record.
    */
   state: 1,
   /** Lists the records that the receiver should reuse from its own files. */
@@ -29,8 +29,8 @@ export const FRAME = {
 } as const
 
 /**
- * Frame headers are the same size as block headers on disk. The index's transfer size can therefore
- * be computed from its file size.
+ * The size of a frame header. It equals the on-disk block header size, so the number of index bytes
+ * to transfer can be computed from the index file's size.
  */
 const FRAME_HEADER_BYTES = 8
 

@@ -72,9 +72,9 @@ async function receiveCheckpoint<State extends HasStore>(
   next = await frames.next()
 
   for await (const content of all(FRAME.survivors)) shared.keep(content.raw(content.remaining))
-  // This member must have every record that the sender expects it to reuse. The exception is when
-  // the sender is still compacting, because the sender may then list records that this member has
-  // already compacted.
+  // Fail if the incremental snapshot depends on records that this member does not have. Missing
+  // records are allowed if the sender has a compaction in progress, because this member may already
+  // have compacted them.
   if (!shared.isComplete && keys.sweep.next >= keys.sweep.end)
     throw new CodecError('the snapshot refers to changes that this member does not have')
   const kept = await run.scheduler.run(shared.segments())

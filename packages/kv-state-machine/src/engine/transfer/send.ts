@@ -86,8 +86,8 @@ async function* segmentChunks(
 }
 
 /**
- * The number of frames to send before yielding to the event loop. Frames that only list reusable
- * records are cheap, so several are sent at a time.
+ * The number of `survivors` frames to send before yielding to the event loop. These frames contain
+ * only sequence numbers, so they are cheap to build.
  */
 const SURVIVOR_FRAMES_PER_YIELD = 16
 

@@ -17,8 +17,8 @@ export class SharedHistory {
   isComplete = true
 
   /**
-   * `log` is the log in this member's latest checkpoint, up to the point where the transferred
-   * records start.
+   * `log` contains the changes from this member's latest checkpoint that precede the first
+   * transferred record.
    */
   constructor(log: LogView) {
     this.#log = log
