@@ -52,7 +52,7 @@ test.each<[string, string, unknown]>([
   expect(encode).toThrow(message)
 })
 
-test('omitted fields default to 0, false or empty', () => {
+test('omitted request fields default to 0, false or empty', () => {
   const target = { type: 'version', value: 0 } as const
   const encoded = encodeCommand({
     type: 'txn',
@@ -119,7 +119,7 @@ test.each([ownCommand, attributeCommand, decodeCommand])(
   },
 )
 
-test('malformed reads, watches and observers are rejected synchronously', () => {
+test('read, watch and subscribe methods throw synchronously on invalid arguments', () => {
   const store = kvStateMachine()
   expect(() => store.range({ ...interval, key: 'k' } as never)).toThrow('key must be')
   expect(() => store.readTxn({} as never)).toThrow('compare must be')
@@ -137,7 +137,7 @@ test.each<[string, unknown]>([
   ['onFault must be a function', { onFault: console }],
   ['onCorruption must be a function', { onCorruption: 'exit' }],
   ['throttle must be a function', { throttle: 100 }],
-])('an invalid option is rejected at construction with the error "%s"', (message, options) => {
+])('creating a state machine with an invalid option throws "%s"', (message, options) => {
   expect(() => durableKvStateMachine(memoryStateFiles(), options as never)).toThrow(message)
 })
 

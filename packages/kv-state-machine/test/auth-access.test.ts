@@ -126,7 +126,7 @@ describe('permission merging', () => {
     )
   })
 
-  test("merges adjacent ranges across all of a user's roles", () => {
+  test("merges adjacent permission ranges from a user's roles", () => {
     const machine = storeWithAuth(['read', 'a', 'c'])
     manageAll(machine, { type: 'role-add', role: 's' }, grant('s', 'read', 'c', 'e'), {
       type: 'user-grant-role',

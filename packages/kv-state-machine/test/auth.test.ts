@@ -25,7 +25,7 @@ function authenticate(user: string, revision: number): AuthRequest {
   return { type: 'authenticate', user, revision, secret: 'abc' }
 }
 
-describe('users and roles, as in etcd', () => {
+describe('user and role management', () => {
   test('changes to users and roles increment the auth revision', () => {
     const machine = kvStateMachine()
     expect(machine.auth).toMatchObject({ enabled: false, revision: 1 })
@@ -92,7 +92,7 @@ describe('users and roles, as in etcd', () => {
     expect(machine.hash()).toBe(before)
   })
 
-  test('root and its role cannot be deleted while authentication is enabled', () => {
+  test('the root user and root role cannot be deleted while authentication is enabled', () => {
     const machine = storeWithAuth()
     manageAll(machine, { type: 'role-add', role: 'root' })
     const refused: readonly AuthRequest[] = [
@@ -291,7 +291,7 @@ describe('auth command encoding', () => {
     expect(identityOf(encodeCommand(command))).toBeNull()
   })
 
-  test('round-trips auth requests and rejects truncated input', () => {
+  test('the codec round-trips auth requests and rejects truncated input', () => {
     const requests: readonly AuthRequest[] = [
       { type: 'enable' },
       { type: 'disable' },

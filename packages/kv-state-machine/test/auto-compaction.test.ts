@@ -178,7 +178,7 @@ test.each([
   { mode: 'periodic', retentionMs: 0 },
   { mode: 'periodic', retentionMs: 1.5 },
   { mode: 'revision', retention: 0 },
-] satisfies AutoCompaction[])('rejects the invalid policy %j', (policy) => {
+] satisfies AutoCompaction[])('rejects an invalid auto-compaction policy (%j)', (policy) => {
   expect(() => checkAutoCompaction(policy)).toThrow(RangeError)
 })
 

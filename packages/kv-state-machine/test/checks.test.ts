@@ -13,7 +13,7 @@ import { bytes, compare, del, op, put, range, txn } from './requests.ts'
 const check = (request: Partial<TxnRequest>, maxOps = 128): ReturnType<typeof checkTxn> =>
   checkTxn(txn(request), { maxOps })
 
-describe('single requests', () => {
+describe('non-transactional request validation', () => {
   test('an empty key is rejected', () => {
     expect(checkRange(range(''))).toBe('KEY_EMPTY')
     expect(checkPut(put('', 'v', { ignoreValue: true }))).toBe('KEY_EMPTY')
@@ -55,7 +55,7 @@ describe('transaction structure', () => {
     expect(check({ success: [...ranges(2), nested(0)] }, 3)).toBeNull()
   })
 
-  test('validates the operation count first, then comparisons, then operations', () => {
+  test('transaction validation checks the operation count first, then comparisons, then operations', () => {
     expect(check({ success: [op.put(''), op.put('')] }, 1)).toBe('TOO_MANY_OPS')
     const request = {
       compare: [compare('', 'equal', { type: 'version', value: 0 })],
@@ -73,7 +73,7 @@ describe('transaction structure', () => {
     expect(check({ success: twice })).toBe('DUPLICATE_KEY')
   })
 
-  test('nesting is capped at MAX_TXN_DEPTH regardless of maxOps', () => {
+  test('transaction nesting is limited to MAX_TXN_DEPTH regardless of maxOps', () => {
     const nest = (levels: number): Operation =>
       op.txn({ success: levels > 1 ? [nest(levels - 1)] : [] })
     const most = { success: [nest(MAX_TXN_DEPTH - 1)] }
@@ -98,7 +98,7 @@ describe('duplicate keys', () => {
     expect(duplicate(op.put('a'), op.put('b'))).toBe(false)
   })
 
-  test('the two branches of one transaction may put the same key, since only one is executed', () => {
+  test('a transaction may put the same key in its success and failure branches', () => {
     expect(duplicate(op.txn({ success: [op.put('a')], failure: [op.put('a')] }))).toBe(false)
     expect(check({ success: [op.put('a')], failure: [op.put('a')] })).toBeNull()
   })
@@ -129,7 +129,7 @@ describe('duplicate keys', () => {
     expect(duplicate(op.txn({ success: [op.put('a')], failure: [op.del('a')] }))).toBe(false)
   })
 
-  test('keys are compared bytewise', () => {
+  test('the duplicate key check compares keys bytewise', () => {
     const key = Uint8Array.of(0xc3, 0xa9)
     const puts = [op.put('a'), { type: 'put' as const, request: { ...put(''), key } }]
     expect(duplicate(...puts)).toBe(false)

@@ -88,7 +88,7 @@ describe('alarms', () => {
     expect(applyPut(machine, 'a', '2')).toMatchObject({ type: 'put' })
   })
 
-  test('a CORRUPT alarm rejects all changes to keys', () => {
+  test('a CORRUPT alarm blocks all writes to keys', () => {
     const machine = kvStateMachine()
     apply(machine, { type: 'lease-grant', request: { id: 7n, ttl: 60 } })
     applyPut(machine, 'a', '1', { lease: 7n })
@@ -154,7 +154,7 @@ describe('new-cluster command', () => {
     return machine
   }
 
-  test("clears the old members' attributes and alarms", () => {
+  test('the new-cluster command clears member attributes and alarms', () => {
     const machine = filled()
     const { revision } = machine
     expect(apply(machine, { type: 'new-cluster', request: { bumpRevision: 0 } })).toEqual({
@@ -166,7 +166,7 @@ describe('new-cluster command', () => {
     expect(pairs(read(machine, 'a', '', { revision: 2 }))).toEqual(['a=1'])
   })
 
-  test('bumps the revision and compacts all earlier history', async () => {
+  test('bumpRevision increases the revision and compacts all earlier history', async () => {
     const machine = filled()
     const { revision } = machine
     const compacted: number[] = []
@@ -215,7 +215,7 @@ test('defragmentation frees memory and does not change readable data', async () 
 })
 
 test.each([0, 131_050, 140_000])(
-  'defragmentation leaves less than a tenth of memory unused with %i-byte values',
+  'less than 10 percent of allocated memory is unused after defragmentation (value size: %i bytes)',
   (length) => {
     const machine = kvStateMachine()
     const value = 'x'.repeat(length)
@@ -233,7 +233,7 @@ test.each<KvCommand>([
   { type: 'alarm', request: { action: 'clear', alarm: CORRUPT } },
   { type: 'downgrade', request: { target: '3.5.0' } },
   { type: 'new-cluster', request: { bumpRevision: 1_000_000_000 } },
-])('the $type command round-trips and is rejected when truncated', (command) => {
+])('the codec round-trips a $type command and rejects truncated input', (command) => {
   const bytes = encodeCommand(command)
   expect(decodeCommand(bytes)).toEqual(command)
   for (let length = 0; length < bytes.length; length++)

@@ -87,6 +87,6 @@ test('importing keeps a key whose lease does not exist, as in etcd', async () =>
   expect((await restored(machine.contents())).hash()).toBe(machine.hash())
 })
 
-test('out-of-order changes are rejected', async () => {
+test('importing rejects changes that are not in revision order', async () => {
   await expect(restored(contents([change('a', 4), change('b', 3)]))).rejects.toThrow('not sorted')
 })

@@ -164,7 +164,7 @@ describe('cooperative scheduling', () => {
     expect(await loop.until(loop.cooperative.hashKvBefore(7))).toMatchObject({ code: 'COMPACTED' })
   })
 
-  test('compacting at revision 0 does not affect later requests for the latest hash', async () => {
+  test('compacting at revision 0 does not affect later requests for the current KV hash', async () => {
     const loop = new Loop()
     applyPut(loop.machine, 'k1', 'before')
     await loop.apply({ type: 'compact', request: { revision: 0 } })
@@ -187,7 +187,7 @@ describe('cooperative scheduling', () => {
     expect(restored.machine.hash()).toBe(hash)
   })
 
-  test('applying many small commands periodically yields to the event loop', async () => {
+  test('the state machine yields to the event loop while applying many small commands', async () => {
     const loop = new Loop()
     const commands = Array.from({ length: 10 }, (_, at) => ({
       index: at + 1,
@@ -265,7 +265,7 @@ describe('cooperative scheduling', () => {
       },
     )
 
-    test('a watcher that is catching up receives all events of the delete in one response', async () => {
+    test('a lagging watcher receives all events of a large delete in one response', async () => {
       const loop = filled()
       await loop.apply(everything)
       applyPut(loop.machine, 'z', 'later')
@@ -328,7 +328,7 @@ describe('cooperative scheduling', () => {
       }
     })
 
-    test('no events are lost if a compaction immediately follows the delete', async () => {
+    test('no watch events are lost if a compaction immediately follows a large delete', async () => {
       const loop = filled()
       const received = watch(loop.machine.watchStream(loop), watchRequest('\0', '\0'))
       const next: KvCommand[] = [

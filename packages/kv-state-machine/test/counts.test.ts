@@ -32,7 +32,7 @@ const exists = compare('a', 'greater', { type: 'version', value: 0 })
 const isNew = compare('a', 'equal', { type: 'version', value: 0 })
 
 describe('counters for single requests', () => {
-  test('counts a put and its size', () => {
+  test('a put increments the put count and byte count', () => {
     expect(counterDeltas(() => applyPut(machine, 'abc', '12'))).toEqual({ puts: 1, putBytes: 5 })
   })
 
@@ -55,7 +55,7 @@ describe('counters for single requests', () => {
     expect(counterDeltas(() => applyPut(machine, 'a', '', { lease: 7n }))).toEqual({})
   })
 
-  test('counts one delete regardless of how many keys match', () => {
+  test('a range delete counts as one delete regardless of how many keys match', () => {
     expect(counterDeltas(() => applyDelete(machine, 'none'))).toEqual({ deletes: 1 })
     applyPut(machine, 'a1')
     expect(counterDeltas(() => applyDelete(machine, 'a', 'b'))).toEqual({ deletes: 1 })
@@ -182,7 +182,7 @@ describe('snapshots', () => {
     expect(machine.counts.openSnapshots).toBe(0)
   })
 
-  test('restoring a snapshot preserves the operation counters', async () => {
+  test('restoring a snapshot preserves operation counters', async () => {
     const other = kvStateMachine()
     applyPut(other, 'b')
     const before = { ...machine.counts }

@@ -56,7 +56,7 @@ async function filled() {
 }
 
 describe('disk faults', () => {
-  test('a failed flush is fatal and is reported once with the file name', async () => {
+  test('a flush error is fatal, and onFault is called once with the file name', async () => {
     const { files, faults, machine, fill } = await filled()
     vi.spyOn(files, 'write').mockRejectedValue(EIO)
     fill()

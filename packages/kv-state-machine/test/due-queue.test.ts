@@ -2,7 +2,7 @@ import { seededRandom } from '@coracle/raft-core/conformance'
 import { expect, test } from 'vitest'
 import { dueQueue } from '../src/maintenance/due-queue.ts'
 
-test('matches a sorted-list model under random updates and deletes', () => {
+test('DueQueue matches a sorted-list model under random updates and deletes', () => {
   for (let seed = 1; seed <= 50; seed++) {
     const roll = seededRandom(seed)
     const queue = dueQueue()

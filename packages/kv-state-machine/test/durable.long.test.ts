@@ -39,7 +39,7 @@ const step = fc.oneof(
 type Step = typeof step extends fc.Arbitrary<infer Each> ? Each : never
 
 describe('durable store', () => {
-  test('matches the in-memory store across crashes, compactions and snapshot installs', async () => {
+  test('the durable store matches the in-memory store across crashes, compactions and snapshot installs', async () => {
     const run = async (steps: readonly Step[], cacheBytes: number): Promise<void> => {
       const disk = memoryStateDisk()
       const options = { sweepAtOnce: 3, sweepPerCommand: 1, cacheBytes }
@@ -228,7 +228,7 @@ describe('durable store', () => {
     await expect(cooperative.hashKv(0)).rejects.toThrow('the disk is gone')
   })
 
-  test('installs a snapshot from an in-memory store', async () => {
+  test('a durable store can install a snapshot from an in-memory store', async () => {
     const released: KvStateMachine = kvStateMachine()
     for (let at = 0; at < 300; at++) applyPut(released, `k${at % 70}`, `v${at}`)
     applyDelete(released, 'k1', 'k2')
@@ -329,7 +329,7 @@ describe('durable store', () => {
       }
   })
 
-  test('a missing file is reported by name', async () => {
+  test('the error for a missing file includes the file name', async () => {
     const files = memoryStateDisk().open()
     const machine = await open(files)
     applyPut(machine, 'k', 'v')

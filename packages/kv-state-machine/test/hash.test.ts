@@ -50,7 +50,7 @@ test('HashKV rejects compacted and future revisions', () => {
   expect(machine.hashKv(3)).toMatchObject({ type: 'hash', hashRevision: 3 })
 })
 
-test('the hash is independent of background compaction progress', () => {
+test('the KV hash does not depend on background compaction progress', () => {
   const slow = kvStateMachine({ sweepAtOnce: 0, sweepPerCommand: 1 })
   const fast = kvStateMachine()
   for (const machine of [slow, fast]) {

@@ -33,7 +33,7 @@ test.each(Object.entries(written))(
   },
 )
 
-test('supports the maximum revision and rejects writes beyond it', async () => {
+test('writes succeed up to the maximum revision and are rejected beyond it', async () => {
   const files = memoryStateFiles()
   const machine = await open(files)
   apply(machine, { type: 'new-cluster', request: { bumpRevision: 2 ** 53 - 4 } })

@@ -109,7 +109,7 @@ describe('reads and writes', () => {
     expect(second).toMatchObject({ pairs: [{ keyText: 'b2' }], more: false, revision })
   })
 
-  test('a large range is read completely from an on-disk state machine', async () => {
+  test('range() returns every key of a large range from an on-disk state machine', async () => {
     const create = () => durableKvStateMachine(memoryStateFiles(), { cacheBytes: 0 })
     const { kv, node } = await startCluster({}, create)
     const values = Array.from({ length: 1_000 }, (_, at) => `${1_000 + at}`.repeat(300))
@@ -140,7 +140,7 @@ describe('reads and writes', () => {
     [{ value: 'd' }, '!= <'],
     [{ version: 2 }, '!= >'],
   ])(
-    'the transaction condition %o is true only with the operators %s',
+    'evaluates each comparison operator (condition: %o, true for: %s)',
     async (target, expected) => {
       const { kv } = await startCluster()
       for (const value of 'abc') await kv.put('k', value)
@@ -228,7 +228,7 @@ describe('leases', () => {
     await expect(kv.put('k', '', { lease })).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND' })
   })
 
-  test('revocation deletes the keys, and is idempotent', async () => {
+  test("revoke() deletes the lease's keys and is idempotent", async () => {
     const { kv } = await startCluster()
     const { id } = await kv.leases.grant(60)
     await kv.txn({ success: [{ put: 'k', value: '', lease: id }] })

@@ -60,13 +60,13 @@ describe('lease grant', () => {
     expect(machine.lease(7n)).toEqual({ id: 7n, ttl: 30, remainingTtl: 30, renewal: 1 })
   })
 
-  test('rejects a duplicate id without modifying the existing lease', () => {
+  test('granting a duplicate lease id fails without modifying the existing lease', () => {
     const machine = leased()
     expect(grant(machine, 1n, 5)).toEqual({ type: 'failure', code: 'LEASE_EXISTS' })
     expect(machine.lease(1n)).toMatchObject({ ttl: 60, renewal: 1 })
   })
 
-  test('accepts any non-zero 64-bit id and rejects a zero TTL', () => {
+  test('a lease grant accepts any non-zero 64-bit id and rejects a zero TTL', () => {
     const machine = kvStateMachine()
     for (const id of [-1n, -(2n ** 63n), 2n ** 63n - 1n]) grant(machine, id)
     expect(machine.leases().map(({ id }) => id)).toEqual([-(2n ** 63n), -1n, 2n ** 63n - 1n])
@@ -132,7 +132,7 @@ describe('attaching keys to leases', () => {
 })
 
 describe('lease revocation', () => {
-  test('deletes all attached keys in one revision, in key order', async () => {
+  test('revoking a lease deletes its keys atomically, in key order', async () => {
     const machine = leased()
     expect(revoke(machine, 1n)).toEqual({ type: 'lease-revoke', revoked: true, revision: 5 })
     expect(machine.revision).toBe(5)
@@ -201,7 +201,7 @@ describe('renewals and checkpoints', () => {
     expect(machine.lease(1n)?.remainingTtl).toBe(60)
   })
 
-  test('a stale checkpoint is ignored after a renewal', () => {
+  test('a stale lease checkpoint is ignored after a renewal', () => {
     const machine = leased()
     renew(machine, 1n)
     checkpoint(machine, [1n, 1, 10])
@@ -286,7 +286,7 @@ describe('snapshots', () => {
     await expect(kvStateMachine().restore(stream(chunks))).rejects.toThrow(CodecError)
   })
 
-  test('hash() covers leases', () => {
+  test('hash() includes lease state', () => {
     const machine = leased()
     const before = machine.hash()
     renew(machine, 1n)

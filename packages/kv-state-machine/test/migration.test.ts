@@ -62,7 +62,7 @@ test('replication stops if the source cluster deletes a key that the target does
   expect(machine.revision).toBe(1)
 })
 
-test('a revision that is split across several log entries is applied atomically', async () => {
+test('a revision that is split across several Raft log entries is applied atomically', async () => {
   const machine = following()
   const puts = Array.from({ length: 3_000 }, (_, i) => op.put(`k${i}`, '\u00ef\u00bb\u00bf\0'))
   const entries = replay({ revisions: [puts] }, 10_000)
@@ -118,7 +118,7 @@ test('leases copied from the source cluster do not expire during a migration', (
   ])
 })
 
-test('a copied cluster does not expire leases until it receives its first write', async () => {
+test('a cluster copied for migration does not expire leases before its first write', async () => {
   const source = kvStateMachine()
   apply(source, { type: 'lease-grant', request: { id: 1n, ttl: 5 } })
   const contents = source.cooperative({ schedule: queueMicrotask, now: () => 0 }).contents()

@@ -16,7 +16,7 @@ const step = fc.oneof(
 const pace = fc.constantFrom({}, { sweepAtOnce: 0, sweepPerCommand: 1 }, { sweepAtOnce: 2 })
 
 describe('model-based tests', () => {
-  test('matches the reference model across compactions, snapshots and restores', async () => {
+  test('the state machine matches the reference model across compactions, snapshots and restores', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(step, { maxLength: 60, size: 'max' }),

@@ -8,7 +8,7 @@ function lookUp(machine: KvStateMachine, revision = machine.revision) {
   return store.lookUpText!({ keys: ['k'], revision }) as (DecodedPair | undefined)[] | null
 }
 
-test('cached versions respect later writes, deletions and compaction', () => {
+test('cached reads return correct results after writes, deletes and compaction', () => {
   const machine = kvStateMachine()
   applyPut(machine, 'k', 'old')
   lookUp(machine)
@@ -24,7 +24,7 @@ test('cached versions respect later writes, deletions and compaction', () => {
   expect(lookUp(machine, 2)).toBeNull()
 })
 
-test('installing a snapshot discards cached versions', async () => {
+test('installing a snapshot clears the read cache', async () => {
   const [machine, other] = [kvStateMachine(), kvStateMachine()]
   applyPut(machine, 'k', 'old')
   applyPut(other, 'k', 'new')
@@ -33,7 +33,7 @@ test('installing a snapshot discards cached versions', async () => {
   expect(lookUp(machine)).toMatchObject([{ value: 'new' }])
 })
 
-test('the cache stays within its size, and keeps a hot entry during a scan', () => {
+test('the read cache respects its size limit and does not evict a hot entry during a scan', () => {
   const cache = new ReadCache<number>(1_000)
   const refs = Array.from({ length: 10_000 }, (_, at) => at + 1)
   expect(cache.admits(500)).toBe(false)

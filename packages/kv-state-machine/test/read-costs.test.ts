@@ -75,7 +75,7 @@ describe('read amplification', () => {
   })
 
   test.each([0, KEYS - 9])(
-    'a descending read with a limit avoids a full scan at revision %i',
+    'a descending read with a limit avoids a full scan (revision: %i)',
     async (revision) => {
       const visits = vi.spyOn(Page.prototype, 'ref')
       const page = await cooperative.range(

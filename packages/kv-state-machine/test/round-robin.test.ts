@@ -2,7 +2,7 @@ import { collectGarbage } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { RoundRobin } from '../src/watch/round-robin.ts'
 
-test('adding and removing round-robin items does not leak memory or change their order', () => {
+test('RoundRobin preserves order and does not leak memory as items are added and removed', () => {
   const members = new RoundRobin<string | number>()
   for (const member of 'abc') members.add(member)
   members.next()

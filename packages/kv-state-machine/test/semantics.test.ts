@@ -94,7 +94,7 @@ describe('revisions', () => {
 })
 
 describe('range', () => {
-  test('supports single-key, bounded, unbounded and empty ranges', () => {
+  test('range() supports single-key, bounded, unbounded and empty ranges', () => {
     const machine = filled('a', 'aa', 'b', 'c')
     expect(keys(read(machine, 'a'))).toBe('a')
     expect(keys(read(machine, 'aa', '\0'))).toBe('aa b c')
@@ -159,13 +159,13 @@ describe('range', () => {
     expect(pairs(read(machine, 'a', 'z', { revision: -3 }))).toEqual(['a=new'])
   })
 
-  test('a future revision is rejected', () => {
+  test('a read at a future revision is rejected', () => {
     const machine = filled('a')
     expect(machine.range(range('a', '', { revision: 3 }))).toEqual(FUTURE)
     expect(machine.range(range('a', '', { revision: 2 })).type).toBe('range')
   })
 
-  test('supports every sort target in ascending and descending order', () => {
+  test('range() supports every sort target in ascending and descending order', () => {
     const machine = kvStateMachine()
     applyPut(machine, 'c', '1')
     applyPut(machine, 'a', '3')
@@ -182,7 +182,7 @@ describe('range', () => {
     expect(by('value')).toEqual(['b a c', 'c a b'])
   })
 
-  test('the limit applies after sorting', () => {
+  test('range() applies the limit after sorting', () => {
     const machine = filled('c', 'b', 'a')
     const options = { sortTarget: 'create', sortOrder: 'descend', limit: 1 } as const
     expect(read(machine, 'a', 'z', options)).toMatchObject({ more: true, count: 3 })
@@ -264,7 +264,7 @@ describe('transactions', () => {
     expect(applyTxn(machine, { compare: [yes, no] })).toMatchObject({ succeeded: false })
   })
 
-  test('supports every comparison operator and target', () => {
+  test('transactions support every comparison operator and target', () => {
     const machine = filled('x', 'a', 'a')
     const targets = [
       ['version', 2],
@@ -388,7 +388,7 @@ describe('transactions', () => {
     expect(machine.revision).toBe(4)
   })
 
-  test('errors in the branch not taken are ignored', () => {
+  test('a transaction ignores errors in the branch that is not executed', () => {
     const machine = kvStateMachine()
     const failure = [op.range('a', '', { revision: 99 }), op.put('x', '', { lease: 1n })]
     expect(applyTxn(machine, { success: [op.put('a')], failure })).toMatchObject({ revision: 2 })
@@ -426,7 +426,7 @@ describe('compaction', () => {
     expect(machine.compactRevision).toBe(0)
   })
 
-  test('rejects already compacted and future revisions', () => {
+  test('compaction rejects a revision that is already compacted or in the future', () => {
     const machine = filled('a', 'b', 'c')
     expect(applyCompact(machine, 5)).toEqual(FUTURE)
     expect(applyCompact(machine, 3)).toEqual({ type: 'compact', revision: 4 })
@@ -444,7 +444,7 @@ describe('compaction', () => {
     expect(read(machine, 'a').kvs).toMatchObject([{ version: 3, createRevision: 2 }])
   })
 
-  test('keeps the latest version of each key and drops old tombstones', () => {
+  test('compaction keeps the latest version of each key and drops old tombstones', () => {
     const machine = filled('a', 'a', 'b', 'c')
     applyDelete(machine, 'b')
     applyPut(machine, 'd')
@@ -455,7 +455,7 @@ describe('compaction', () => {
     expect(machine.sizeInUse - other.sizeInUse).toBeLessThan(250)
   })
 
-  test("preserves each key's version and create revision", () => {
+  test("compaction preserves each key's version and create revision", () => {
     const machine = filled('a', 'a', 'a')
     applyCompact(machine, 4)
     applyPut(machine, 'a')
@@ -480,7 +480,7 @@ describe('compaction', () => {
 })
 
 describe('members', () => {
-  test("returns each member's latest published attributes, sorted by id", () => {
+  test("members() returns each member's latest published attributes, sorted by id", () => {
     const machine = kvStateMachine()
     const publish = (id: string, name: string): unknown =>
       apply(machine, {

@@ -135,7 +135,7 @@ describe('failed restore', () => {
     await expectRejected(whole, Uint8Array.of(0))
   })
 
-  test('leaves the state unchanged if the snapshot stream fails', async () => {
+  test('restore leaves the state unchanged if the snapshot stream fails', async () => {
     const machine = filled()
     const before = machine.hash()
     const failing = async function* (): AsyncGenerator<Uint8Array, void, undefined> {

@@ -42,7 +42,7 @@ function del(store: Store, from: string, to: string): void {
 }
 
 describe('the change log', () => {
-  test('returns the changes between two revisions in order, with sub-revisions', () => {
+  test('the change log returns the changes between two revisions in order, with sub-revisions', () => {
     const store = new Store(PACE)
     put(store, 'a', 'b')
     put(store, 'a')
@@ -84,7 +84,7 @@ describe('the change log', () => {
     expect(changes(store, 0, 99)).toEqual(['4/0 put b', '5/0 put a'])
   })
 
-  test("keeps each key's latest version as of the compacted revision", () => {
+  test("compaction keeps each key's latest version as of the compacted revision", () => {
     const store = new Store(PACE)
     put(store, 'old')
     for (let at = 0; at < 5; at++) put(store, 'b')
@@ -92,7 +92,7 @@ describe('the change log', () => {
     expect(changes(store, 0, 99)).toEqual(['2/0 put old', '6/0 put b', '7/0 put b'])
   })
 
-  test('finds any of n versions of a key in O(log n) steps', () => {
+  test('looking up a key version takes O(log n) steps for n versions', () => {
     const store = new Store(PACE)
     for (let at = 0; at < 10_000; at++) put(store, 'hot')
     const steps = vi.spyOn(Segment.prototype, 'jump')

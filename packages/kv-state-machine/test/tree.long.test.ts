@@ -47,7 +47,7 @@ const step = fc.oneof(
 )
 
 describe('B+tree index', () => {
-  test('pages added by a bulk load are updated in place', () => {
+  test('a bulk-loaded index can be updated in place', () => {
     const version = (ref: number): Newest => ({ ref, createRevision: 2, version: 1, lease: 0n })
     const keys = Array.from({ length: 600 }, (_, at) => `${at}/${'x'.repeat(1_500)}`)
     const [original, loaded] = [new Tree(), new Tree()]
@@ -97,7 +97,7 @@ describe('B+tree index', () => {
     )
   })
 
-  test('fills pages densely on sequential inserts', () => {
+  test('sequential inserts produce densely packed index pages', () => {
     const tree = new Tree()
     const version = { createRevision: 2, version: 1, lease: 0n }
     for (let at = 1; at <= 20_000; at++)

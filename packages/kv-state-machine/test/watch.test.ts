@@ -196,7 +196,7 @@ describe('a paused stream', () => {
     expect(second.batches).toEqual(first.batches)
   })
 
-  test('compaction cancels a paused watcher only if the watcher missed events', () => {
+  test('compaction cancels a paused watcher only if it has undelivered events', () => {
     const machine = filled()
     const { stream, turns } = opened(machine)
     const a = watch(stream, watchRequest('a'))
