@@ -6,7 +6,8 @@ import { type ClusterState, forgetMembers, publishMember } from '../cluster/clus
 import type { Lease, MemberAttributes } from '../commands/types.ts'
 
 /**
- * The phase of a migration into this cluster:NL- `none`: no migration.
+ * The phase of a migration into this cluster:
+ * - `none`: no migration.
  * - `copied`: restored from a running cluster and able to replicate from it. The first write resets
  *   the phase to `none`.
  * - `following`: keys are modified only by replication from the source.
