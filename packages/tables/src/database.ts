@@ -120,8 +120,8 @@ interface Calls<Tables extends Definitions, Writable, Readable>
    * Runs the callback in an atomic, serializable transaction. If the call resolves, its writes were
    * committed exactly once. If the callback throws, nothing is written.
    *
-   * The callback may be retried, so it must have no external side effects. Enqueue a job for those
-   * instead.
+   * The callback may be retried, so it must have no external side effects. To perform a side
+   * effect, enqueue a job.
    *
    * To nest a `transaction` or `read`, pass the callback's argument as its `within` option. A
    * nested transaction is a savepoint: if it throws, only its own writes are rolled back.
@@ -171,8 +171,8 @@ interface Calls<Tables extends Definitions, Writable, Readable>
   ready(options?: Pick<ReadOptions, 'signal'>): Promise<void>
   /**
    * Drops an index (`table.index`) if it exists. Idempotent. Remove the declaration from all
-   * running processes first, or they will recreate the index. Dropping `table._expiry` disables row
-   * expiry for the table.
+   * running processes first, or those processes will recreate the index. Dropping `table._expiry`
+   * disables row expiry for the table.
    */
   dropIndex(name: string, options?: Pick<ReadOptions, 'signal'>): Promise<void>
   /**

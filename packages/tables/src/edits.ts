@@ -22,7 +22,7 @@ import { formatValue, readCatalog } from './tables/values.ts'
 export interface RowEdit {
   readonly table: string
   readonly key: Key
-  /** JSON in UTF-8, or null to delete the row. */
+  /** The new row as UTF-8 JSON, or null to delete the row. */
   readonly value: Uint8Array | null
   /** The row's expected revision, or 0 to create a row. */
   readonly modRevision: number
@@ -32,7 +32,7 @@ export type JobChange =
   | { readonly verb: 'retry' | 'discard'; readonly id: string }
   | ({ readonly verb: 'cancel' } & Pick<Job, 'id' | 'dueAt' | 'group'>)
 
-/** The row was modified after it was read. Nothing was written. */
+/** Thrown when a row was modified after it was read. The edit is not applied. */
 export class ConflictError extends Error {
   override readonly name = 'ConflictError'
 }
@@ -42,7 +42,7 @@ const TIMEOUT_MS = 10_000
 /**
  * Writes or deletes a row in a transaction. Rejects with a {@link ConflictError} if the row's
  * revision has changed, or with INCOMPATIBLE if one of its indexes cannot be updated. The JSON is
- * stored as given, without whitespace, so large numbers keep their precision.
+ * stored verbatim apart from whitespace, so large numbers keep their precision.
  */
 export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit): Promise<void> {
   const { table: name, key, value, modRevision } = edit
@@ -106,8 +106,8 @@ export async function changeJobs(
 }
 
 function open(etcd: EtcdClient, prefix: string, tables: Definitions): OpenDatabase {
-  // Ignore background errors. Only outages would be reported here, and an outage also fails the
-  // edit itself.
+  // Ignore background errors. The only possible background error is an outage, which also makes the
+  // edit fail.
   return database(etcd, { prefix, tables, timeoutMs: TIMEOUT_MS, onError() {} })
 }
 

@@ -30,7 +30,7 @@ export declare class MadeFrom<Definition> {
 
 /**
  * A helper that lets TypeScript infer `Definition` in generic functions. It always evaluates to
- * `never`, but the compiler also infers from the branch that is not taken.
+ * `never`, but the compiler uses both branches of a conditional type for inference.
  */
 type Inferring<Definition> = Definition extends object
   ? never

@@ -110,8 +110,8 @@ export class DatabaseImpl {
     const parent = findParent(this.#store, 'query', options, this.read)
     if (!this.#store.directReader.isOpen)
       return await this.#call('query', run, options, { parent, isLocal })
-    // Capture the stack trace only if the read fails, because capturing it takes as long as a read
-    // from an embedded member. V8's async stack traces still show the caller.
+    // Capture the stack trace only if the read fails, because capturing it would double the cost of
+    // an in-process read. V8's async stack traces still show the caller.
     try {
       return await this.#call('query', run, options, { parent, isLocal, site: NO_SITE })
     } catch (error) {
@@ -304,7 +304,7 @@ export class DatabaseImpl {
     }
   }
 
-  /** Waits until data that the query read is modified or expires. */
+  /** Waits until a live query's result may have changed, because a row was modified or expired. */
   async #awaitChange(attempt: Attempt, signal: AbortSignal): Promise<void> {
     if (attempt.validUntil === Infinity) return await this.#changes.wait(attempt, signal)
     using scope = new Scope(signal)
@@ -333,7 +333,7 @@ export class DatabaseImpl {
   }
 }
 
-/** If the promise rejects, gives its error the caller's stack trace. */
+/** Attaches the caller's stack trace to the error if the promise rejects. */
 function withSite(work: Promise<void>): Promise<void> {
   const site = new CallSite()
   return work.catch((error: unknown) => {

@@ -36,9 +36,9 @@ export interface DatabaseOptions<Tables extends Definitions = Definitions> {
   /** Minimum retention time for idempotency keys, in seconds. Default 86,400 (one day). */
   readonly idempotencyTtl?: number
   /**
-   * The server's request size limits. The minimum values are 16 operations and 16 KiB. With
-   * Coracle, the limits are detected automatically, using the lowest values in the cluster. With
-   * etcd, they default to 128 operations and 1.5 MiB.
+   * The server's request size limits. They must be at least 16 operations and 16 KiB. With Coracle,
+   * the limits are detected automatically, using the lowest values in the cluster. With etcd, they
+   * default to 128 operations and 1.5 MiB.
    */
   readonly limits?: { readonly maxTxnOps?: number; readonly maxRequestBytes?: number }
   /**

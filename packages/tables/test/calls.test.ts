@@ -185,7 +185,7 @@ test('a live query does not miss changes when its consumer is slow', async () =>
   await server.etcd.compact((await server.etcd.put('other', '')).revision)
   expect((await a.next()).value).toBe(1)
   await Promise.all([a.next(), increment(db, 'a')])
-  // The watch event for `b` was delivered while its consumer was not listening.
+  // The watch event for `b` arrived while the application was not iterating over that live query.
   expect([(await b.next()).value, (await c.next()).value]).toEqual([1, 1])
 })
 

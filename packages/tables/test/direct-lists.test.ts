@@ -1,4 +1,6 @@
-/** Compares lists that read an embedded member directly with lists that send requests. */
+/**
+ * Tests that `list()` returns the same results through the in-process fast path and through RPCs.
+ */
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Attempt } from '../src/commit/attempt.ts'
@@ -22,7 +24,10 @@ const indexes = {
   byTag: { on: [{ path: ['tags'], each: true }] },
   byCity: { on: [{ path: ['address', 'city'], lowerCase: true }] },
 } as const
-/** Without `expiresAt`, expired rows are hidden according to the catalog, but not deleted. */
+/**
+ * This definition omits `expiresAt`, so expired rows are not deleted. Reads still hide them,
+ * because the catalog has the expiry index.
+ */
 const tables = { rows: table({ key: typed<Key>(), schema, indexes }) }
 const WORDS = ['', 'a', 'A', 'a b', '%', '#1', '\0', 'é', 'É', '日本', '\ufeff', '\uffff', '😀']
 const SCALARS = [...WORDS, 0, -1.5, 42]
@@ -52,7 +57,7 @@ test.for([1, 2])('direct lists match the general path with seed %i', async (seed
   onTestFinished(() => scans.mockRestore())
 
   for (const _ of range(60)) {
-    // External writes leave stale index entries behind.
+    // Bypass the tables API to create stale index entries.
     const stored = `db/rows/${encodeKey(randomKey())}`
     await pick<() => Promise<unknown>>([
       () => put(randomKey(), randomRow()),

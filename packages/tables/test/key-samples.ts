@@ -17,10 +17,7 @@ export interface SampleDirectory {
   readonly directory: string
   /** Dumps the server's data to a file and returns the keys. */
   save(etcd: EtcdClient): Promise<string[]>
-  /**
-   * Loads the saved keys into the server. Returns a function that expires the keys that have a
-   * lease.
-   */
+  /** Loads the saved keys into the server. Returns a function that simulates lease expiry. */
   load(etcd: EtcdClient): Promise<() => Promise<unknown>>
 }
 

@@ -116,8 +116,8 @@ function runAll(db: Db, programs: readonly Program[], within?: Tx): Promise<unkn
 }
 
 /**
- * Tries every serial order of the transactions. Returns the final state of each order that produces
- * the observed results.
+ * Tries every serial order of the transactions. For each order that reproduces the observed
+ * results, returns the final state.
  */
 function explainAll(state: State, programs: readonly Program[], results: unknown[][]): State[] {
   if (programs.length === 0) return [state]

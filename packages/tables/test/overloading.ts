@@ -37,8 +37,8 @@ export function order(
 }
 
 /**
- * Applies ten times more load than the database can handle. Warms up for two seconds, then returns
- * the outcomes of the next two seconds.
+ * Generates load at ten times the database's capacity. Warms up for two seconds, then returns the
+ * outcomes of the next two seconds.
  */
 export async function overload(
   { clock }: Bench,

@@ -14,14 +14,14 @@ const released = new ReleasedData(join(import.meta.dirname, 'released'))
 const server = useServer()
 const sample = useSampleDirectory()
 
-/** Sorted in key order. */
+/** Sample primary keys, in ascending order. */
 const KEYS: readonly Key[] = [
   [-1e30, -42, -0.5, 0, 1e-7, 7, [7, -1], [7, 'a b', ''], 42.5, 2 ** 53, 1e30],
   ['', '\0 !"#$%', ['a', 1], 'a/b.c', 'ключ', '\ufffd', '😀'],
 ].flat()
 const VALUES = [null, true, -0.1, 1e21, '', '"\n\ud800鍵', [], [1, [null]], {}, { a: { b: 'c' } }]
 const ROWS = KEYS.map((key, at) => ({ key, value: VALUES[at % VALUES.length] }))
-/** Sorted in `byRank` order. The last user is not indexed. */
+/** Sample users, in the order of the `byRank` index. The last user is not indexed. */
 const USERS = [
   { key: 'ada', value: { email: 'ada@example.com', isAdmin: false, rank: -1.5 } },
   { key: 7, value: { email: 'a b', isAdmin: false, rank: 10 } },

@@ -1,4 +1,4 @@
-/** Tests the requests that each call sends to a separate server. */
+/** Tests how many requests each transaction or query sends to a remote server. */
 import type { EtcdClient, Operation } from '@coracle/etcd-client'
 import { expect, test } from 'vitest'
 import { table, type TransactionTables, typed } from '../src/index.ts'
@@ -19,7 +19,10 @@ function classify(operations: readonly Operation[]): string {
   return operations.every((each) => each.serializable) ? 'local' : 'quorum'
 }
 
-/** Overriding the read methods also disables direct reads. */
+/**
+ * Opens a database that records its requests. Overriding the client's read methods disables the
+ * in-process fast path.
+ */
 async function openRemote(txn: EtcdClient['txn'] = server.etcd.txn) {
   const requests: string[] = []
   const db = server.open(tables, {

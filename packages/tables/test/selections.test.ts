@@ -1,4 +1,4 @@
-/** A bulk operation must modify only the intended rows, exactly once each. */
+/** A bulk operation must modify each selected row exactly once, and no other rows. */
 import { expect, test } from 'vitest'
 import {
   type Definitions,

@@ -148,7 +148,7 @@ export function testTables(start: () => Promise<Server>): void {
     await expect(
       db.transaction(({ seats }) => times(3, async (at) => seats.put(`k${at}`, big))),
     ).rejects.toThrow('maxRequestBytes is 1572864')
-    // Rows read by a list or a read-only transaction do not count towards the limit.
+    // Rows read by a list or a read-only transaction do not count towards the commit size limit.
     await db.transaction(async ({ counts }) => counts.put('all', (await counts.list()).length))
     expect(
       await db.transaction(({ counts }) => times(300, (at) => counts.get(`k${at}`))),

@@ -58,8 +58,8 @@ function interrupted(
 }
 
 /**
- * Runs two transactions, so that the second commits between the first one's reads and its commit.
- * Returns the resulting anomaly, or null.
+ * Interleaves two transactions: the first reads, the second commits, and then the first commits.
+ * Returns the resulting serializability anomaly, or null.
  */
 async function race(
   sabotage: Sabotage,
@@ -72,8 +72,8 @@ async function race(
   await using a = history.open(interrupted(sabotage(cluster.client), hook))
   await using b = history.open(cluster.client)
   await b.run([...FILL, { type: 'delete', key: 21 }])
-  // Commit a large range read first, which creates the table's deletion marker key if it is
-  // missing.
+  // Make sure that the table's deletion marker exists, by committing a transaction that reads a
+  // large range.
   await b.run([list(0), put(23, 100)])
   hook.before = async () => {
     await using _ = isFull ? await pretendFull(cluster.client) : null

@@ -1,5 +1,6 @@
 /**
- * An internal invariant was violated. The database fails all pending calls and rejects new calls.
+ * Thrown when an internal invariant is violated. The database then fails all pending calls and
+ * rejects new calls.
  */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError'

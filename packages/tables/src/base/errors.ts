@@ -28,7 +28,10 @@ export type TablesErrorCode =
   | 'CLOSED'
   | 'OUTCOME_UNKNOWN'
 
-/** An operational error. Codes are stable; messages may change. */
+/**
+ * An error from a database operation. Error codes are stable across releases, but messages may
+ * change.
+ */
 export class TablesError extends Error {
   static {
     recognizeCopies(this, 'TablesError')

@@ -1,7 +1,7 @@
 /**
  * Splits long operations into time slices so that they do not block the event loop. An embedded
- * cluster member shares the event loop and would otherwise miss heartbeats. Awaiting a request to
- * that member does not yield, because no I/O is involved.
+ * cluster member shares the event loop and would otherwise miss heartbeats. Requests to an embedded
+ * member involve no I/O, so awaiting them does not yield to the event loop.
  */
 import type { Clock } from '@coracle/etcd-client/carrier'
 

@@ -2,9 +2,9 @@
  * Admission control. Rejects transactions that are unlikely to meet their deadline, so that an
  * overloaded process does not waste work on calls that will time out.
  *
- * Wait times are estimated from the maximum throughput. Because batches grow with load, that
- * maximum can be measured only when the process is saturated. Until then, all transactions are
- * admitted.
+ * Wait times are estimated from the process's peak throughput. Batching makes throughput rise with
+ * load, so the peak can be measured only once the process is saturated. Until then, all
+ * transactions are admitted.
  */
 import type { Clock } from '@coracle/etcd-client/carrier'
 
@@ -15,11 +15,14 @@ interface Sample {
 
 const MIN_SAMPLES = 4
 const MAX_SAMPLES = 24
-/** Accept a call only if its estimated wait is within this fraction of its remaining timeout. */
+/**
+ * A new call is rejected if its estimated queueing time exceeds this fraction of its remaining
+ * timeout.
+ */
 const MAX_WAIT_FRACTION = 0.75
 /**
  * A queued call is rejected when its estimated wait exceeds this multiple of its remaining timeout.
- * The margin allows for early estimates being too high.
+ * The margin is needed because wait times are overestimated at the start of a burst.
  */
 const EVICTION_FACTOR = 2
 /**
@@ -47,8 +50,8 @@ export class AdmissionControl {
   }
 
   /**
-   * Whether a queued call still has a chance of meeting its deadline. The threshold is more lenient
-   * than in `admits`, because keeping a call in the queue costs nothing.
+   * Whether a queued call still has a chance of meeting its deadline. This check is more lenient
+   * than `admits`, because keeping a call in the queue costs nothing.
    */
   keeps(calls: number, budget: Budget): boolean {
     return this.#fits(calls, budget, EVICTION_FACTOR)

@@ -4,7 +4,7 @@ import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
 import { type ScanOptions, Snapshot, type Stored } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/** New values by key. Undefined represents a deletion. */
+/** A write set, which maps each key to its new value, or to undefined for a delete. */
 export type Writes = ReadonlyMap<string, string | undefined>
 
 export type Found = [key: string, value: string]
@@ -14,12 +14,14 @@ export interface Scan {
   readonly range: Range
   /** The key-value pairs that the snapshot contains in `range`, in ascending order. */
   readonly stored: readonly Stored[]
-  /** Present if the range was only counted. In that case, `stored` is empty. */
+  /**
+   * The result of a count query, for which `stored` is empty. Undefined for a normal range read.
+   */
   readonly count?: Count
 }
 
 interface Count {
-  /** Keys in the range that had uncommitted writes when it was counted. */
+  /** Keys in the range that had uncommitted writes at the time of the count. */
   readonly written: readonly string[]
   /** Number of keys in the range, not counting keys with uncommitted writes. */
   readonly others: number
@@ -28,8 +30,8 @@ interface Count {
 export type AttemptCallback = (attempt: Attempt) => unknown
 
 /**
- * The outcome of an attempt that cannot be used. The callback's return value or exception is
- * discarded.
+ * The outcome of a transaction attempt that was aborted internally. The callback's return value or
+ * exception is discarded.
  */
 export type Invalidated =
   /** A read failed. */
@@ -67,11 +69,14 @@ export class Attempt {
   readonly writes: Map<string, string | undefined> = new Map()
   /**
    * The wall-clock time used to decide whether rows have expired. It must be captured before the
-   * snapshot is taken. With a later time, a row could appear expired even though its expiry was
-   * extended just after the snapshot.
+   * snapshot is taken. Otherwise, a row whose expiry was extended just after the snapshot could
+   * wrongly appear expired.
    */
   readonly date: number
-  /** False for a top-level `read`, which is neither validated by a commit nor watched. */
+  /**
+   * Whether to track the keys that are read. False for a top-level `read`, because only commits and
+   * live queries use the read set.
+   */
   needsReadSet = true
   #validUntil = Infinity
   readonly #reads = new Map<string, string | undefined>()
@@ -116,7 +121,7 @@ export class Attempt {
     return this.#validUntil
   }
 
-  /** Null while the callback is running. */
+  /** The attempt's outcome, or null while the callback is running. */
   get outcome(): Outcome | null {
     return this.#outcome
   }
@@ -125,7 +130,7 @@ export class Attempt {
     return this.#invalidated !== null
   }
 
-  /** Resolves when the user's call settles. */
+  /** Resolves when the `transaction` or `read` call settles, including all retries. */
   get callSettled(): Promise<unknown> {
     return Promise.allSettled([this.#call])
   }
@@ -192,8 +197,8 @@ export class Attempt {
   }
 
   /**
-   * Reads an external key, such as a lock, and returns its create revision. Returns 0 if the key
-   * does not exist.
+   * Reads a key that is not part of a table, such as a lock key, and returns its create revision.
+   * Returns 0 if the key does not exist.
    */
   async getCreation(key: string): Promise<number> {
     await this.get(key)
@@ -371,7 +376,7 @@ async function countOthers(
 }
 
 /**
- * Whether the catalog changed between two snapshots. This needs a separate check, because the
+ * Whether the index catalog changed between two snapshots. This needs a separate check, because the
  * expiry logic reads the catalog without adding it to the read set.
  */
 function hasCatalogChanged({ layout }: Store, ...snapshots: [Snapshot, Snapshot]): boolean {

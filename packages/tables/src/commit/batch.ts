@@ -10,8 +10,8 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * If a range read returns at most this many keys, the commit checks each key for conflicts. A
- * larger range read conflicts with any delete in the same table or index.
+ * The maximum number of keys in a range read that are checked for conflicts individually. A larger
+ * range read conflicts with any delete in the same table or index.
  */
 const MAX_COMPARED_KEYS = 16
 /** Every commit needs one extra comparison and one extra put to record its sequence number. */
@@ -31,7 +31,7 @@ export class Batch {
    * every delete from a table or index.
    */
   readonly markers: Set<string> = new Set()
-  /** The highest modification revision among the rows read. */
+  /** The highest `modRevision` of any row that the batch read. */
   latestRead = 0
   readonly #store: Store
   readonly #snapshot: Snapshot

@@ -52,7 +52,7 @@ const SUCCESSORS: Record<CallState, readonly CallState[]> = {
  */
 export type Completion = 'served' | 'aborted' | 'failed'
 
-/** Grace period that extends a call's timeout if its commit is already in progress. */
+/** Grace period added to a call's timeout if its commit is in flight. */
 const GRACE_MS = 1_000
 
 export interface CallDeps extends Deadline {
@@ -76,7 +76,7 @@ export class Call {
   #attempt: Attempt | null = null
   #lastFailure: unknown
 
-  /** The signal must not already be aborted. */
+  /** `deps.signal` must not be aborted yet. */
   constructor(body: AttemptCallback, deps: CallDeps) {
     const { store, signal, timeoutMs } = deps
     // Capture the caller's async context. The callback would otherwise run in the scheduler's

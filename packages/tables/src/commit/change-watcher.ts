@@ -17,7 +17,7 @@ import type { Store } from './store.ts'
 interface Feed {
   readonly scope: Scope
   readonly listeners: Set<Listener>
-  /** When the server confirmed the watch. Infinity while the watch is still being created. */
+  /** The time at which the server confirmed the watch, or Infinity until then. */
   since: number
   /** The last revision delivered to listeners. */
   revision: number
@@ -83,8 +83,8 @@ export class ChangeWatcher {
     }
     for (const { listeners } of feeds) listeners.add(listener)
     const forget = this.#readers.add(listener, keys, ranges)
-    // The data may have changed between the query and the registration of this listener. If that is
-    // possible, read the data again to check.
+    // Re-read the data if it may have changed after the query ran but before this listener was
+    // registered.
     if (!isNewer || feeds.some((feed) => feed.revision > revision)) this.#maybeCompare(listener)
     const release = onAbort(signal, () => listener.changed.resolve(true))
     try {

@@ -89,8 +89,8 @@ export class ClusterLink {
   }
 
   /**
-   * Awaits an embedded member's quorum check and counts it as an in-flight request for outage
-   * detection. Resolves to true if a quorum responded.
+   * Waits for an embedded member to contact a quorum, and resolves to true on success. For outage
+   * detection, the wait counts as an in-flight request.
    */
   async follow(wait: Promise<boolean>): Promise<boolean> {
     if (this.#inFlight++ === 0) this.#monitorResponses()

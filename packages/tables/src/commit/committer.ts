@@ -22,9 +22,9 @@ export class Committer {
   }
 
   /**
-   * Commits a batch of transactions. On success, or if the outcome is unknown, their calls are
-   * settled. On a conflict, nothing is written and the caller must retry them. Rejects if the
-   * request fails.
+   * Commits a batch of transactions. Settles the transactions' promises if the commit succeeds or
+   * its outcome is unknown. On a conflict, nothing is written and the caller must retry the
+   * transactions. Rejects if the request fails.
    */
   async commit(batch: Batch, members: readonly Call[]): Promise<void> {
     try {
@@ -39,8 +39,8 @@ export class Committer {
     } catch (error) {
       const alone = members.length === 1 ? members[0]?.attempt : null
       if (!isFull(error) || !alone || !onlyDeletes(alone)) throw error
-      // Do not commit from a local snapshot, which may be stale. `commitDeletions` does not always
-      // detect stale reads. Returning here retries the transaction on a linearizable snapshot.
+      // Retry on a linearizable snapshot instead of committing. A local snapshot may be stale, and
+      // `commitDeletions` does not detect every stale read.
       if (alone.snapshot.isLocal) return
       await this.#send(members, (signal) => commitDeletions(this.#store, alone, signal))
     }
@@ -52,7 +52,7 @@ export class Committer {
       this.#commit.stop.abort()
   }
 
-  /** Closes the session. All calls must have settled first. */
+  /** Closes the commit session. All pending calls must have completed first. */
   close(): Promise<void> {
     return this.#session.close()
   }

@@ -30,7 +30,8 @@ const MAX_LOCK_MS = 1_000
  */
 const TTL = 3
 /**
- * After holding the lock without seeing any contention, a process ignores the lock for this long.
+ * How long a process bypasses the contention lock after finding that it has no conflicts with other
+ * processes.
  */
 const BYPASS_MS = 250
 
@@ -86,7 +87,7 @@ export class ContentionLock {
     return this.#hold !== null && this.#hold.commits >= COMMITS_PER_HOLD
   }
 
-  /** Acquires the lock if needed, with a short timeout. Never rejects. */
+  /** Acquires the contention lock if needed, with a short timeout. Never rejects. */
   async maybeAcquire(): Promise<void> {
     if (this.#score < SCORE_THRESHOLD) return
     this.#score = 0

@@ -46,9 +46,8 @@ export class DirectReader {
   }
 
   /**
-   * Returns the embedded member's current revision, or null if its data may be too stale. The data
-   * is fresh enough if the member is known to be up to date or has reached the given minimum
-   * revision.
+   * Returns the embedded member's current revision. Returns null if the member is behind
+   * `minRevision` and is not known to be up to date.
    */
   findRevision(minRevision: number): number | null {
     const member = findLocalMember(this.#etcd)

@@ -16,8 +16,8 @@ export function onlyDeletes({ writes }: Attempt): boolean {
 
 /**
  * Commits a transaction that only deletes keys. If the response is lost, the outcome is unknown,
- * because no sequence number is recorded. The request is conditional on the revision of one of the
- * keys, so it cannot be applied twice.
+ * because recording the commit would require a put. The request is conditional on the revision of
+ * one deleted key, so it cannot be applied twice.
  */
 export async function commitDeletions(
   store: Store,
@@ -50,8 +50,8 @@ export async function commitDeletions(
     store.link.lastCommit = revision
     return true
   }
-  // The comparison failed. If the key was deleted in the meantime, a duplicate of this request may
-  // have succeeded, so report the outcome as unknown.
+  // The comparison failed. If the compared key was deleted after the snapshot, a duplicate of this
+  // request may have deleted it, so the outcome is unknown.
   const createRevision = results[0]?.[0]?.createRevision ?? Infinity
   if (createRevision > snapshot.revision) throw unknownOutcome(undefined)
   return false

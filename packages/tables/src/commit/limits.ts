@@ -1,6 +1,6 @@
 /**
- * Size limits for commit requests. The limits are fetched from the server if it is Coracle. etcd
- * does not expose its limits, so its defaults are assumed unless the `limits` option is set.
+ * Size limits for commit requests. A Coracle server reports its limits. etcd does not, so etcd's
+ * defaults are assumed unless the `limits` option is set.
  */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import type { Clock } from '@coracle/etcd-client/carrier'
@@ -82,7 +82,7 @@ export class Limits {
 
   /**
    * Fetches the server's limits. If the request fails, the cached limits are kept. The error is not
-   * reported here, because the next commit will run into it too.
+   * reported here, because the next commit will fail with the same error.
    */
   async #fetch(): Promise<void> {
     const { etcd, closed } = this.#deps

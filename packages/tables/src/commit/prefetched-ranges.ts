@@ -1,17 +1,20 @@
-/** Range reads that are added to a snapshot's first request, which saves them a round trip. */
+/** Batches range reads into a snapshot's first request, to save a round trip. */
 import type { Operation, RangeAnswer, TxnOutcome } from '@coracle/etcd-client'
 import { compareKeys, type Range } from '../format/keys.ts'
 
-/** Either a count, or one page of a scan. */
+/** A range read to prefetch: either a count or one page of a scan. */
 export type RangeRead = 'count' | { readonly limit: number; readonly reverse: boolean }
 
-/** Bounds the response size, because each range can return a full page. */
+/**
+ * The maximum number of ranges to prefetch. It limits the response size, because each range can
+ * return a full page.
+ */
 const MAX_RANGES = 4
 
 export class PrefetchedRanges {
   readonly #wanted = new Map<string, { readonly range: Range; readonly read: RangeRead }>()
   readonly #responses = new Map<string, RangeAnswer>()
-  /** Total size of the range bounds. */
+  /** The total size of the ranges' start and end keys, in bytes. */
   bytes = 0
 
   get size(): number {
@@ -38,7 +41,10 @@ export class PrefetchedRanges {
     )
   }
 
-  /** Saves the last results of a request, replacing those of an earlier request that was stale. */
+  /**
+   * Caches the range results, which are at the end of the `txn` response. If a stale read was
+   * retried, the new results replace the old results.
+   */
   save({ answers }: TxnOutcome): void {
     let at = answers.length - this.size
     for (const id of this.#wanted.keys()) this.#responses.set(id, answers[at++] as RangeAnswer)

@@ -13,7 +13,7 @@ import type { Store } from './store.ts'
 const TTL = 3
 
 export class PublishedReservation {
-  /** Resolves when the request that stores the reservation completes, even if it fails. */
+  /** Resolves when the request to store the reservation succeeds or fails. */
   readonly isVisible: Promise<void>
   readonly #scope: Scope
   #revision = Infinity

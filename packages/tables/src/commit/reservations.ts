@@ -16,8 +16,8 @@ import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 /**
- * Polling interval while waiting for another process to release an advisory lock. A transaction
- * also waits this long between storing its own lock and retrying.
+ * Polling interval while waiting for another process to release an advisory lock. Also the delay
+ * before a transaction retries after storing its own lock.
  */
 const POLL_MS = 20
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
@@ -74,13 +74,13 @@ export class Reservations {
     if (this.#own.size + snapshot.reservations.length === 0) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]
     const publication = this.#own.get(call)?.publication
-    // Skip the in-process wait queue if this call's lock is stored in the cluster. Stored locks are
-    // granted in revision order instead.
+    // Skip the in-process wait queue if this call's advisory lock is stored in the cluster. Stored
+    // locks are granted in revision order instead.
     const ahead = publication ? [] : this.#listAhead(call, keys)
     if (ahead.length > 0) {
       if (!this.#admission.admits(ahead.length + 1, call)) return Promise.reject(busy(TOO_LATE))
       this.#enqueue(call)
-      // Wait only for the immediate predecessor, to avoid a thundering herd.
+      // Wait only for the previous transaction in the queue, to avoid a thundering herd.
       return ahead.reduce((a, b) => (a.position > b.position ? a : b)).released.promise
     }
     const before = publication?.revision ?? Infinity

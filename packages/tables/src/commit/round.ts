@@ -18,10 +18,7 @@ import type { Reservations } from './reservations.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
-/**
- * The scheduler methods that a commit round uses, mainly to reschedule transactions that it cannot
- * commit.
- */
+/** The scheduler methods that a group commit uses, mainly to reschedule transactions. */
 export interface Host {
   /** Returns a linearizable snapshot. */
   takeSnapshot(): Snapshot
@@ -34,19 +31,20 @@ export interface Host {
 }
 
 /**
- * The timeout for transaction callbacks is measured in timer ticks, so that event-loop lag does not
- * count against it. A tick lasts this long or one network round trip, whichever is longer.
+ * The minimum length of a timer tick. A tick is extended to one network round trip if that is
+ * longer. The wait for callbacks is measured in ticks, so that event-loop lag does not cause a
+ * timeout.
  */
 const MIN_TICK_MS = 5
 /**
- * Bounds on how long a commit waits for unfinished callbacks, in timer ticks. The more transactions
- * are ready to commit, the shorter the wait.
+ * Bounds on how long a commit waits for unfinished callbacks, in timer ticks. The wait gets shorter
+ * as more transactions become ready to commit.
  */
 const MIN_TICKS = 4
 const MAX_TICKS = 24
 /**
- * Time budget for retrying conflicting transactions within a batch, as a multiple of the time that
- * their first run took. A fixed budget would allow too few retries when many transactions write the
+ * Time budget for retrying conflicting transactions within a batch, as a multiple of the duration
+ * of their first run. A fixed budget would allow too few retries when many transactions write the
  * same row.
  */
 const RERUNS_FACTOR = 2
@@ -95,8 +93,8 @@ export class Round {
   }
 
   /**
-   * Runs the transactions and builds the commit batch. Transactions that need no commit are
-   * completed, and those that cannot commit yet are rescheduled.
+   * Runs the transactions and builds the commit batch. Transactions that need no commit return
+   * immediately. Transactions that cannot commit yet are rescheduled.
    */
   async gather(calls: readonly Call[]): Promise<void> {
     const { clock } = this.#store
@@ -236,8 +234,8 @@ export class Round {
   }
 
   /**
-   * Waits for the running callbacks to finish. Gives up on timeout, or when all remaining callbacks
-   * are waiting for something other than a database read.
+   * Waits for the running callbacks to finish. Stops waiting on timeout, or when all remaining
+   * callbacks are waiting for something other than a database read.
    */
   async #awaitCallbacks(): Promise<void> {
     if (this.#running.size === 0) return
@@ -254,10 +252,9 @@ export class Round {
     stopTicking()
     const hasSlowCallbacks = this.#running.size > 0
     this.#running.clear()
-    // Take the snapshot for validating reads before this batch commits. An unfinished callback may
-    // have started a transaction in this batch and be waiting for it. With a later snapshot, that
-    // transaction's writes would count as a conflict. The callback would then be retried and would
-    // start the transaction a second time.
+    // Take the validation snapshot before this batch commits. A running callback may be awaiting a
+    // transaction that it started in this batch. A later snapshot would treat that transaction's
+    // writes as a conflict, and retrying the callback would run the transaction twice.
     if (hasSlowCallbacks && this.snapshot.isLocal)
       await Promise.allSettled([this.#takeConfirmation().open()])
   }

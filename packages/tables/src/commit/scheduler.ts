@@ -44,19 +44,19 @@ export class Scheduler implements Host {
   readonly #reservations: Reservations
   readonly #contentionLock: ContentionLock
   readonly #committer: Committer
-  /** Pending calls. */
   readonly #transactions = new Set<Call>()
   readonly #queries = new Set<Call>()
   /**
-   * Maximum number of transactions to run together. Adjusted to match how many fit in one commit.
+   * The maximum number of transactions per batch. It adapts to the number that fit in one commit
+   * request.
    */
   #batchSize: number
   #isRunning = false
   /** Whether a request failed with a transient error during the current batch. */
   #hasFailed = false
   /**
-   * The most recent snapshots, keyed by `isLocal`. Weak references allow their row caches to be
-   * garbage-collected.
+   * The latest local and linearizable snapshots, keyed by `isLocal`. Weak references allow their
+   * row caches to be garbage-collected.
    */
   readonly #snapshots = new Map<boolean, WeakRef<Snapshot>>()
   /**
@@ -114,7 +114,7 @@ export class Scheduler implements Host {
     return snapshot
   }
 
-  /** Closes the session. All calls must have settled first. */
+  /** Closes the commit session. All pending calls must have completed first. */
   close(): Promise<void> {
     return this.#committer.close()
   }
@@ -278,9 +278,9 @@ export class Scheduler implements Host {
 
   /**
    * Whether the transactions may run on a local snapshot, which can be stale. This is safe because
-   * stale reads make the commit fail. Retries always use a linearizable snapshot. So do
-   * transactions during an outage, which then block on the read instead of sending a commit with an
-   * unknown outcome.
+   * stale reads make the commit fail. Retries always use a linearizable snapshot. During an outage,
+   * all transactions use a linearizable snapshot, so that they block on the read instead of sending
+   * a commit whose outcome would be unknown.
    */
   #mayBeginLocally(calls: readonly Call[]): boolean {
     const { directReader, link } = this.#store
@@ -291,7 +291,7 @@ export class Scheduler implements Host {
   #handleFailure(members: readonly Call[], error: unknown): void {
     if (error instanceof InvariantError) throw error
     if (isTransient(error)) this.#hasFailed = true
-    // A single call may have caused the error. Halve the batch size to isolate it.
+    // A single call may have caused the error. Halve the batch size to isolate that call.
     else if (members.length > 1) this.#batchSize = Math.ceil(members.length / 2)
     else members[0]?.fail(isTooLarge(error) ? tooLarge(formatError(error), error) : error)
     for (const call of members) this.requeue(call, error)

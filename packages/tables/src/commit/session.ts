@@ -19,8 +19,8 @@ import type { Store } from './store.ts'
  */
 const SESSION_TTL = 600
 /**
- * Idempotency records share a lease, and the server deletes them when it expires. A new lease is
- * granted after this many seconds, or after `RESULTS_PER_LEASE` records.
+ * The interval in seconds at which the lease for idempotency records is rotated. It is also rotated
+ * after `RESULTS_PER_LEASE` records. The server deletes the records when their lease expires.
  */
 const RESULT_LEASE_SECONDS = 60
 const RESULTS_PER_LEASE = 1_000
@@ -121,7 +121,7 @@ export class Session {
     const { link, clock } = this.#store
     const { key, lease, modRevision } = own
     // Normally the session key is overwritten, so that a delayed commit cannot be applied later.
-    // After a quota error, the key is only read: the server has already processed the commit, and
+    // After a quota error, only read the key. The commit is no longer in flight, and the server
     // would reject the write.
     const wasFull = isFull(failure)
     const get = { get: key }

@@ -41,7 +41,7 @@ const LOADED = Promise.resolve()
 export class Snapshot {
   /** The snapshot revision, or 0 until the first read completes. */
   revision = 0
-  /** Start time of the first read. */
+  /** The time at which the snapshot's first read started. */
   begunAt: number = Infinity
   /** Whether any process holds or is waiting for the contention lock. */
   hasLockQueue = false
@@ -75,7 +75,7 @@ export class Snapshot {
     return this.#first !== null
   }
 
-  /** Pins the revision and loads the catalog. */
+  /** Determines the snapshot's revision and loads the index catalog. */
   open(): Promise<void> {
     return this.#first ?? this.load(this.#store.layout.catalog)
   }
@@ -114,7 +114,10 @@ export class Snapshot {
     await Promise.all(requests)
   }
 
-  /** Announces a scan or count, so that the first request can include it. Sends nothing. */
+  /**
+   * Registers a scan or count to be batched into the snapshot's first request. Does not send a
+   * request.
+   */
   prefetch(range: Range, read: RangeRead): void {
     if (this.hasBegun || this.attempts !== 1 || this.#store.directReader.isOpen) return
     this.#ranges ??= new PrefetchedRanges()
@@ -132,7 +135,7 @@ export class Snapshot {
     })
   }
 
-  /** The number of keys in the range. The server counts them without reading their values. */
+  /** Counts the keys in a range on the server, without fetching their values. */
   count(range: Range): Promise<number> {
     this.prefetch(range, 'count')
     const id = `${range.from}\n${range.to}`
@@ -153,8 +156,8 @@ export class Snapshot {
   }
 
   /**
-   * Stays within etcd's default limit, because the request may reach a member with a lower limit
-   * than the cached value.
+   * The maximum number of keys per read request. It is capped by etcd's default limit, because some
+   * members may have a lower limit than the cached `maxTxnOps`.
    */
   get #maxKeys(): number {
     return Math.min(this.#store.maxTxnOps, ETCD_SIZES.maxTxnOps) - METADATA_READS
@@ -218,8 +221,8 @@ export class Snapshot {
   }
 
   /**
-   * Returns the ranges to add to the first request. A request that several calls share gets none,
-   * because a slow or oversized range would delay or fail the other calls.
+   * Returns the ranges to prefetch in the snapshot's first request. Returns null if several calls
+   * share the request, because one call's slow or oversized range would affect the other calls.
    */
   #chooseRanges(keys: readonly string[]): PrefetchedRanges | null {
     const ranges = this.#ranges

@@ -13,7 +13,10 @@ export interface ScanOptions {
 }
 
 export interface SnapshotOptions {
-  /** Reads from a single member, and may miss recent commits by other processes. */
+  /**
+   * If true, the snapshot is read from one member without a quorum, and may miss recent commits by
+   * other processes.
+   */
   readonly isLocal?: boolean
   /**
    * A revision known to include all writes acknowledged before the query started. A member that has
@@ -78,7 +81,7 @@ export class Source {
     return directReader.isSpent ? null : directReader.get(keys, revision)
   }
 
-  /** Chooses the revision, and reads the first keys and ranges. */
+  /** Performs the snapshot's first read, which determines its revision. */
   async begin(keys: readonly string[], ranges: PrefetchedRanges | null): Promise<InitialRead> {
     this.#prefetched = ranges
     const { directReader, link } = this.#store
@@ -236,7 +239,7 @@ export class Source {
   }
 }
 
-/** Returns the size and direction of a scan's first request. */
+/** Returns the limit and sort direction for the first page of a scan. */
 export function toFirstPage({ limit, reverse }: ScanOptions): ScanOptions {
   // Use large pages for descending scans, because etcd reads the entire range for each page.
   const isDescending = reverse && limit !== Infinity

@@ -33,7 +33,7 @@ export interface Store extends Omit<Settings, 'onError' | 'limits'>, Sizes {
   readonly pacer: Pacer
   readonly layout: TablesLayout
   readonly tasks: Tasks
-  /** Aborts when the database stops. Pending calls reject with the abort reason. */
+  /** A signal that aborts when the database stops. Pending calls reject with the abort reason. */
   readonly closed: AbortSignal
   /**
    * Stops the database by aborting the `closed` signal. A reason other than a CLOSED error

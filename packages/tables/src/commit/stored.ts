@@ -5,7 +5,10 @@ import { toKeyText, toText } from '../format/bytes.ts'
 
 export interface Stored {
   readonly key: string
-  /** Undefined if the key does not exist, in which case the revisions and `version` are 0. */
+  /**
+   * The key's value, or undefined if the key does not exist. For a missing key, the revisions and
+   * `version` are 0.
+   */
   readonly value: string | undefined
   readonly createRevision: number
   readonly modRevision: number
@@ -20,7 +23,7 @@ export function toMissing(key: string): Stored {
   return { key, value: undefined, createRevision: 0, modRevision: 0, version: 0, hasLease: false }
 }
 
-/** Converts the result of a single-key read. */
+/** Converts the result of a single-key read to a {@link Stored} pair. */
 export function toStored(key: string, pair: Pair | undefined): Stored {
   if (pair === undefined) return toMissing(key)
   const { createRevision, modRevision, version } = pair

@@ -27,11 +27,11 @@ export class WriteBuffer {
   readonly attempt: Attempt
   readonly store: Store
   readonly #own: Map<string, string | undefined>
-  /** Written keys, in order. */
+  /** The write log: all written keys, in write order. */
   readonly #log: string[] = []
   readonly #nesting: Nesting | null
   /**
-   * Maps each key to the position of its latest write in the log. Null until the first nested
+   * Maps each key to the position of its latest write in the write log. Null until the first nested
    * transaction starts.
    */
   #positions: Map<string, number> | null = null
@@ -114,7 +114,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Returns the value this attempt last wrote or read, or undefined if it has not accessed the key.
+   * Returns the key's most recently written or read value, or undefined if this attempt has not
+   * accessed the key.
    */
   recall(key: string): string | undefined {
     const writer = this.#findWriter(key)

@@ -25,9 +25,7 @@ export interface StoredIndex extends DeclaredIndex {
 
 export interface Catalog {
   readonly indexes: readonly StoredIndex[]
-  /**
-   * The enabled features that require storage format version 2. Index features are not listed here.
-   */
+  /** Feature flags that require storage format version 2, excluding index features. */
   readonly features: readonly string[]
 }
 

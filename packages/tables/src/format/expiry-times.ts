@@ -32,7 +32,7 @@ const SECONDS: Period = [1e9, EARLIEST]
 const SECONDS_OR_DURATIONS: Period = [2, EARLIEST]
 /**
  * Timestamps after the year 9999. They are probably in microseconds or nanoseconds, although an
- * application might use one to mean "never expires".
+ * application might use such a value to mean "never expires".
  */
 const FAR_FUTURE: Period = [3e14, Infinity]
 
@@ -41,8 +41,8 @@ export function isPlausible(time: number, rules: ExpiryRules): boolean {
 }
 
 /**
- * Returns the key ranges of an expiry index whose timestamps appear to be in the wrong unit, in
- * ascending order.
+ * Returns the expiry index ranges for timestamps that appear to be in the wrong unit, in ascending
+ * order.
  */
 export function listImplausibleRanges(space: string, rules: ExpiryRules): Range[] {
   return listImplausible(rules).map(([from, to]) => ({
@@ -52,8 +52,8 @@ export function listImplausibleRanges(space: string, rules: ExpiryRules): Range[
 }
 
 /**
- * Returns the key ranges of an expiry index that contain expired rows. The first range covers
- * normal timestamps. The second covers values such as 0 that mean "already expired".
+ * Returns the expiry index ranges that refer to expired rows. The first range covers normal
+ * timestamps. The second covers values such as 0 that mean "already expired".
  */
 export function listDueRanges(space: string, rules: ExpiryRules): [Range, ...Range[]] {
   const past = { from: space, to: tupleRange(space + encodeParts([rules.date])).to }

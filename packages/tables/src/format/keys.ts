@@ -43,7 +43,7 @@ export function encodeParts(parts: readonly Scalar[]): string {
   return text
 }
 
-/** Returns undefined if the string is not a valid encoded key. */
+/** Decodes a primary key. Returns undefined if the encoding is invalid. */
 export function decodeKey(text: string): Key | undefined {
   if (text !== '' && !UNUSUAL.test(text)) return text
   const parts = text.split(SEPARATOR).map(decodePart)
@@ -124,8 +124,8 @@ export function compareKeys(a: string, b: string): number {
 }
 
 /**
- * Finds the first component in which two encoded keys differ, and returns true if its types differ
- * too, as in `['a', 1]` and `['a', 'x']`.
+ * Whether the first differing components of two encoded keys have different types, as in `['a', 1]`
+ * and `['a', 'x']`.
  */
 export function differInType(a: string, b: string): boolean {
   const [ours, theirs] = [a.split(SEPARATOR), b.split(SEPARATOR)]
@@ -155,7 +155,7 @@ export function successor(key: string): string {
   return `${key}\0`
 }
 
-/** Returns the rest of the range after `key`, in scan direction. */
+/** Returns the part of the range that remains to be scanned after `key`. */
 export function skipPast(range: Range, key: string, reverse: boolean): Range {
   return narrow(range, reverse ? { to: key } : { from: successor(key) })
 }

@@ -17,14 +17,14 @@ export interface JobQuery extends Pick<Paging, 'after'> {
 export interface FoundJob {
   readonly stored: Uint8Array
   readonly text: string
-  /** Null if the stored value is malformed. */
+  /** The parsed job, or null if the stored value is malformed. */
   readonly job: Job | null
 }
 
 const MAX_CLAIMS = 10_000
 /**
- * Stop looking for running jobs after skipping this many waiting jobs. Running jobs are normally at
- * the head of the queue.
+ * The maximum number of waiting jobs to scan when searching for running jobs. Running jobs are
+ * normally at the head of the queue.
  */
 const MAX_SKIPPED_JOBS = 1_000
 const MAX_GROUPS = 100

@@ -32,7 +32,6 @@ export class Reader {
   readonly #etcd: EtcdClient
   readonly #options: CallOptions
 
-  /** `options` applies to every request. */
   constructor(etcd: EtcdClient, prefix: string, options: CallOptions = {}) {
     this.layout = new TablesLayout(prefix)
     this.date = new Clock(etcd).date()
@@ -55,7 +54,7 @@ export class Reader {
   }
 
   /**
-   * Returns the first key in a range and the number of keys. Always reads the latest revision,
+   * Returns the first key in a range and the range's key count. Always reads the latest revision,
    * because counting is slower at older revisions.
    */
   async peek(keys: ByteRange | string): Promise<{ key: Uint8Array | undefined; count: number }> {
@@ -99,7 +98,7 @@ export function toRest(range: ByteRange, { after, reverse }: Paging): ByteRange 
   return Buffer.from(range.from).compare(from) < 0 ? { ...range, from } : range
 }
 
-/** Returns undefined for invalid JSON. */
+/** Parses JSON, and returns undefined if it is invalid. */
 export function maybeParse(text: string): unknown {
   try {
     return JSON.parse(text)

@@ -33,7 +33,7 @@ export interface RowQuery extends Paging {
 
 export interface RowPage {
   readonly rows: readonly StoredRow[]
-  /** Total count across all pages. */
+  /** The number of matching rows across all pages. */
   readonly count: number
   /** True if the last search term had no exact match, so a prefix search was used instead. */
   readonly isByBeginning: boolean
@@ -42,7 +42,7 @@ export interface RowPage {
 
 export interface StoredRow {
   readonly stored: Uint8Array
-  /** Undefined if the stored key is malformed. */
+  /** The row's primary key, or undefined if the stored key is malformed. */
   readonly key: Key | undefined
   readonly text: string
   readonly isJson: boolean
@@ -53,7 +53,7 @@ export interface StoredRow {
   readonly flaw: 'damaged' | 'expired' | 'stale' | null
 }
 
-/** Throws a RangeError if the table has no such index. */
+/** Fetches a page of rows. Throws a RangeError if the requested index does not exist. */
 export async function fetchRows(reader: Reader, query: RowQuery): Promise<RowPage> {
   const { layout } = reader
   const catalog = await fetchCatalog(reader)

@@ -12,9 +12,9 @@ import { Durations, toSamples } from './exposition.ts'
 
 /**
  * Describes a transaction or query to subscribers of the `coracle.tables` tracing channel (see
- * `node:diagnostics_channel`). The same object is passed to every event of a call, and is complete
- * by the `asyncEnd` event. The `start` event fires in the caller's async context. Nested calls are
- * not traced.
+ * `node:diagnostics_channel`). The same object is passed to every event of a call, and all its
+ * fields are set when `asyncEnd` fires. The `start` event fires in the caller's async context.
+ * Nested calls are not traced.
  */
 export interface TracedCall {
   readonly call: 'transaction' | 'read'

@@ -1,6 +1,6 @@
 /**
- * Measures how far the deletion of expired rows is lagging. The metric is computed from stored
- * data, so it stays accurate if background deletion stalls.
+ * Measures expiry lag: how long expired rows have been waiting to be deleted. The metric is
+ * computed from stored data, so it stays accurate if background deletion stalls.
  */
 import type { Family } from '@coracle/etcd-protocol/metrics'
 import type { Store } from '../commit/store.ts'

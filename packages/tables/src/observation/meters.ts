@@ -20,8 +20,8 @@ export class Meters {
   readonly calls: Readonly<Record<Kind, CallMeter>>
   readonly #store: Store
   /**
-   * Job attempt counters, by queue name. They are created at startup, because Prometheus misses the
-   * first increment of a counter that it has not seen at zero.
+   * Job attempt counters, by queue name. They are initialised to zero at startup, because
+   * Prometheus would otherwise miss the first increment.
    */
   readonly #attempts = new Map<string, AttemptCounts>()
   readonly #expiringTables: string[] = []

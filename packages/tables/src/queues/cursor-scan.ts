@@ -10,9 +10,8 @@ import { narrow, prefixRange, type Range, successor, skipPast } from '../format/
 import type { Candidate, JobScan } from './job-scan.ts'
 
 /**
- * Threshold for choosing how to find unclaimed jobs that the cursor has already passed. Up to this
- * many are found by searching backwards from the cursor. If there are more, the queue is scanned
- * from the start, so that the oldest run first.
+ * The maximum number of missed jobs (unclaimed jobs before the cursor) to find with a backward
+ * scan. If there are more, the queue is scanned from the start, so that the oldest jobs run first.
  */
 const MAX_STRAGGLERS = 16
 
@@ -52,8 +51,8 @@ async function offerFromBeginning(scan: JobScan): Promise<void> {
 }
 
 /**
- * Finds due, unclaimed jobs in the range, up to the worker's capacity. Also returns how many
- * running jobs were skipped.
+ * Finds unclaimed jobs in the range that are ready to run, up to the worker's capacity. Also
+ * returns how many running jobs were skipped.
  */
 async function findDue(
   scan: JobScan,
@@ -72,7 +71,7 @@ async function findDue(
 }
 
 /**
- * Searches the range backwards for `count` unclaimed jobs. Returns those that are due, oldest
+ * Searches the range backwards for `count` unclaimed jobs. Returns the jobs that are due, oldest
  * first.
  */
 async function findStragglers(scan: JobScan, range: Range, count: number): Promise<Candidate[]> {
@@ -84,7 +83,7 @@ async function findStragglers(scan: JobScan, range: Range, count: number): Promi
 
 /**
  * Iterates over the jobs in a range, yielding null in place of each running job. The first request
- * reads `limit` jobs, and each later request reads twice as many as the last.
+ * reads `limit` jobs, and the page size doubles with each request.
  */
 async function* readJobs(
   scan: JobScan,
@@ -98,9 +97,9 @@ async function* readJobs(
     for (const each of page) {
       const claim = attempt.snapshot.peek(layout.claim(each.job.id))
       const isOwn = claim?.value === scan.worker && !scan.isRunning(each.job.id)
-      // Count the job's unfinished attempts. Each attempt increments the key's version when it
-      // starts, and deletes the key when it ends. For a job without a group, subtract the initial
-      // write that enqueued it.
+      // Derive the number of unfinished attempts from the job key's version. Starting an attempt
+      // increments the version, and finishing it deletes the key. For an ungrouped job, the version
+      // also counts the write that enqueued the job.
       const claims = each.stored.version - (each.job.group === undefined ? 1 : 0)
       // A job counts as running only if its claim key has a lease. A claim without a lease, such as
       // one copied from another cluster, would block the job indefinitely.

@@ -21,7 +21,7 @@ export interface Job<Payload = unknown> {
   readonly error?: string
   /**
    * The messages of the error's `cause` chain, if any. For example, if `error` is `fetch failed`,
-   * this contains the underlying network error.
+   * this field contains the underlying network error.
    */
   readonly cause?: string
   /** Time of the most recent failure, in milliseconds since the Unix epoch. */
@@ -134,8 +134,8 @@ export interface Delivery<Tables> {
   /** The attempt number, starting at 1. */
   readonly attempt: number
   /**
-   * Aborts when the attempt times out, the worker stops, or the worker's lease expires. After the
-   * lease expires, another worker may run the job.
+   * A signal that aborts when the attempt times out, the worker stops, or the worker's lease
+   * expires. After the lease expires, another worker may run the job.
    */
   readonly signal: AbortSignal
   /**
@@ -177,7 +177,7 @@ export interface WorkOptions {
    * time. Default 10.
    */
   readonly ttl?: number
-  /** Stops the worker, and aborts the signals of its handlers. */
+  /** Aborting this signal stops the worker and aborts each running handler's signal. */
   readonly signal?: AbortSignal | undefined
 }
 

@@ -3,7 +3,8 @@
  *
  * A group is marked as ready whenever one of its jobs is added or finishes. Workers check only the
  * ready groups. If a group is empty or at its concurrency limit, the worker clears its ready flag.
- * If the group's next job is not due yet, the worker replaces the flag with a timer for that job.
+ * If the group's next job is not due yet, the worker clears the flag and sets a timer for the job's
+ * due time.
  */
 import type { Operation, Txn } from '@coracle/etcd-client'
 import type { Stored } from '../commit/snapshot.ts'
@@ -13,9 +14,7 @@ import type { DatedJob, JobScan } from './job-scan.ts'
 interface Group {
   readonly name: string
   readonly flag: Stored
-  /**
-   * The group's next waiting jobs. Contains only as many as its concurrency limit allows to start.
-   */
+  /** The next jobs to start in this group, up to its concurrency limit. */
   readonly next: readonly DatedJob[]
 }
 

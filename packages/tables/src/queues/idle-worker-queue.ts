@@ -9,8 +9,9 @@ import type { Store } from '../commit/store.ts'
 import { encodeKey } from '../format/keys.ts'
 
 /**
- * Base polling interval for idle workers. It is multiplied by the worker's position in the idle
- * queue. Polling is a fallback in case the first idle worker is down or cannot run the jobs.
+ * Base polling interval for idle workers. The interval is multiplied by the worker's position in
+ * the idle queue. Polling is a fallback in case the first idle worker is down or cannot run the
+ * jobs.
  */
 const POLL_MS = 1_000
 /** How long an idle worker stays at the head of the queue before the next worker takes over. */
@@ -40,9 +41,8 @@ export class IdleWorkerQueue {
   }
 
   /**
-   * Registers this worker as idle, and waits until it reaches the head of the idle queue.
-   * `revision` determines its position. Also resolves when it is time to poll for jobs, or when the
-   * signal aborts.
+   * Registers this worker as idle, and waits until it reaches the head of the idle queue. Workers
+   * are ordered by `revision`. Resolves early if the polling interval elapses or the signal aborts.
    */
   async wait(revision: number, signal: AbortSignal): Promise<void> {
     const { link } = this.#store
@@ -66,9 +66,9 @@ export class IdleWorkerQueue {
   }
 
   /**
-   * Waits for an idle worker ahead of this one to leave the queue. Returns the number of workers
-   * still ahead, or null on timeout. Two predecessors are watched rather than one, so that a worker
-   * polls more often as soon as it becomes second in the queue.
+   * Waits for a preceding worker to leave the idle queue. Returns the number of workers still
+   * ahead, or null on timeout. The two preceding workers are watched, so that this worker can
+   * shorten its polling interval as soon as it is second in the queue.
    */
   async #awaitMove(position: string, signal: AbortSignal): Promise<number | null> {
     const { link, clock } = this.#store
@@ -80,8 +80,8 @@ export class IdleWorkerQueue {
     )
     const furthest = pairs.at(-1)
     if (furthest === undefined) return 0
-    // Delete stale registrations. A key without a lease would never expire. A key with this
-    // worker's own lease was created by a delayed request.
+    // Delete stale idle worker registrations: keys without a lease, which would never expire, and
+    // keys left by this worker's own delayed requests.
     const stale = pairs.filter(({ lease }) => lease === 0n || lease === this.#lease.id)
     if (stale.length > 0)
       await link.txn({ success: stale.map(({ key }) => ({ delete: key })) }, { signal })

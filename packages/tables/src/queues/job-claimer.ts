@@ -28,8 +28,8 @@ export interface JobClaimerDeps {
 }
 
 /**
- * Interval between full scans of the queue. They find jobs that the faster incremental scan can
- * miss when there is an orphaned claim.
+ * Interval between full scans of the queue. Full scans are needed because an orphaned claim key can
+ * make incremental scans miss a job.
  */
 const SWEEP_MS = 60_000
 /**
@@ -92,8 +92,8 @@ export class JobClaimer {
     const front = wanted.findLast(({ isFront }) => isFront)
     const claims = wanted.map((each) => this.#planClaim(each, each === front))
     const success = claims.map(({ operation }) => operation)
-    // Claiming a job in a group moves the job to a new key. Update the queue's deletion marker, so
-    // that concurrent transactions that read the old key detect the conflict.
+    // Claiming a grouped job moves it to a new key. Update the queue's deletion marker, so that
+    // concurrent transactions that read the old key detect the conflict.
     if (wanted.some(({ job }) => job.group !== undefined))
       success.push({ put: this.#store.layout.deletionMarker(this.#layout.jobs), value: '' })
     const { answers } = await this.#rescanOnError(this.#store.link.txn({ success }, FAIL_FAST))
@@ -170,8 +170,8 @@ export class JobClaimer {
 
   #hasWon(answer: OperationAnswer | undefined): boolean {
     if (answer?.type !== 'txn') return false
-    // If the request failed but this worker owns the job, an earlier or duplicate request must have
-    // claimed it. Force a full scan to find and start the job.
+    // If the claim failed because this worker already owns the job, an earlier or duplicate request
+    // must have claimed it. Force a full scan to find and start the job.
     if (!answer.succeeded && answer.results[0]?.[0]?.text === this.#name) this.#forceFullScans()
     return answer.succeeded
   }

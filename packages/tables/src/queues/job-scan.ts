@@ -27,7 +27,7 @@ export interface Candidate extends DatedJob, StoredJob {
    * lost.
    */
   readonly isOwn?: boolean
-  /** Whether claiming this job advances the cursor from which workers scan the queue. */
+  /** Whether to advance the queue's shared scan cursor when this job is claimed. */
   readonly isFront?: boolean
   /** An additional precondition for the claim. */
   readonly condition?: Condition
@@ -44,8 +44,8 @@ export class MalformedEntryError extends Error {
 }
 
 /**
- * Fraction of `maxTxnOps` that limits how many jobs one request claims. The rest is reserved for
- * the operations nested inside each claim.
+ * The maximum number of jobs to claim per request, as a fraction of `maxTxnOps`. The remaining
+ * operations are reserved for each claim's nested transaction.
  */
 const SHARE_OF_OPERATIONS = 0.5
 const MAX_JOBS = 64
@@ -56,7 +56,7 @@ export class JobScan {
   readonly attempt: Attempt
   readonly layout: QueueLayout
   readonly found: Candidate[] = []
-  /** Pending writes that update which job groups are ready to run. */
+  /** Pending updates to the job groups' ready flags and timers. */
   readonly groupUpdates: Txn[] = []
   /** The snapshot revision. */
   readonly revision: number
@@ -70,10 +70,7 @@ export class JobScan {
   #capacity: number
   #bytes = 0
 
-  /**
-   * The snapshot must already be open. The set of running jobs in `wanted` must have been copied
-   * before the snapshot was opened.
-   */
+  /** Copy `wanted.running` first, then open the snapshot, then call this constructor. */
   constructor(attempt: Attempt, layout: QueueLayout, wanted: Wanted, worker: string) {
     this.attempt = attempt
     this.layout = layout
@@ -93,8 +90,7 @@ export class JobScan {
   }
 
   /**
-   * Whether a job is due. If it is not, updates `nextAt` so that the worker wakes up in time to run
-   * it.
+   * Whether a job is due. For a future job, also updates `nextAt`, the worker's next wake-up time.
    */
   isDue(dueAt: number): boolean {
     if (dueAt <= this.attempt.store.clock.date()) return true
@@ -119,7 +115,7 @@ export class JobScan {
     return !isSuspect || (this.#wanted.maySuspectRun && !before.some((each) => each.isSuspect))
   }
 
-  /** Adds the job if it is eligible and fits in the request. */
+  /** Adds a job to the scan result if it is eligible and fits in the claim request. */
   offer(candidate: Candidate): void {
     const { key, text, job } = candidate
     if (this.#capacity === 0 || !this.accepts(candidate)) return

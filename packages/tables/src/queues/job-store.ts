@@ -51,8 +51,8 @@ export class JobStore {
   reschedule(claimed: StoredJob, job: Job, delayMs: number): Promise<void> {
     const { layout } = this
     const dueAt = Math.ceil(this.#store.clock.date() + delayMs)
-    // Add 1 ms to the due time if the job's key would otherwise stay the same. Reusing the key
-    // would increment its version, which workers interpret as a crashed attempt.
+    // Give the job a new key by adding 1 ms to its due time if necessary. Rewriting the same key
+    // would increment the key's version, which workers use to detect crashed attempts.
     const isSame = layout.started(layout.job({ ...job, dueAt })) === claimed.key
     const key = layout.job({ ...job, dueAt: isSame ? dueAt + 1 : dueAt })
     return this.#replace(claimed, async (buffer) => {

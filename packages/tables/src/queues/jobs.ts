@@ -29,14 +29,14 @@ export interface StoredJob {
 /** The components of a job's storage key. */
 export interface JobKeyParts {
   readonly id: string
-  /** Milliseconds since the Unix epoch. */
+  /** The job's due time, in milliseconds since the Unix epoch. */
   readonly dueAt: number
   readonly group?: string | undefined
 }
 
 /**
  * The feature flag that is stored in the catalog when a job first uses a deduplication key or a
- * group. It prevents release 0.3, which supports neither, from using the database.
+ * group. Release 0.3 supports neither feature, and the flag prevents it from using the database.
  */
 export const KEYS_AND_GROUPS = 'job-keys-and-groups'
 
@@ -138,15 +138,18 @@ export class QueueLayout {
     return this.dead + encodeKey(id)
   }
 
-  /** Returns the key of the index entry used to look up a waiting job by its deduplication key. */
+  /**
+   * Returns the storage key of the deduplication entry, which points to the waiting job with the
+   * given deduplication key.
+   */
   dedupEntry(key: Key): string {
     return this.#keys + encodeKey(key)
   }
 
   /**
    * Like `dedupEntry`, but includes the job id, so that several jobs can have the same
-   * deduplication key. Used for running jobs, and when another waiting job already has the main
-   * entry.
+   * deduplication key. Used for running jobs, and for waiting jobs whose `dedupEntry` key is
+   * already in use.
    */
   extraDedupEntry(key: Key, id: string): string {
     return this.dedupEntry(key) + JOB_ID_SEPARATOR + encodeKey(id)
@@ -206,8 +209,8 @@ let origin: string | undefined
 let count = 0
 
 /**
- * Ids increase monotonically within a process, which preserves the order of jobs added in the same
- * millisecond.
+ * Generates a job id. Ids increase monotonically within a process, which preserves the order of
+ * jobs added in the same millisecond.
  */
 export function nextJobId(): string {
   origin ??= randomBytes(10).toString('hex')

@@ -7,8 +7,7 @@ import { Scope } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
 /**
- * Jobs interrupted by a crash are retried one at a time. After this long, the next job may start
- * even if the current job is still running.
+ * The maximum time that a suspected poison job can block other suspected poison jobs from starting.
  */
 const MAX_HOLD_MS = 60_000
 
@@ -26,8 +25,8 @@ export class PoisonJobGate {
   }
 
   /**
-   * Blocks other suspected poison jobs from starting, and returns a function that unblocks them.
-   * Must not be called while they are already blocked.
+   * Acquires the lock that allows only one suspected poison job to run at a time, and returns a
+   * release function. The lock must be free.
    */
   begin(): () => void {
     const scope = new Scope(this.#store.closed)

@@ -23,8 +23,8 @@ import { KEYS_AND_GROUPS, nextJobId, parseJob, QueueLayout } from './jobs.ts'
 /** Space reserved for the error details that are added to a failed job. */
 const SPARE_BYTES = 8_192
 /**
- * A job's deduplication key and group name can each appear up to this many times in a request. The
- * job size check reserves space for all copies.
+ * The maximum number of times that a job's deduplication key or group name appears in one request.
+ * Used to check the job's size.
  */
 const NAMES_PER_REQUEST = 10
 
@@ -158,7 +158,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     if (before.attempts === 0 || position === null) return before.id
     const job = { ...before, attempts: 0 }
     // Move the job to a new key by adding 1 ms to its due time. Updating it in place would
-    // increment the key's version, which workers interpret as a crashed attempt.
+    // increment the key's version, which workers use to detect crashed attempts.
     const moved = this.#layout.job({ ...job, dueAt: position.dueAt + 1 })
     this.#context.write(key, undefined)
     return this.#enqueue({ key: moved, text: JSON.stringify(job), job })
@@ -191,7 +191,7 @@ export class QueueHandle implements QueueInTransaction<unknown, unknown> {
     // Once started, a job in a group counts as running even if its worker crashed.
     if (job.group !== undefined && contains(layout.runningIn(job.group), key)) return 'running'
     // Check whether a worker is running the job. The check is unnecessary if the job has never
-    // started: a concurrent start would conflict with this transaction.
+    // started: if a worker starts it concurrently, this transaction will conflict.
     if (job.attempts > 0 && (await buffer.get(layout.claim(job.id))) !== undefined) return 'running'
     if (job.key !== undefined) {
       const dedupEntry = layout.dedupEntry(job.key)

@@ -40,14 +40,14 @@ export interface WorkerDeps<Tables> {
 /** A worker lease and the jobs claimed under it. */
 interface WorkerSession {
   readonly lease: Lease
-  /** Aborts when the worker stops or the lease is lost. */
+  /** An abort controller that aborts when the worker stops or the lease is lost. */
   readonly scope: Scope
   readonly handlers: Tasks
   readonly claimer: JobClaimer
   readonly idleQueue: IdleWorkerQueue
   /**
-   * Whether other workers are processing this queue. A single worker does not need to register as
-   * idle.
+   * Whether other workers are processing this queue. If there are none, this worker does not need
+   * to join the idle worker queue.
    */
   hasOtherWorkers: boolean
 }
@@ -142,8 +142,8 @@ export class Worker<Tables> {
     try {
       while (!session.scope.signal.aborted) await this.#step(session)
     } catch (error) {
-      // Stop the worker as in a normal shutdown, so that the interrupted jobs do not lose an
-      // attempt.
+      // Stop the worker as in a normal shutdown, so that the interruption does not count towards
+      // `maxAttempts`.
       this.#stop.abort(error)
       throw error
     } finally {
@@ -216,8 +216,8 @@ export class Worker<Tables> {
   /** Claims and starts jobs. Returns false if other workers claimed all of the jobs first. */
   async #take(scan: JobScan, session: WorkerSession): Promise<boolean> {
     const hasSuspect = scan.found.some(({ isSuspect }) => isSuspect)
-    // Only one suspected poison job may run per process. If another worker has just started one,
-    // scan again.
+    // Only one suspected poison job may run per process. If another worker has just started such a
+    // job, scan again.
     if (hasSuspect && this.#poisonGate.ended !== null) return true
     const releaseGate = hasSuspect ? this.#poisonGate.begin() : (): void => {}
     let suspect: Promise<void> | undefined
@@ -285,8 +285,8 @@ export class Worker<Tables> {
 }
 
 /**
- * For an error that an operator can fix, returns the text that completes the warning "waits until
- * ...". Returns null for other errors.
+ * For an error that an operator can fix, describes the required fix, for use in a warning. Returns
+ * null for other errors.
  */
 function findRemedy(error: unknown): string | null {
   if (isFull(error)) return 'there is space'

@@ -37,8 +37,7 @@ interface Progress {
   readonly position: Position
   readonly visited: number
   /**
-   * Keys of the processed rows that must be remembered in memory, because they were not saved with
-   * the checkpoint.
+   * Keys of processed rows that were not saved with the checkpoint and must be tracked in memory.
    */
   readonly unmarked: readonly string[]
 }
@@ -146,8 +145,8 @@ export class BatchScan {
     } catch (error) {
       if (!isFull(error) || this.#checkpoint === null) throw error
       const progress = await step(false)
-      // With `once: true`, completion must be saved. The storage quota prevented that, so throw the
-      // quota error.
+      // A scan with `once: true` must persist its completion. Rethrow the quota error, because that
+      // write failed.
       if (progress.position.isDone && this.#spec.options.once) throw error
       return progress
     }

@@ -4,7 +4,7 @@ import type { Context } from '../tables/context.ts'
 
 export interface BulkContext {
   readonly store: Store
-  /** Aborts when the caller cancels or the database starts closing. */
+  /** A signal that aborts when the caller cancels or the database starts closing. */
   readonly signal: AbortSignal
   /** Runs a transaction with no timeout. Rejects immediately if the signal is aborted. */
   readonly transact: <Result>(run: (context: Context) => Promise<Result>) => Promise<Result>

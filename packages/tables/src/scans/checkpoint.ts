@@ -73,8 +73,8 @@ export class Checkpoint {
   }
 
   /**
-   * Returns the position to resume from. This is the in-memory position, unless the stored
-   * checkpoint was changed by another process or by a restore from backup.
+   * Returns the position from which to resume the scan. Uses the stored checkpoint if another
+   * process or a backup restore changed it, and the in-memory position otherwise.
    */
   async read(buffer: WriteBuffer, own: Position): Promise<Position> {
     const stored = await buffer.get(this.#key)
@@ -122,8 +122,8 @@ export class Checkpoint {
 
   /**
    * Checks that a resumed scan has the same range as its checkpoint. Strict mode rejects any
-   * change. Non-strict mode allows higher bounds with a warning, because bounds are often computed
-   * from the current time. It also allows a lower upper bound if the scan only deletes rows.
+   * change. Non-strict mode only warns if a bound has increased, because bounds are often computed
+   * from the current time. For a delete-only scan, it also allows `to` to decrease.
    */
   #checkBounds(stored: ScanBounds, isDone: boolean): void {
     const given = this.#bounds

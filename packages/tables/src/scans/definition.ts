@@ -78,7 +78,10 @@ type CheckSelection<Tables, Name, Prefix, From, To> = [Name] extends [never]
       : unknown
 
 export interface CheckIndexOptions {
-  /** Deletes the stale entries, and adds the missing ones. Default false. */
+  /**
+   * Whether to repair the index by deleting stale entries and adding missing entries. Default
+   * false.
+   */
   readonly repair?: boolean | undefined
   /** Cancels the check and rejects with the abort reason. */
   readonly signal?: AbortSignal | undefined
@@ -87,8 +90,8 @@ export interface CheckIndexOptions {
 /** The result of `checkIndex`. */
 export interface IndexReport {
   /**
-   * Number of index entries that refer to a deleted or changed row. They make the index's `count`
-   * too high.
+   * Number of index entries that refer to a deleted or changed row. These entries inflate the
+   * index's `count()`.
    */
   readonly stale: number
   /** Number of missing index entries. Index queries do not return the affected rows. */

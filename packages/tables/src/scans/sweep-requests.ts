@@ -106,8 +106,8 @@ export class SweepRequest {
 }
 
 /**
- * Builds the `txn` that deletes the keys in `values`. Each key maps to the value it must have, or
- * to null for an unconditional delete.
+ * Builds a `txn` that deletes the keys in `values`. The map gives each key's expected value, or
+ * null for an unconditional delete.
  */
 function toDeletion(
   store: Store,
@@ -123,8 +123,8 @@ function toDeletion(
   })
   const width = deletes.length > MAX_FLAT_OPERATIONS ? Math.ceil(Math.sqrt(deletes.length)) : 0
   const success = width === 0 ? deletes : toGroups(deletes, width)
-  // Count the operations as the server does, by adding up the size of each nesting level. The final
-  // 1 allows for a conditional delete at the deepest level.
+  // Count operations towards `maxTxnOps` as the server does, by summing the operations at each
+  // nesting level. Add 1 for a conditional delete at the deepest level.
   const operations = Math.max(compare.length, success.length) + width + 1
   const size = measureDeletion(store, keys[0] as string, [...keys.slice(1), ...compared])
   return { keys, txn: { compare, success }, operations, bytes: size.maxRequestBytes }

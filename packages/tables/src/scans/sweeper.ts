@@ -55,7 +55,7 @@ export class Sweeper {
   /** The qualified name of the expiry index. */
   readonly #name: string
   #reported: string | null = null
-  /** Key of the first expired row in this pass that was too large to delete. */
+  /** The key of the first expired row that this pass could not delete because of its size. */
   #oversized: string | undefined
   #maxRowsPerRequest = Infinity
 
@@ -149,8 +149,8 @@ export class Sweeper {
   }
 
   /**
-   * Sends the delete requests. If transactions are waiting for the contention lock, acquires that
-   * lock first, so that the cleanup does not starve them.
+   * Sends the delete requests. If transactions are waiting for the contention lock, acquires the
+   * lock first, to avoid starving those transactions.
    */
   async #sendAll(
     { snapshot }: Attempt,

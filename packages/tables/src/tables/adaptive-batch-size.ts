@@ -5,14 +5,14 @@ import type { Store } from '../commit/store.ts'
 /** Target batch duration. Kept short because a batch blocks the process's other transactions. */
 const STEP_MS = 50
 /**
- * A batch may take this many times as long as the fastest batch so far, even if that exceeds
- * `STEP_MS`. This keeps batches from shrinking on high-latency networks.
+ * Multiplier for the batch time budget. The budget is the fastest batch's duration times this
+ * factor, and at least `STEP_MS`. This keeps batches from shrinking on high-latency networks.
  */
 const OVERHEAD_FACTOR = 3
 const GROWTH = 4
 /**
- * How quickly the batch size may grow again after a batch fails. Growth is slow because failed
- * batches are wasted work.
+ * The growth factor for the batch size after a failure. It is small because each failed batch
+ * wastes work.
  */
 const RECOVERY = 1.1
 

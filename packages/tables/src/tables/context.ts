@@ -55,8 +55,8 @@ interface Shared {
   readonly checksNestedUnique: boolean
   nestedCalls: number
   /**
-   * The latest yield to the event loop. Nested calls await it, so that a large number of them
-   * cannot block the loop.
+   * Resolves after the most recent yield to the event loop. Nested calls await this promise, so
+   * that a burst of nested calls cannot block the event loop.
    */
   slice: Promise<void> | null
 }
@@ -120,8 +120,8 @@ export class Context {
   }
 
   /**
-   * The context of the innermost running callback. This is a child context if a nested callback
-   * uses a table object that belongs to the outer callback.
+   * The context of the innermost running callback. It differs from `this` when a nested callback
+   * uses the outer callback's table objects.
    */
   get current(): Context {
     if (!this.#hasChildren) return this
@@ -244,12 +244,12 @@ export class Context {
   /**
    * Clears the async context once all pending operations finish. Operations can outlive the
    * callback, for example after `Promise.all` rejects. If the context were cleared earlier, a
-   * nested transaction that they start would commit as a top-level transaction.
+   * nested transaction started by such an operation would commit as a top-level transaction.
    */
   async #exitWhenIdle(frame: Frame<Context>): Promise<void> {
     await this.#awaitPending()
-    // This attempt was discarded, but its code may still be running. Keep the context until all
-    // retries finish, so that the discarded code cannot start a top-level transaction.
+    // This attempt was discarded, but its callback may still be running. Keep the context until all
+    // retries finish, so that the old callback cannot start a top-level transaction.
     if (this.buffer.attempt.isInvalidated) await this.buffer.attempt.callSettled
     frame.body = null
   }

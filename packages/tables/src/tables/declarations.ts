@@ -44,8 +44,8 @@ export class Declarations {
   readonly #expiries: readonly DeclaredIndex[]
   readonly #closing: AbortSignal
   /**
-   * Indexes that this process has seen fully built. If one has to be rebuilt, calls that use it
-   * wait instead of failing.
+   * Indexes that were ready at some point in this process's lifetime. If such an index is being
+   * rebuilt, calls wait for it instead of failing.
    */
   readonly #previouslyReady = new Set<string>()
   /**
@@ -77,9 +77,8 @@ export class Declarations {
   }
 
   /**
-   * Resolves when the declared indexes have been added to the catalog at startup. Null once that is
-   * done. Calls wait for this promise, because they would otherwise find an index missing and have
-   * to retry.
+   * A promise that resolves when startup has added the declared indexes to the catalog, or null
+   * afterwards. Calls await it to avoid retries caused by a missing index.
    */
   get opening(): Promise<unknown> | null {
     return this.#opening
@@ -153,8 +152,8 @@ export class Declarations {
   }
 
   /**
-   * Starts creating or backfilling an index. Returns a promise for calls that use the index to wait
-   * on, or null if they should not wait.
+   * Starts creating or backfilling an index. Returns a promise that dependent calls must await, or
+   * null if they should not wait.
    */
   #restore(name: string, stored: StoredIndex | undefined): Promise<unknown> | null {
     if (stored === undefined) return this.#follow(this.#declare(), () => false)
@@ -241,8 +240,8 @@ export class Declarations {
   }
 
   /**
-   * Checks that all indexes are still ready. If the cluster is unavailable, assumes that they are.
-   * This is safe because each transaction also checks the indexes it uses.
+   * Checks that all indexes are still ready. If the cluster is unavailable, assumes that the
+   * indexes are ready. This is safe because each transaction also checks the indexes it uses.
    */
   async #confirm(): Promise<boolean> {
     if (this.#indexes.size === 0) return true

@@ -79,7 +79,10 @@ export interface ListOptions<Bound, Cursor> {
   readonly from?: Bound | undefined
   /** The upper bound, exclusive. */
   readonly to?: Bound | undefined
-  /** Continues a previous `list` call after this result. Also works with `reverse`. */
+  /**
+   * Returns only the rows that follow this result from a previous `list` call. Also works with
+   * `reverse`.
+   */
   readonly after?: Cursor | undefined
   /** The maximum number of rows. Default: all. */
   readonly limit?: number | undefined
@@ -109,9 +112,9 @@ export interface PageOptions<Bound> extends Pick<
   'from' | 'to' | 'reverse'
 > {
   /**
-   * The `next` value of the previous page. Pass undefined or null for the first page. It is safe to
-   * accept cursors from untrusted clients: a cursor for another table, index or prefix is rejected
-   * with a TypeError.
+   * The pagination cursor: the `next` value from the previous page. Pass undefined or null for the
+   * first page. It is safe to accept cursors from untrusted clients: a cursor for another table,
+   * index or prefix is rejected with a TypeError.
    */
   readonly cursor?: string | null | undefined
   /** The page size, at least 1. Default 100. */
@@ -167,7 +170,7 @@ export interface TableWriter<Types extends TableTypes = TableTypes> {
    * the row exceeds the request size limit.
    */
   put(key: Types['key'], row: Types['input']): void
-  /** Deletes the row on commit, if it exists. */
+  /** Deletes a row when the transaction commits. Does nothing if the row does not exist. */
   delete(key: Types['key']): void
 }
 
@@ -179,8 +182,8 @@ export interface Index<Types extends TableTypes = TableTypes> {
   get(values: Scalar | readonly Scalar[]): Promise<Entry<Types> | undefined>
   /**
    * Lists the rows whose leading indexed fields equal `values`. Rows are sorted by the indexed
-   * fields and then by primary key. `from` and `to` filter on the first indexed field that `values`
-   * does not cover.
+   * fields and then by primary key. `from` and `to` filter on the next indexed field after those
+   * given in `values`.
    */
   list(
     values?: Scalar | readonly Scalar[],
@@ -198,8 +201,8 @@ type IndexOn<Types extends TableTypes, Fields> = {
   ): Promise<Entry<Types> | undefined>
   /**
    * Lists the rows whose leading indexed fields equal `values`. Rows are sorted by the indexed
-   * fields and then by primary key. `from` and `to` filter on the first indexed field that `values`
-   * does not cover.
+   * fields and then by primary key. `from` and `to` filter on the next indexed field after those
+   * given in `values`.
    */
   list<const Given extends AnyValues | undefined = undefined, Bound extends Scalar = Scalar>(
     // The type check for `values` is attached to the `this` parameter. Attaching it to `values`,

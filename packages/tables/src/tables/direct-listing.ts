@@ -1,6 +1,6 @@
 /**
- * Lists rows straight from an embedded member, for queries that need no read set. Bypasses the
- * snapshot's cache and the merge with uncommitted writes.
+ * Fast path that lists rows directly from an embedded member. It is used for queries that do not
+ * track their reads, so it can skip the snapshot cache and the write buffer.
  */
 import type { TextRange } from '@coracle/etcd-client/carrier'
 import type { Attempt } from '../commit/attempt.ts'
@@ -9,20 +9,24 @@ import type { Stored } from '../commit/stored.ts'
 import { type Range, skipPast } from '../format/keys.ts'
 import type { Entry } from './definition.ts'
 
-/** A member performs at most 128 disk reads synchronously. */
+/**
+ * The number of rows per batch. It must not exceed 128, the embedded member's limit on synchronous
+ * disk reads.
+ */
 const BATCH_ROWS = FIRST_PAGE_ROWS / 2
-/** Batches up to this size are parsed without time slicing, in about a millisecond. */
+/**
+ * Batches up to this size take about a millisecond to parse, so they are parsed without yielding.
+ */
 const SMALL_BATCH_BYTES = 128 << 10
 
-/** The result of a scan. */
 export interface Candidates {
-  /** The scanned storage keys, of either rows or index entries. */
+  /** The storage keys of the scanned rows or index entries. */
   readonly keys: readonly string[]
   /** One row per key, or null for an expired row or a stale index entry. */
   readonly rows: readonly (Entry | null)[]
 }
 
-/** Scanned keys, and their rows before parsing. */
+/** A batch of scanned keys and their unparsed rows. */
 export interface DirectBatch {
   readonly keys: readonly string[]
   readonly stored: readonly Stored[]
@@ -31,11 +35,14 @@ export interface DirectBatch {
 
 export interface DirectSource {
   readonly attempt: Attempt
-  /** Returns null if the embedded member cannot serve the read. */
+  /** Reads one batch of rows. Returns null if the embedded member cannot serve the read. */
   readBatch(range: TextRange, revision: number): DirectBatch | null
 }
 
-/** Returns null if the caller must use the general path, which reads the same revision. */
+/**
+ * Scans a range directly from an embedded member. Returns null if the caller must fall back to a
+ * normal scan, which uses the same revision.
+ */
 export async function tryScanDirectly(
   source: DirectSource,
   range: Range,
@@ -47,7 +54,8 @@ export async function tryScanDirectly(
   const rows: (Entry | null)[] = []
   for (let rest = range; keys.length < limit;) {
     if (directReader.isSpent) await clock.nextTurn()
-    // Other lists have used up the new budget. The general path queues its reads.
+    // Concurrent queries have used up this event-loop iteration's read budget. Fall back to a
+    // normal scan, which queues its reads.
     if (directReader.isSpent && keys.length === 0) return null
     if (snapshot.revision === 0 && !snapshot.tryLoadSync([])) return null
     const size = Math.min(limit - keys.length, BATCH_ROWS)

@@ -8,9 +8,9 @@ import { retryTransient } from '../base/waiting.ts'
 import type { Store } from '../commit/store.ts'
 
 /**
- * Runs `work` while holding a lock. `work` receives a signal that aborts if the lock is lost. If
- * the storage quota is exceeded, no lock can be acquired, so `work` runs without it and receives
- * null.
+ * Runs `work` while holding a lock. `work` receives a signal that aborts if the lock is lost. Locks
+ * cannot be acquired while the storage quota is exceeded. In that case, `work` runs without the
+ * lock and receives null instead of a signal.
  */
 export async function runExclusive<Result>(
   { etcd, layout, clock }: Store,

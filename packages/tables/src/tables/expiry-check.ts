@@ -62,9 +62,9 @@ async function checkRows(store: Store, index: DeclaredIndex, read: Read): Promis
 }
 
 /**
- * Whether the table may contain invalid expiry times and needs a full scan. This is the case if the
- * expiry index contains an out-of-range time. It is also the case if the table was never checked
- * and has rows missing from the index, because their times may be unparsable.
+ * Whether the table may contain invalid expiry times and needs a full scan. A scan is needed if the
+ * expiry index contains an out-of-range time. A table that was never checked also needs a scan if
+ * some rows are not in the index, because their expiry times may be malformed.
  */
 async function needsScan(attempt: Attempt, index: DeclaredIndex): Promise<boolean> {
   const { store, date } = attempt

@@ -26,8 +26,8 @@ export class Frames<Value> {
 
   run<Result>(frame: Frame<Value>, action: () => Result): Result {
     let outer = this.#chains.getStore()
-    // Drop the frames of finished callbacks. Otherwise the list would leak memory when each
-    // transaction schedules the next.
+    // Drop the frames of finished callbacks. Otherwise the frame list would grow indefinitely if
+    // each transaction starts another transaction.
     while (outer?.frame.body === null) outer = outer.outer
     return this.#chains.run({ frame, outer }, action)
   }

@@ -6,14 +6,17 @@ import { formatIndexName, type StoredIndex } from '../format/catalog.ts'
 import { decodeKey, encodeKey, type Key, SEPARATOR } from '../format/keys.ts'
 import { parseOwner } from './entries.ts'
 
-/** Index entry keys, with the primary key and the stored row of each entry. */
+/** A batch of index entries, each with its row's primary key and stored value. */
 interface IndexBatch {
   readonly entries: readonly string[]
   readonly owners: readonly Key[]
   readonly stored: readonly Stored[]
 }
 
-/** Returns null if the member cannot serve the read, or an entry key is malformed. */
+/**
+ * Reads a batch of index entries and their rows. Returns null if the embedded member cannot serve
+ * the read, or if an index key is malformed.
+ */
 export function readIndexBatch(
   { directReader, layout }: Store,
   index: StoredIndex,
@@ -31,7 +34,8 @@ export function readIndexBatch(
     )
     return stored && { entries: found.map(({ key }) => key), owners, stored }
   }
-  // The key of a non-unique entry ends with the primary key, so its value need not be read.
+  // In a non-unique index, each entry's key ends with the row's primary key, so a keys-only scan is
+  // enough.
   const entries = directReader.scanKeys(range, revision)
   if (entries === null) return null
   const start = layout.space(formatIndexName(index)).length

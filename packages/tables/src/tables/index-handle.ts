@@ -137,7 +137,7 @@ export class IndexHandle {
       const view = await this.#open(buffer)
       const { range } = this.#plan(view, parts, options)
       // In a nested transaction, a count conflicts with any concurrent write to the table, because
-      // it is unknown which rows were counted.
+      // the counted rows are not tracked.
       const rows = buffer.store.layout.space(view.index.table)
       buffer.dependOn((stored) => stored.startsWith(rows))
       return await buffer.attempt.count(range, view.own)
@@ -145,8 +145,9 @@ export class IndexHandle {
   }
 
   /**
-   * Returns the index as declared, if the catalog has yet to be requested from a server. Entries
-   * can then be fetched in the same request. They are used only after `#open` checks the catalog.
+   * Returns a view based on the application's index declaration, so that index entries can be
+   * prefetched in the same request as the catalog. The entries are used only after `#open` has
+   * validated the declaration against the catalog. Returns null if prefetching does not apply.
    */
   #predictView(buffer: WriteBuffer): View | null {
     const { attempt, store } = buffer
@@ -239,7 +240,8 @@ export class IndexHandle {
     if (batch === null) return null
     const { entries, owners, stored } = batch
     const expiry = this.#declarations.findExpiry(attempt, index.table)
-    // If the query fixes every field, comparing the fields is cheaper than encoding them again.
+    // If the query specifies every indexed field, detect stale entries by comparing the row's
+    // fields with the query. This is cheaper than re-encoding the index key.
     const isExact = !index.unique && parts.length === index.on.length
     const end = this.#locate(index, parts).length
     const matches = (entry: string, value: unknown): boolean =>

@@ -30,9 +30,9 @@ export function findOwnEntries(
 }
 
 /**
- * Returns an in-memory key for a second row with the same value in a unique index. Such duplicates
- * are allowed until the transaction ends, for example while two rows swap values. The key sorts
- * directly after the first row's entry.
+ * Returns a temporary index key for a row that duplicates another row's value in a unique index.
+ * Such duplicates are allowed until the transaction ends, for example while two rows swap values.
+ * The key sorts directly after the other row's entry.
  */
 export function toDuplicateKey(entry: string, key: Key): string {
   return entry + SEPARATOR + encodeKey(key)

@@ -1,7 +1,7 @@
 /**
  * Detects mistakes in index definitions at runtime, such as `['a.b']` instead of `['a', 'b']`, or
- * an array field without `each`. TypeScript catches these only in typed tables. The definition
- * alone could be valid, so it is checked against actual rows.
+ * an array field without `each`. TypeScript catches these only in typed tables. The mistakes are
+ * not apparent from the definition alone, so it is checked against actual rows.
  */
 import type { Store } from '../commit/store.ts'
 import { isPlainObject } from '../format/json.ts'

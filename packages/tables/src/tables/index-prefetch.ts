@@ -2,13 +2,16 @@ import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { DeclaredIndex } from '../format/catalog.ts'
 import { findOldEntries } from './entries.ts'
 
-/** Larger transactions need several requests anyway, and must be processed in time slices. */
+/**
+ * Prefetching is skipped for transactions with more writes than this. They need several requests
+ * anyway, and must yield to the event loop.
+ */
 const MAX_WRITES = 100
 
 /**
- * Loads the old rows and the unique entries that index maintenance is expected to read. Otherwise,
- * the catalog, the rows and the entries would each take a round trip. The stored catalog still
- * determines which indexes are updated.
+ * Prefetches the old rows and unique index entries that are needed to update the indexes. Without
+ * prefetching, reading the catalog, rows and entries would take three round trips. The stored
+ * catalog still determines which indexes are updated.
  */
 export async function prefetchForIndexes(
   { attempt, ownWrites, store }: WriteBuffer,
@@ -19,10 +22,11 @@ export async function prefetchForIndexes(
   for (const declared of indexes) {
     const index = { ...declared, ready: false }
     const space = store.layout.space(index.table)
-    // A unique entry's key does not contain the primary key.
+    // Pass an empty primary key, because unique index keys do not include it.
     const toEntries = (text?: string): string[] => findOldEntries(store.layout, index, '', text)
     for (const [row, text] of ownWrites) {
-      // A row that is already loaded leaves only one request, so there is nothing to combine.
+      // Skip rows that are already cached. Only their index entries remain to be read, so
+      // prefetching would not save a round trip.
       if (!row.startsWith(space) || attempt.snapshot.peek(row) !== undefined) continue
       keys.add(row)
       if (index.unique) for (const entry of toEntries(text)) keys.add(entry)

@@ -25,7 +25,7 @@ export interface IndexUpdate {
 interface Duplicate {
   readonly key: Key
   readonly entry: string
-  /** The JSON-encoded primary key of the row that already owns the entry. */
+  /** The JSON-encoded primary key of the row that already has this unique value. */
   readonly holder: string
 }
 

@@ -29,8 +29,8 @@ import { AdaptiveBatchSize } from './adaptive-batch-size.ts'
 import { readCatalog } from './values.ts'
 
 /**
- * Adds missing indexes to the catalog and returns them. An index on an empty table is ready
- * immediately.
+ * Adds missing indexes to the catalog and returns the added indexes. An index on an empty table is
+ * ready immediately.
  */
 export async function declareIndexes(
   buffer: WriteBuffer,

@@ -3,8 +3,8 @@
  * parent. Its reads are therefore checked for conflicts, and its writes commit only once even if
  * the parent is retried.
  *
- * A nested transaction's writes become visible to the parent when it returns. Concurrent nested
- * transactions are isolated from each other and retried on conflict.
+ * A nested transaction's writes become visible to the parent when the nested callback returns.
+ * Concurrent nested transactions are isolated from each other and retried on conflict.
  */
 import { isTablesError, TablesError } from '../base/errors.ts'
 import { Scope, unlessAborted } from '../base/waiting.ts'
@@ -18,16 +18,16 @@ const STALE = Symbol('stale')
 const CALLS_PER_SLICE = 64
 
 /**
- * The most recently queued retry of a nested transaction, by parent. Retries run one at a time,
- * because they would otherwise conflict again.
+ * Maps each parent transaction to its last queued nested retry. Nested transactions are retried one
+ * at a time, so that they do not conflict again.
  */
 const reruns = new WeakMap<Context, Promise<unknown>>()
 
 /**
  * Runs a top-level callback. Unique constraints are deferred to the end of the transaction, so
- * temporary duplicates are allowed. On a violation, the callback runs again, and the constraints
- * are checked after each nested transaction. The error is then thrown by the nested transaction
- * that caused it.
+ * temporary duplicates are allowed. To find which nested transaction caused a violation, the
+ * callback is rerun with a constraint check after each nested transaction. The offending nested
+ * transaction then throws the error.
  */
 export async function runOutermost(attempt: Attempt, kind: Kind, run: Run): Promise<unknown> {
   const context = new Context(kind, attempt)
@@ -53,8 +53,9 @@ export function runNested(
     const once = (): Promise<unknown> => runOnce(new Context(kind, parent), run, stop)
     try {
       const slice = findSlice(parent)
-      // Yield before starting only if the call passed `within`. Implicitly nested calls start
-      // synchronously for backward compatibility, because callers may not await them.
+      // Yield to the event loop only for explicitly nested calls (`within`). For backward
+      // compatibility, implicitly nested calls start synchronously, because their callers might not
+      // await them.
       if (slice !== null && isExplicit) await slice
       let result = await once()
       if (slice !== null) await slice

@@ -3,8 +3,8 @@
 const PAGE_BYTES = 1 << 20
 const MAX_PAGE_ROWS = 1_000
 /**
- * Each page has at most this many times as many rows as the previous page. This limits memory use
- * if later rows are much larger.
+ * The maximum growth factor from one page size to the next. It limits memory use if later rows are
+ * much larger.
  */
 const GROWTH = 4
 

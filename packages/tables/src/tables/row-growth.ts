@@ -1,7 +1,7 @@
 /**
- * Detects rows with too many index entries to delete in one transaction. Such a row can be built up
- * gradually, because each put writes only the entries that changed, whereas a delete must remove
- * them all.
+ * Detects rows with too many index entries to delete in one transaction. A row can grow to that
+ * size over several puts, because each put writes only the changed index entries, whereas a delete
+ * must remove all entries at once.
  */
 import { TablesError } from '../base/errors.ts'
 import { measureDeletion } from '../commit/batch.ts'
@@ -44,7 +44,8 @@ export async function checkRowGrowth(
         return measureDeletion(store, stored, entries)
       }
       const needed = measure(text)
-      // Reject only writes that make the row larger, so that an oversized row can still be reduced.
+      // Reject only writes that make the row larger, so that an oversized row can still be made
+      // smaller.
       for (const limit of ['maxTxnOps', 'maxRequestBytes'] as const)
         if (needed[limit] > store[limit] && needed[limit] > measure(attempt.peek(stored))[limit])
           rejectGrowth(store, table, `${limit} (${store[limit]})`)

@@ -10,8 +10,8 @@
 import { isPlainObject } from '../format/json.ts'
 
 /**
- * Returns the validated row, plus any fields that the schema stripped but that the stored row
- * already contains.
+ * Returns the validated row with its unknown fields restored. A field is restored only if the
+ * stored row already contains it.
  */
 export function keepUnknown(input: unknown, output: unknown, readStored: () => unknown): unknown {
   return keep(input, output, new Path(() => [readStored()]))

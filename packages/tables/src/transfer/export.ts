@@ -25,9 +25,7 @@ export interface TableSnapshot {
   readonly hasExpired: (row: unknown) => boolean
 }
 
-/**
- * Takes the snapshot for an export. This step runs as a normal query, so the usual timeout applies.
- */
+/** Takes the snapshot for an export. The database's query timeout applies to this step. */
 export async function openTableSnapshot(
   { buffer }: Context,
   declarations: Declarations,

@@ -44,7 +44,6 @@ export class Import {
   readonly #batchSize: AdaptiveBatchSize
   readonly #schemaCheck: SchemaCheck
   readonly #waiting: Line[] = []
-  /** The current line number. */
   #line = 1
   #imported = 0
 

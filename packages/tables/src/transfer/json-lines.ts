@@ -16,8 +16,8 @@ const ESCAPE = /\\./g
 /** Matches JSON strings and numbers. The input must not contain backslash escapes. */
 const STRING_OR_NUMBER = /"[^"]*"|[\d.]+(?:e[+-]?\d+)?/gi
 /**
- * A double needs at most 17 significant digits. Some programs always print all 17, so a number of
- * that length does not necessarily lose precision.
+ * A double needs at most 17 significant digits. Some programs always print 17 digits, so such
+ * numbers are not necessarily too precise for a double.
  */
 const DOUBLE_DIGITS = 17
 /**
