@@ -52,7 +52,7 @@ test('a slow transaction does not block other transactions', async () => {
 })
 
 test.for(['same', 'another'])(
-  'fast transactions do not starve a slow transaction (%s process)',
+  'fast transactions do not starve a slow transaction (process: %s)',
   async (which) => {
     const db = server.open(TABLES)
     const rival = which === 'another' ? server.open(TABLES) : db
@@ -85,7 +85,7 @@ test("a slow transaction's advisory lock blocks writes only to the rows it read"
 })
 
 test.for(['same', 'other'])(
-  'slow transactions do not starve a fast transaction (%s process)',
+  'slow transactions do not starve a fast transaction (process: %s)',
   async (which) => {
     const db = server.open(TABLES)
     const stop = new AbortController()
@@ -104,7 +104,7 @@ test.for([
   ['has no lease', '[{"from":"db/","to":"db0"}]', false],
   ['is not valid JSON', 'odd', true],
   ['lists no ranges', '[null]', true],
-] as const)('ignores an advisory row lock that %s', async ([, text, isLeased]) => {
+] as const)('a transaction ignores an advisory lock that %s', async ([, text, isLeased]) => {
   await using lease = await server.etcd.lease(600)
   await server.etcd.put('db/.reservations/odd', text, isLeased ? { lease } : {})
   const db = server.open(TABLES)
@@ -112,7 +112,7 @@ test.for([
   expect(await read(db, 'a')).toBe(1)
 })
 
-test('a stale advisory lock delays a commit only briefly', async () => {
+test('a stale contention lock delays a commit only briefly', async () => {
   await server.etcd.put('db/.locks/turn/dead', '')
   const db = server.open(TABLES)
   await increment(db, 'a')
@@ -131,7 +131,7 @@ test('retries a transaction whose snapshot revision was compacted', async () => 
   expect([result, attempts]).toEqual([5, 2])
 })
 
-test('writes nothing if a call times out or aborts before its commit', async () => {
+test('a transaction writes nothing if it times out or is aborted before committing', async () => {
   const db = server.open(TABLES)
   const gate = deferred()
   const stop = new AbortController()
@@ -147,7 +147,7 @@ test('writes nothing if a call times out or aborts before its commit', async () 
   expect(await read(db, 'a')).toBeUndefined()
 })
 
-test('rejects with OUTCOME_UNKNOWN if the result of a commit cannot be recovered', async () => {
+test('a transaction rejects with OUTCOME_UNKNOWN if its commit outcome cannot be determined', async () => {
   let isFirst = true
   const db = openSending(async (txn) => {
     const outcome = await server.etcd.txn(txn)

@@ -159,7 +159,7 @@ test('each() rejects invalid arguments before writing anything', async () => {
   expect(await readVisits(bench)).toEqual([0])
 })
 
-test('an index scan skips rows that the callback moved out of range', async () => {
+test('each() over an index skips rows that the callback moved out of the scanned range', async () => {
   const db = await fill(await startBench(), 'a', 40)
   const visited: number[] = []
   await db.each('rows.byTenant', { prefix: 'a' }, ({ rows }, { key: [tenant, id] }) => {

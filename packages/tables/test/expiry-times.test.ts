@@ -24,7 +24,7 @@ test.each([
     0,
     'TypeError',
   ]),
-])('put() validates the expiry time %s', async (exp, ...expected) => {
+])("put() validates a row's expiry time (%s)", async (exp, ...expected) => {
   const bench = await startBench()
   const put = (strict: boolean) =>
     toCode(openIn2030(bench, strict).transaction(({ tokens }) => tokens.put('a', { exp })))
@@ -66,7 +66,7 @@ test.each(
   },
 )
 
-test('does not validate stored expiry times again on the next startup', async () => {
+test('stored expiry times are not revalidated on the next startup', async () => {
   const bench = await startBench()
   await bench
     .open({ tokens: table() })

@@ -87,7 +87,7 @@ test('a live query updates when a row expires', async () => {
   await Promise.all([db.close(), following])
 })
 
-test('a transaction cannot extend the expiry of a row that expires before the commit', async () => {
+test("a transaction cannot extend a row's expiry if the row expires before the commit", async () => {
   const bench = await startBench()
   const db = await openWithoutSweeper(bench)
   await db.transaction(({ sessions }) => sessions.put('a', { until: 5_000 }))
@@ -99,7 +99,7 @@ test('a transaction cannot extend the expiry of a row that expires before the co
   expect(await db.read(({ sessions }) => sessions.get('a'))).toBeUndefined()
 })
 
-test('another process takes over deleting expired rows after a crash', async () => {
+test('another process takes over expired row cleanup after a crash', async () => {
   const bench = await startBench()
   const [first, second] = [bench.open(TABLES), bench.open(TABLES, { delayMs: 10 })]
   for (const batch of range(10))

@@ -101,7 +101,7 @@ test("a nested query can use the outer transaction's table objects", async () =>
   expect(await db.transaction((tx) => db.read(() => readAll(tx), { within: tx }))).toEqual({})
 })
 
-test('finish() rolls back with the transaction passed as `within`', async () => {
+test("a job's finish() call is rolled back with its parent transaction (`within`)", async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('job'))
   const working = db.work(

@@ -12,7 +12,7 @@ async function grant(): Promise<Pick<Grant, 'held'>> {
   return { held: { key: 'lock', createRevision: revision } }
 }
 
-test('commits a transaction guarded by a lock only while the lock is held', async () => {
+test('a transaction with the `held` option commits only while the lock is held', async () => {
   const db = server.open(tables)
   const { held } = await coordination(server.etcd).lock('report', async (lock) => {
     await db.transaction(({ rows }) => rows.put('a', 1), { held: lock.held })
@@ -25,7 +25,7 @@ test('commits a transaction guarded by a lock only while the lock is held', asyn
 })
 
 test.for(['lost', 'reacquired'])(
-  'rejects a lock-guarded transaction if its lock is %s before the commit',
+  'a transaction with the `held` option fails if the lock is %s before the commit',
   async (how) => {
     const db = server.open(tables)
     const { held } = await grant()
@@ -65,7 +65,7 @@ test('an idempotent retry returns the stored result after the lock is released',
 })
 
 test.for([null, true, {}, { key: 'a', version: 1 }, { key: 'a', createRevision: 0 }])(
-  'rejects %j as the `held` option',
+  'rejects an invalid `held` option (%j)',
   async (held) => {
     const call = server.open(tables).transaction(() => {}, { held: held as never })
     await expect(call).rejects.toThrow(/held must be/)

@@ -70,7 +70,7 @@ test.for([
   ['rejects', z.strictObject({ lines: z.array(z.strictObject(Line.shape)) })],
   ['passes', typed<Order>()],
 ] as const)(
-  'drops the fields listed in removedFields (the schema %s unknown fields)',
+  'put() drops the fields listed in removedFields (the schema %s unknown fields)',
   async ([, schema]) => {
     const orders = table<Order>({ schema, removedFields: ['gift', 'lines.tax'] })
     expect(await edit(orders, (order) => order)).toEqual(Order.parse(newOrder(3)))

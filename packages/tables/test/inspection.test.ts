@@ -54,7 +54,7 @@ async function edit(key: string, row: object | string | null, modRevision?: numb
 }
 
 describe('writeRow', () => {
-  test('updates unique, multi-valued and expiry indexes', async () => {
+  test('writeRow updates unique, multi-valued and expiry indexes', async () => {
     const db = await open()
     await edit('ada', { ...user('New@example.com', 'c'), until: '2999-01-01T00:00:00Z' })
     await edit('eve', user('ada@example.com', 'b'))
@@ -65,7 +65,7 @@ describe('writeRow', () => {
     expect(await toCode(edit('eve', user('NEW@example.com')))).toBe('UNIQUE_VIOLATION')
   })
 
-  test('stores the JSON verbatim, apart from whitespace', async () => {
+  test('writeRow stores the JSON verbatim, apart from whitespace', async () => {
     await open()
     const stored = String.raw`{"b":9007199254740993,"2":1.50,"__proto__":"a \" \u00e9\ud800"}`
     await edit('ada', stored.replaceAll(',"', ',\n  "'))
@@ -73,14 +73,14 @@ describe('writeRow', () => {
   })
 
   test.each(['{', '{"n":1e999}', '{"until":"tomorrow"}'])(
-    'rejects the invalid row %s',
+    'writeRow rejects an invalid row (%s)',
     async (text) => {
       await open()
       expect(await toCode(edit('ada', text))).toBe('TypeError')
     },
   )
 
-  test('rejects a new numeric key outside the safe integer range', async () => {
+  test('writeRow rejects a new numeric key outside the safe integer range', async () => {
     await open()
     const key = JSON.parse('["acme", 9007199254740993]') as Key
     const row = { table: 'users', key, value: Buffer.from('{}'), modRevision: 0 }
@@ -130,7 +130,7 @@ describe('writeRow', () => {
 })
 
 describe('fetchRows', () => {
-  test('matches search terms against both numeric and string keys', async () => {
+  test('fetchRows matches search terms against both numeric and string keys', async () => {
     const db = await open()
     await db.transaction(({ notes }) => {
       for (const key of [7, '7', '8', 'a', 'ab', ['t', 1], ['t', 'xy']]) notes.put(key, 0)
@@ -150,7 +150,7 @@ describe('fetchRows', () => {
   })
 
   test.each([false, true])(
-    'paginates by row count and byte size (reverse: %s)',
+    'fetchRows paginates by row count and byte size (reverse: %s)',
     async (reverse) => {
       const db = await open()
       await db.transaction(({ notes }) => range(70).forEach((key) => notes.put(key, '')))
@@ -175,7 +175,7 @@ describe('fetchRows', () => {
       expect(await findKeys({ index: '_expiry', values: [time] })).toEqual(['ada'])
   })
 
-  test('flags expired rows, corrupt rows and stale index entries', async () => {
+  test('fetchRows flags expired rows, corrupt rows and stale index entries', async () => {
     await (await open()).close()
     await server.etcd.put('db/users/ada', '{"until":1}')
     await server.etcd.put('db/users/bob', '{')

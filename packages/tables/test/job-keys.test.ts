@@ -27,7 +27,7 @@ async function startFailing(group?: string) {
 }
 
 describe.each([undefined, 'a'])('deduplication keys (job group: %s)', (group) => {
-  test('adding a duplicate of a failed job resets its attempt count', async () => {
+  test("adding a duplicate of a failed job resets the existing job's attempt count", async () => {
     const { clock, add, id, attempts } = await startFailing(group)
     await clock.sleep(1_000)
     expect(await add()).toBe(id)

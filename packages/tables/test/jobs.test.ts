@@ -58,7 +58,7 @@ test('deduplication still works after an older job with the same key is retried'
   await Promise.all([db.close(), working])
 })
 
-test('cancels waiting jobs but not running jobs', async () => {
+test('cancel() removes waiting jobs but not running jobs', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const working = db.work('jobs', () => NEVER, { concurrency: 2 })
@@ -116,7 +116,7 @@ test('a handler can control retries by throwing a JobError', async () => {
   })
 })
 
-test('fails a job whose handler times out', async () => {
+test('a job attempt fails if its handler times out', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   const seen: unknown[] = []
@@ -162,7 +162,7 @@ test('enforces concurrencyPerGroup across workers without blocking other jobs', 
   await Promise.all([...dbs.map((db) => db.close()), ...working])
 })
 
-test('takes jobs from groups in round-robin order', async () => {
+test('a worker takes jobs from groups in round-robin order', async () => {
   const db = (await startBench()).open(TABLES)
   const started: string[] = []
   await db.transaction(({ jobs }) => {
@@ -203,7 +203,7 @@ test.each([{ key: 'k' }, { group: 'g' }])(
   },
 )
 
-test('rejects invalid job options with descriptive errors', async () => {
+test('invalid job options cause descriptive errors', async () => {
   const db = (await startBench()).open(TABLES)
   const add = (options: object) => db.transaction(({ jobs }) => jobs.add('', options))
   await expect(add({ group: 7 })).rejects.toThrow('group must be a string')

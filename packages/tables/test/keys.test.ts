@@ -47,7 +47,7 @@ test.for<[Key, string]>([
   [1e25, `#za1${'0'.repeat(25)}`],
   [-42, '#-y57~'],
   [['ada', 7], 'ada #a7'],
-])('encodes %j as %s', ([given, stored]) => {
+])('encodes the key %j as %s', ([given, stored]) => {
   expect(encodeKey(given)).toBe(stored)
 })
 

@@ -40,7 +40,7 @@ test("uses the server's request size limit by default", async () => {
   ])
 })
 
-test("fetches the server's limits if the server is unreachable at startup", async () => {
+test("fetches the server's limits once it becomes reachable after startup", async () => {
   const { open, clock } = await startBench()
   const db = open({ rows: table<number>() })
   db.link.reach = 'refused'

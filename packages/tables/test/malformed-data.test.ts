@@ -60,7 +60,7 @@ test('runs both jobs if two jobs have the same id', async () => {
   expect((await drain({ concurrency: 3 })).sort()).toEqual(['foreign', 'foreign', 'own'])
 })
 
-test('ignores a job lock that has no lease', async () => {
+test('a worker ignores a job claim that has no lease', async () => {
   await putBytes('db/jobs/#a1 x', JOB)
   await putBytes('db/jobs.claims/x', '1f')
   expect(await drain()).toEqual(['foreign', 'own'])

@@ -65,7 +65,7 @@ test('an oversized key does not fail other reads in the batch', async () => {
   )
 })
 
-test('waits for finish() even if the handler does not await it', async () => {
+test('a worker waits for finish() even if the job handler does not await it', async () => {
   const db = server.open(TABLES)
   await db.transaction(({ jobs }) => jobs.add('hello'))
   const working = db.work(
@@ -91,7 +91,7 @@ test('a query rejects a newer database format', async () => {
   await expect(query).rejects.toMatchObject({ code: 'INCOMPATIBLE' })
 })
 
-test('the backfill error names a row that contains invalid Unicode', async () => {
+test('an index backfill error identifies the row that contains invalid Unicode', async () => {
   await server.etcd.put('db/users/ada', JSON.stringify({ name: '\ud83d' }))
   const users = table({ indexes: { byName: { on: ['name'] } } })
   await expect(server.open({ users }).ready()).rejects.toMatchObject({

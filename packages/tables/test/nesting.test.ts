@@ -72,7 +72,7 @@ test('a failed nested transaction rolls back only its own writes', async () => {
   expect(await all()).toEqual({ before: 1, after: 1 })
 })
 
-test('rejects the nested transaction that caused a unique violation', async () => {
+test('a unique constraint violation is thrown by the nested transaction that caused it', async () => {
   const { db } = open()
   const register = (key: string) =>
     toCode(db.transaction(({ users }) => users.put(key, { mail: 'x' })))
@@ -209,7 +209,7 @@ test('a transaction started after the outer callback finishes is not nested', as
   expect(await all()).toEqual({ later: 1 })
 })
 
-test("a transaction does not join a query or another database's transaction", async () => {
+test("a transaction is not implicitly nested in a query or in another database's transaction", async () => {
   const { db, read, add } = open()
   await using other = database(server.etcd, { prefix: 'other/', tables: TABLES })
   const call = db.transaction(async () => {
@@ -233,7 +233,7 @@ test('a live query re-runs when data read by a nested query changes', async () =
   expect((await results.next()).value).toBe(1)
 })
 
-test('rolls back finish() when the enclosing transaction fails', async () => {
+test("a job's finish() call is rolled back if the enclosing transaction fails", async () => {
   const { db, all } = open()
   await db.transaction(({ jobs }) => jobs.add('job'))
   const working = db.work(
@@ -266,19 +266,22 @@ test.for<[string, (tables: Tables, helpers: ReturnType<typeof open>) => unknown]
     },
   ],
   ['an event-loop iteration', () => setImmediate()],
-])('detects a write after the callback returns (delayed by %s)', async ([, begin]) => {
-  const helpers = open()
-  const transfer = helpers.db.transaction((tables) => {
-    const credit = async (): Promise<void> => {
-      await begin(tables, helpers)
-      tables.counts.put('to', 1)
-    }
-    tables.counts.put('from', -1)
-    credit().catch(() => {})
-  })
-  await expect(transfer).rejects.toThrow('await every operation')
-  expect(await helpers.all()).toEqual({})
-})
+])(
+  'detects a write made after the transaction callback returns (write delayed by %s)',
+  async ([, begin]) => {
+    const helpers = open()
+    const transfer = helpers.db.transaction((tables) => {
+      const credit = async (): Promise<void> => {
+        await begin(tables, helpers)
+        tables.counts.put('to', 1)
+      }
+      tables.counts.put('from', -1)
+      credit().catch(() => {})
+    })
+    await expect(transfer).rejects.toThrow('await every operation')
+    expect(await helpers.all()).toEqual({})
+  },
+)
 
 test('commits a synchronous nested transaction even if it is not awaited', async () => {
   const { db, all } = open()

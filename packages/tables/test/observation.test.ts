@@ -30,7 +30,7 @@ async function scrape(db: Pick<OpenDatabase, 'metrics'>): Promise<Record<string,
 const increment = (db: OpenDatabase<typeof TABLES>): Promise<void> =>
   db.transaction(async ({ counters }) => counters.put('a', ((await counters.get('a')) ?? 0) + 1))
 
-test('counts top-level calls by outcome and ignores nested calls', async () => {
+test('metrics count top-level calls by outcome and ignore nested calls', async () => {
   const db = (await startBench()).open(TABLES)
   const never = (): Promise<never> => new Promise(() => {})
   const stop = new AbortController()
@@ -62,7 +62,7 @@ test('counts top-level calls by outcome and ignores nested calls', async () => {
   })
 })
 
-test('counts conflicts within and between processes', async () => {
+test('metrics count transaction conflicts within a process and between processes', async () => {
   const { open } = await startBench()
   const [db, other] = [open(TABLES), open(TABLES)]
   await Promise.all(range(3).map(() => increment(db)))
@@ -72,7 +72,7 @@ test('counts conflicts within and between processes', async () => {
   expect(await scrape(db)).toMatchObject({ conflicts_total: 3, 'calls_total transaction ok': 4 })
 })
 
-test('counts calls rejected under overload', async () => {
+test('metrics count calls rejected under overload', async () => {
   const db = (await startBench()).open(ORDERS, { ...SMALL, timeoutMs: 1_000 })
   const codes = await Promise.all(range(3 * CAPACITY).map(() => toCode(order(db))))
   const busy = codes.filter((code) => code === 'BUSY').length
@@ -80,7 +80,7 @@ test('counts calls rejected under overload', async () => {
   expect(await scrape(db)).toMatchObject({ 'calls_total transaction busy': busy })
 })
 
-test('reports queue depth, oldest job age and attempt outcomes', async () => {
+test('metrics report queue depth, oldest job age and attempt outcomes', async () => {
   const { open, clock } = await startBench()
   const db = open(TABLES)
   await db.transaction(({ jobs }) => {

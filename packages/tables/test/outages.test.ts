@@ -7,7 +7,7 @@ import { startBench } from './virtual.ts'
 
 const TABLES = { rows: table({ indexes: { byName: { on: ['name'] } } }), jobs: queue<string>() }
 
-test('reports a connection failure at startup immediately', async () => {
+test('a connection failure at startup is reported immediately', async () => {
   const { open, reported } = await startBench()
   const db = open(TABLES, { timeoutMs: 500 })
   db.link.reach = 'refused'
@@ -55,7 +55,7 @@ test.for([
   ['refused', 'TIMEOUT'],
   ['silent', 'OUTCOME_UNKNOWN'],
 ] as const)(
-  'reports the right error for a failed commit (connection: %s, error: %s)',
+  "a failed commit's error code depends on the connection state (connection: %s, error: %s)",
   async ([reach, code]) => {
     const { open, clock } = await startBench()
     const db = open(TABLES)
@@ -119,7 +119,7 @@ test.for(['refused', 'silent'] as const)(
   },
 )
 
-test("close() releases a stuck handler's job when its timeout expires", async () => {
+test("close() releases a stuck handler's job after the close timeout", async () => {
   const { open, clock, reported } = await startBench()
   const [db, other] = [open(TABLES), open(TABLES)]
   const attempts: number[] = []

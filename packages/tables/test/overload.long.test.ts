@@ -13,7 +13,7 @@ test('sustains throughput under overload with slow callbacks', async () => {
   expect([share > 0.8, withCode('OUTCOME_UNKNOWN')]).toEqual([true, []])
 })
 
-test('sustains throughput when a hot row is overloaded', async () => {
+test('sustains throughput under overload when transactions contend for one row', async () => {
   const bench = await startBench()
   const db = bench.open(TABLES, { timeoutMs: 1_000 })
   const increment = (key: number) =>

@@ -39,7 +39,7 @@ test('finish() bypasses admission control under overload', async () => {
   await Promise.all([db.close(), working])
 })
 
-test("waits for an in-flight commit when the call's timeout expires", async () => {
+test('a transaction that times out still waits for its in-flight commit', async () => {
   const { open } = await startBench()
   const db = open(TABLES, SMALL)
   await order(db)
@@ -55,7 +55,7 @@ test("waits for an in-flight commit when the call's timeout expires", async () =
   expect(written).toHaveLength(codes.filter((code) => code === 'resolved').length)
 })
 
-test('limits wasted retries on a hot row', async () => {
+test('limits the number of retries when transactions contend for one row', async () => {
   const { open } = await startBench()
   const db = open(TABLES, { delayMs: 10 })
   let runs = 0
@@ -70,7 +70,7 @@ test('limits wasted retries on a hot row', async () => {
 })
 
 test.each([0.8, 0.95])(
-  'does not shed a burst that fits within the timeout (fraction of timeout needed: %d)',
+  'admits a burst of transactions that can finish within the timeout (burst duration / timeout: %d)',
   async (share) => {
     const { open, clock } = await startBench()
     const db = open(TABLES, SMALL)

@@ -76,7 +76,7 @@ test('backfills a multi-valued index and enforces uniqueness across rows', async
   ])
 })
 
-test('uses storage format version 2 only while an index needs its features', async () => {
+test('uses storage format version 2 only while an index requires that version', async () => {
   const readCatalog = async () => (await server.etcd.get('db/.catalog'))?.text
   const plain = server.open({ rows: table({ indexes: { byA: { on: [{ path: ['a'] }] } } }) })
   await plain.ready()

@@ -25,7 +25,7 @@ async function start({ open, cluster }: Bench, mails = range(100)) {
 }
 
 test.for(['a restore', 'dropIndex'])(
-  'still enforces a unique index after %s removes it',
+  'a unique constraint is still enforced after %s removes its index',
   async (what) => {
     const bench = await startBench()
     const { old, db, register, restore } = await start(bench)

@@ -53,12 +53,15 @@ test.for<[string, string, (rows: Omit<Rows, 'put' | 'delete'>) => unknown]>([
   ['index list', 'quorum local', (rows) => rows.byOwner.list(1)],
   ['index page', 'quorum local', (rows) => rows.byOwner.page(1, { limit: 5 })],
   ['index count', 'quorum', (rows) => rows.byOwner.count(1)],
-])('a query with %s sends: %s', async ([, expected, query]) => {
-  const { db, requests } = await openRemote()
-  const result = await db.read(({ rows }) => query(rows))
-  expect(requests.join(' ')).toBe(expected)
-  expect(result).toEqual(await server.open(tables).read(({ rows }) => query(rows)))
-})
+])(
+  'a query sends the expected requests (operation: %s, requests: %s)',
+  async ([, expected, query]) => {
+    const { db, requests } = await openRemote()
+    const result = await db.read(({ rows }) => query(rows))
+    expect(requests.join(' ')).toBe(expected)
+    expect(result).toEqual(await server.open(tables).read(({ rows }) => query(rows)))
+  },
+)
 
 test.for<[string, string, (rows: Rows) => unknown]>([
   [
@@ -69,19 +72,22 @@ test.for<[string, string, (rows: Rows) => unknown]>([
   ],
   ['an insert', 'quorum commit', (rows) => rows.put(20, { owner: 1, code: 20 })],
   ['a delete', 'quorum commit', (rows) => rows.delete(1)],
-])('a transaction with %s sends: %s', async ([, expected, callback]) => {
-  const { db, requests } = await openRemote()
-  await db.transaction(({ rows }) => callback(rows))
-  expect(requests.join(' ')).toBe(expected)
-})
+])(
+  'a transaction sends the expected requests (operation: %s, requests: %s)',
+  async ([, expected, callback]) => {
+    const { db, requests } = await openRemote()
+    await db.transaction(({ rows }) => callback(rows))
+    expect(requests.join(' ')).toBe(expected)
+  },
+)
 
-test('concurrent queries share a quorum read that contains no ranges', async () => {
+test('range reads are not prefetched when concurrent queries share a linearizable read', async () => {
   const { db, requests } = await openRemote()
   await Promise.all([db.read(({ rows }) => rows.count()), db.read(({ rows }) => rows.get(1))])
   expect(requests).toEqual(['quorum', 'local'])
 })
 
-test("prefetched ranges do not push a request over etcd's operation limit", async () => {
+test("prefetching ranges does not exceed etcd's limit on operations per request", async () => {
   const sizes: number[] = []
   const { db } = await openRemote((request, options) => {
     sizes.push(request.success!.length)
@@ -93,7 +99,7 @@ test("prefetched ranges do not push a request over etcd's operation limit", asyn
   expect(Math.max(...sizes)).toBeLessThanOrEqual(128)
 })
 
-test("a local read discards ranges from a member that lacks the client's last commit", async () => {
+test("a local read discards prefetched ranges if the member has not applied the client's last commit", async () => {
   let revision = 0
   const { db } = await openRemote(async (request, options) => {
     if (revision === 0 || classify(request.success!) !== 'local')

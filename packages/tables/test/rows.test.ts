@@ -88,7 +88,7 @@ test('list respects prefixes, bounds and uncommitted writes', async () => {
   })
 })
 
-test('identifies a row with invalid JSON and allows it to be overwritten', async () => {
+test('a row with invalid JSON is reported by key and can be overwritten', async () => {
   const db = server.open({ orders })
   await db.transaction((tables) => [1, 2].map((key) => tables.orders.put(key, { buyer: 'ada' })))
   await server.etcd.put('db/orders/#a1', 'oops')
@@ -130,7 +130,7 @@ test('rejects access to a table whose index definition has changed', async () =>
   })
 })
 
-test('rejects API misuse with descriptive errors', async () => {
+test('API misuse causes descriptive errors', async () => {
   const db = server.open({
     orders,
     words: table({ key: z.string().trim(), schema: typed<number>() }),

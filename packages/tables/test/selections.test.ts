@@ -107,7 +107,7 @@ test('each() type-checks when called from generic code', async () => {
 })
 
 test.for(['tickets.byPrice', 'tickets.byTag'] as const)(
-  'a migration over %s updates each row once, even when resumed',
+  'a resumed migration updates each row exactly once (scanning: %s)',
   async (over) => {
     const { db, open, cluster } = await start(false)
     const options = { name: 'cents', once: false }
@@ -140,7 +140,7 @@ test('strict mode rejects resuming a scan with a different range', async () => {
   expect(await readPrices(db)).toEqual(CENTS)
 })
 
-test('a scan that only deletes rows can resume with a lower upper bound', async () => {
+test('a delete-only scan can resume with a smaller `to` bound', async () => {
   const { db, reported } = await start(false)
   const clean = (bounds: EachOptions, visit = remove) =>
     db.each('tickets.byPrice', { ...bounds, name: 'cleanup' }, visit)

@@ -380,7 +380,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect([started, reported]).toEqual([80, []])
   })
 
-  test('can empty a queue while the database is full', async () => {
+  test('a queue can be emptied while the storage quota is exceeded', async () => {
     const db = open()
     await db.transaction(async ({ mails }) => {
       mails.add('plain')
@@ -453,7 +453,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([])
   })
 
-  test('fails immediately without permission for the prefix', async () => {
+  test('calls fail immediately if the user lacks permission for the database prefix', async () => {
     await expect(
       open({ prefix: 'other/' }).transaction(({ counts }) => counts.put('a', 1)),
     ).rejects.toThrow('permission denied')

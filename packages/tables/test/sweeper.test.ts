@@ -56,7 +56,7 @@ test('skips and reports an expired row that is too large to delete', async () =>
   expect(bench.reported.filter((each) => each.includes('db/rooms/large'))).toHaveLength(1)
 })
 
-test('leaves no orphaned index entries if a row changes during deletion', async () => {
+test('expired row cleanup leaves no orphaned index entries if a row is updated concurrently', async () => {
   const bench = await startBench()
   const fast = bench.open(TABLES)
   await resize(fast, 1, 60_000)
@@ -80,7 +80,7 @@ test("deleting an expired row does not remove another row's unique index entry",
   expect(await db.read(({ rooms }) => rooms.byName.get('x'))).toMatchObject({ key: 'a' })
 })
 
-test('deletes 3,000 rows within a second at 20 ms round-trip latency', async () => {
+test('deletes 3,000 expired rows within a second at 20 ms round-trip latency', async () => {
   const bench = await startBench()
   const writer = bench.open(TABLES)
   for (const batch of range(75))

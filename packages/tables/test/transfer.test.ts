@@ -52,13 +52,13 @@ test('export and import preserve all key and value types', async () => {
   expect(await db.read(({ copy }) => copy.list())).toEqual(await db.read(({ any }) => any.list()))
 })
 
-test('handles a surrogate pair split across chunks', async () => {
+test('importRows() handles a surrogate pair split across chunks', async () => {
   const db = fixture.open(TABLES)
   await db.importRows('any', '{"key":1,"value":"😀"}'.split(''))
   expect(await db.read(({ any }) => any.get(1))).toBe('😀')
 })
 
-test('reports the line number when an async convert function fails', async () => {
+test('importRows() reports the line number when an async convert function fails', async () => {
   const db = fixture.open(TABLES)
   const convert = async ({ id }: Record<string, unknown>) =>
     id === 2 ? await Promise.reject(new Error('no')) : { key: id, value: 0 }
@@ -79,7 +79,7 @@ test('an import updates indexes and applies backpressure to its source', async (
   expect(await db.read(({ users }) => users.byMail.get('305@x'))).toMatchObject({ key: 305 })
 })
 
-test('accepts a byte order mark, CRLF, blank lines and a missing final newline', async () => {
+test('importRows() accepts a byte order mark, CRLF, blank lines and a missing final newline', async () => {
   const db = fixture.open(TABLES)
   const text = '\uFEFF{"id":1,"mail":"a"}\r\n\r\n {"id":2,"mail":"b"}'
   const convert = ({ id, ...value }: Record<string, unknown>) => ({ key: id, value })
@@ -117,7 +117,7 @@ test.each<[string | Uint8Array, RegExp]>([
   expect(await db.importRows('users', source, { fromLine: 43 })).toBe(1)
 })
 
-test('accepts doubles printed with up to 17 significant digits', async () => {
+test('importRows() accepts doubles printed with up to 17 significant digits', async () => {
   const db = fixture.open(TABLES)
   const numbers = '[0.10000000000000001,5.684341886080802e-14,1.2345678901234568e+25,5e-324]'
   await db.importRows('any', [`{"key":1,"value":${numbers}}`])
@@ -132,7 +132,7 @@ test('imports are idempotent and overwrite rows only with replace: true', async 
   expect(await db.read(({ users }) => users.get(2))).toEqual({ mail: 'new' })
 })
 
-test('rejects a line that exceeds the length limit, and closes the source', async () => {
+test('importRows() rejects an oversized line and closes the input stream', async () => {
   const db = fixture.open(TABLES)
   let isClosed = false
   function* endless(): Generator<Uint8Array> {
@@ -161,7 +161,7 @@ test('a stalled import stops on abort, source error or database close', async ()
   expect(await closed).toMatchObject({ line: 1, imported: 0, cause: { code: 'CLOSED' } })
 })
 
-test('exports a consistent snapshot and omits expired rows', async () => {
+test('exportRows() returns a consistent snapshot and omits expired rows', async () => {
   const db = fixture.open(TABLES)
   const lines = range(30).map((key) => user(key))
   await db.importRows('users', lines)
@@ -189,7 +189,7 @@ test.each(['TIMEOUT', 'CLOSED'])('an interrupted export throws %s', async (code)
   await expect(collect({ [Symbol.asyncIterator]: () => lines })).rejects.toMatchObject({ code })
 })
 
-test('rejects invalid arguments with descriptive errors', async () => {
+test('invalid import and export arguments cause descriptive errors', async () => {
   const db = fixture.open(TABLES)
   expect(() => db.exportRows('jobs' as never)).toThrow('jobs is not a table')
   await expect(db.importRows('any', 'rows.jsonl')).rejects.toThrow('createReadStream')

@@ -48,27 +48,30 @@ test.each([undefined, 'a'])(
   },
 )
 
-test.each([1, 20])('runs backdated jobs without delay (count: %i)', async (count) => {
-  const { open, clock } = await startBench()
-  const db = open(TABLES)
-  const started: string[] = []
-  const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
-  const working = db.work('jobs', handle, { concurrency: 2 })
-  await db.transaction(({ jobs }) => jobs.add('hangs'))
-  await clock.sleep(100)
-  await db.transaction(({ jobs }) =>
-    range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
-  )
-  await clock.sleep(1_000)
-  expect(started).toEqual(['hangs', ...range(count).map(String)])
-  await Promise.all([db.close({ timeoutMs: 0 }), working])
-})
+test.each([1, 20])(
+  'a worker immediately runs jobs that are added with a past due time (count: %i)',
+  async (count) => {
+    const { open, clock } = await startBench()
+    const db = open(TABLES)
+    const started: string[] = []
+    const handle = (name: string) => (started.push(name), name === 'hangs' ? NEVER : null)
+    const working = db.work('jobs', handle, { concurrency: 2 })
+    await db.transaction(({ jobs }) => jobs.add('hangs'))
+    await clock.sleep(100)
+    await db.transaction(({ jobs }) =>
+      range(count).forEach((at) => jobs.add(`${at}`, { delayMs: -1_000 })),
+    )
+    await clock.sleep(1_000)
+    expect(started).toEqual(['hangs', ...range(count).map(String)])
+    await Promise.all([db.close({ timeoutMs: 0 }), working])
+  },
+)
 
 test.each([
   ['dies', 1_100],
   ['stops while a handler hangs', 50],
 ] as const)(
-  'another worker takes over if the worker watching the queue %s (within %i ms)',
+  'another worker takes over if the worker watching the queue %s (time limit: %i ms)',
   async (fate, waitMs) => {
     const { open, clock, cluster } = await startBench()
     const [producer, first, ...others] = range(4).map(() => open(TABLES))

@@ -29,7 +29,7 @@ test('a worker resumes after an outage without waiting for a long-running handle
   await Promise.all([db.close({ timeoutMs: 0 }), working])
 })
 
-test('counts an attempt as failed if the worker loses its lease', async () => {
+test('counts a job attempt as failed if the worker loses its lease', async () => {
   const { open, cluster, reported } = await startBench()
   const db = open(TABLES)
   const { client } = cluster.admin
