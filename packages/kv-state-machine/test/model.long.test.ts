@@ -12,11 +12,11 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('restore') }) },
 )
 
-// Options for immediate, very slow and intermediate compaction.
+// Options for three compaction speeds: immediate, very slow and medium.
 const pace = fc.constantFrom({}, { sweepAtOnce: 0, sweepPerCommand: 1 }, { sweepAtOnce: 2 })
 
 describe('model-based tests', () => {
-  test('matches the reference model across compactions, snapshots and restores', async () => {
+  test('the state machine matches the reference model across compactions, snapshots and restores', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(step, { maxLength: 60, size: 'max' }),

@@ -148,7 +148,7 @@ export function testTables(start: () => Promise<Server>): void {
     await expect(
       db.transaction(({ seats }) => times(3, async (at) => seats.put(`k${at}`, big))),
     ).rejects.toThrow('maxRequestBytes is 1572864')
-    // Rows read by a list or a read-only transaction do not count towards the limit.
+    // Rows read by a list or a read-only transaction do not count towards the commit size limit.
     await db.transaction(async ({ counts }) => counts.put('all', (await counts.list()).length))
     expect(
       await db.transaction(({ counts }) => times(300, (at) => counts.get(`k${at}`))),
@@ -380,7 +380,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect([started, reported]).toEqual([80, []])
   })
 
-  test('can empty a queue while the database is full', async () => {
+  test('a queue can be emptied while the storage quota is exceeded', async () => {
     const db = open()
     await db.transaction(async ({ mails }) => {
       mails.add('plain')
@@ -453,7 +453,7 @@ export function testTables(start: () => Promise<Server>): void {
     expect(reported).toEqual([])
   })
 
-  test('fails immediately without permission for the prefix', async () => {
+  test('calls fail immediately if the user lacks permission for the database prefix', async () => {
     await expect(
       open({ prefix: 'other/' }).transaction(({ counts }) => counts.put('a', 1)),
     ).rejects.toThrow('permission denied')
