@@ -207,6 +207,18 @@ describe('a leader that was paused', () => {
     expect(await renew(cluster, 1)).toBe(5)
   })
 
+  test('repeated pauses do not keep an abandoned lease alive', async () => {
+    await using cluster = await led()
+    await grant(cluster, 1, 5)
+    await grant(cluster, 2, 2)
+    for (let pauses = 0; pauses < 6; pauses++) {
+      await cluster.freeze(2_500)
+      await cluster.pass(LOOK_MS)
+      expect(await renew(cluster, 2)).toBe(2)
+    }
+    expect(exists(cluster, 1)).toBe(false)
+  })
+
   test('expires leases even if every check is late', async () => {
     await using cluster = await led()
     await grant(cluster, 1, 5)

@@ -27,6 +27,11 @@ export interface LeaseDeadlines extends Disposable {
    * `graceMs` from now.
    */
   extendAll(graceMs: number): void
+  /**
+   * Gives each lease at least `graceMs` to be renewed after a process pause. The number of such
+   * extensions between renewals is limited, so that repeated pauses cannot keep a lease alive.
+   */
+  extendAfterPause(graceMs: number): void
 }
 
 /** Tracks the leases of `stateMachine` until disposal. */
@@ -37,10 +42,12 @@ export function leaseDeadlines(
   return new DeadlineTracker(stateMachine, environment)
 }
 
+const MAX_PAUSE_EXTENSIONS = 3
+
 class DeadlineTracker implements LeaseDeadlines, LeaseObserver {
   readonly #stateMachine: KvStateMachine
   readonly #environment: Environment
-  #leases = new Map<bigint, TimedLease>()
+  #leases = new Map<bigint, TimedLease & { readonly pauseExtensions?: number }>()
   readonly #stopObserving: () => void
 
   constructor(stateMachine: KvStateMachine, environment: Environment) {
@@ -67,6 +74,17 @@ class DeadlineTracker implements LeaseDeadlines, LeaseObserver {
     for (const { lease, deadline } of this.#leases.values()) {
       this.#leases.set(lease.id, { lease, deadline: Math.max(deadline, now) + graceMs })
     }
+  }
+
+  extendAfterPause(graceMs: number): void {
+    const earliest = this.#environment.now() + graceMs
+    for (const { lease, deadline, pauseExtensions = 0 } of this.#leases.values())
+      if (deadline < earliest && pauseExtensions < MAX_PAUSE_EXTENSIONS)
+        this.#leases.set(lease.id, {
+          lease,
+          deadline: earliest,
+          pauseExtensions: pauseExtensions + 1,
+        })
   }
 
   renewed(lease: Lease): void {

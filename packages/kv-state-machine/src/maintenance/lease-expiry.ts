@@ -129,7 +129,8 @@ class LeaderExpiry implements LeaseExpiry {
     const isMigrating = migrationOf(stateMachine).phase !== 'none'
     const isDropped = this.#wasMigrating && !isMigrating
     this.#wasMigrating = isMigrating
-    if (term !== this.#term || wasPaused || isDropped) this.#startLeading(term)
+    if (term !== this.#term || isDropped) this.#startLeading(term)
+    else if (wasPaused) this.#deadlines.extendAfterPause(this.#options.electionTimeoutMs)
     if (this.#running !== null || this.#isSkipping) return
     const work = this.#takeDue(now)
     if (work.expired.length === 0 && work.checkpoints.length === 0) return
@@ -139,8 +140,7 @@ class LeaderExpiry implements LeaseExpiry {
   }
 
   /**
-   * Extends all leases by one election timeout, because clients could not renew during the election
-   * or process pause.
+   * Extends all leases by one election timeout, because clients could not renew during the election.
    */
   #startLeading(term: Term): void {
     this.#term = term
