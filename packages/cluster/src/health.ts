@@ -1,4 +1,4 @@
-/** A member's view of cluster health, and its conversion to metrics. */
+/** Types for cluster health reports, and functions that export a report as metrics. */
 import { formatFamilies } from '@coracle/etcd-protocol/metrics'
 import type { ClusterId, LogIndex, NodeId, Peer, Term } from '@coracle/raft-core'
 

@@ -31,7 +31,8 @@ export interface ClusterOptions
       'environment' | 'trace' | 'checkInvariants' | 'handOver' | 'signal'
     > {
   /**
-   * The data directory. An empty directory creates a new member. Required unless `storage` is set.
+   * The data directory. If the directory is empty, the process starts as a new member. Required
+   * unless `storage` is set.
    */
   readonly location?: string
   /**
@@ -65,8 +66,8 @@ export interface ClusterOptions
    */
   readonly voters?: number
   /**
-   * Whether the cluster should favour this member when it chooses voters. A learner with this
-   * option replaces a voter without it. Defaults to true for members listed in `founders`.
+   * Gives this member priority when the cluster chooses voters. A preferred learner is promoted in
+   * place of a non-preferred voter. Defaults to true for members listed in `founders`.
    */
   readonly preferred?: boolean
   /**
@@ -108,7 +109,8 @@ export type StorageWrite = Parameters<NonNullable<MemberOptions<unknown>['onWrit
 export interface MemberOptions<Result>
   extends ClusterOptions, Pick<StartOptions<Result>, 'stateMachine' | 'copyCommands'> {
   /**
-   * Lets another package send its own requests through the authenticated port.
+   * Wraps the network, so that other packages can send their own requests over the authenticated
+   * peer port.
    *
    * @internal
    */
@@ -127,7 +129,7 @@ export interface MemberOptions<Result>
    */
   readonly onWrite?: ((write: { readonly ms: number; readonly bytes: number }) => void) | undefined
   /**
-   * Disk-full handling shared by the state machine and the log. Disposed with the member.
+   * Handles disk-full errors for both the state machine and the Raft log. Disposed with the member.
    *
    * @internal
    */
@@ -153,7 +155,7 @@ export interface Settings {
   readonly replaceAfterMs: number
   readonly removeAfterMs: number
   readonly electionMs: number
-  /** Disk writes, commits and reads are considered stalled after this long without progress. */
+  /** Timeout after which a disk write, commit or read is considered stalled. */
   readonly stallMs: number
   readonly node: NodeOptions
   readonly environment: Environment
@@ -227,8 +229,8 @@ export function resolveSettings(options: ClusterOptions): Settings {
   const isAlone = address === NO_ADDRESS
   if (isAlone && founders.length + join.length > 0)
     throw new TypeError('founders and join require the address of this member')
-  // Options such as `secret` show that a cluster was intended. Require `address`, or each member
-  // would silently run standalone.
+  // Options such as `secret` make sense only in a cluster. If one is set without `address`, throw
+  // instead of silently running standalone.
   const forPeers = FOR_PEERS.find((option) => options[option])
   if (isAlone && forPeers !== undefined)
     throw new TypeError(

@@ -9,7 +9,10 @@ const count = async ({ member }: Machine) => (await member.node.propose(COMMAND)
 const warns = (machine: Machine, words: RegExp) =>
   until(`${machine.address} warns`, () => words.test(machine.warnings))
 
-/** Simulates down hosts: requests to unused addresses time out instead of failing immediately. */
+/**
+ * Simulates unreachable hosts: requests to unused addresses time out instead of failing
+ * immediately.
+ */
 const withBlackHoles = (network: Network): Network => ({
   attach(endpoint) {
     const port = network.attach(endpoint)
@@ -21,7 +24,7 @@ const withBlackHoles = (network: Network): Network => ({
   },
 })
 
-/** Starts five members and increments the counter to 20. */
+/** Starts a five-member cluster and commits 20 commands. */
 async function startFive() {
   const { machines, network } = await startFleet()
   const [a, b, c, d, e] = machines

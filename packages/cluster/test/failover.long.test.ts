@@ -19,8 +19,8 @@ test.each([
       transports.set(options.id, opened)
       return opened
     }
-    // Use a long tick. Shorter ticks cause more peer requests, and their TLS handshakes would
-    // overload a busy test machine.
+    // Use a long tick interval. A shorter interval causes more peer requests, and their TLS
+    // handshakes would overload a busy test machine.
     const members = await Promise.all(
       founders.map((address) =>
         startInRealTime({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),

@@ -8,7 +8,7 @@ import { COMMAND, startInRealTime } from './support.ts'
 
 vi.mock('node:fs/promises', { spy: true })
 
-/** Starts a member and makes opening its snapshot file fail with `code`. */
+/** Starts a member and triggers a snapshot whose `open` call fails with the given error code. */
 async function startWithout(code: string) {
   const location = await mkdtemp(join(tmpdir(), 'coracle-cluster-'))
   onTestFinished(() => rm(location, { recursive: true }))

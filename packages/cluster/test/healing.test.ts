@@ -7,7 +7,7 @@ import type { MemberStatus } from '../src/protocol/roster.ts'
 
 const policy: Policy = { ...resolveSettings({ location: '.', address: 'a' }), twoVotersMs: 0 }
 
-/** Builds a healthy member. `a` is the leader, and upper-case IDs are learners. */
+/** Builds the status of a healthy member. ID `a` is the leader, and upper-case IDs are learners. */
 function member(id: string, more: Partial<MemberStatus> = {}, voters?: number): MemberStatus {
   return {
     id,

@@ -81,7 +81,8 @@ test('a joining member does not bootstrap a new cluster if its peers become unre
   const events: LogEvent[] = []
   const options = { network, address: 'a', founders: ['a'], voters: 1, join: 'c' }
   start({ ...options, log: (event) => events.push(event) }).catch(() => {})
-  // The warning is logged only after the bootstrap delay has passed.
+  // Wait for the warning. It is logged after the bootstrap delay, so it proves that the member did
+  // not bootstrap.
   const warning = { level: 'warn', message: expect.stringMatching('where its cluster was seen') }
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
@@ -91,7 +92,7 @@ test('a member does not join if its configured peers belong to different cluster
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)
   const a = await start({ network, address: 'a', founders: ['a'], join: 'b', log })
-  // Member `b` is configured with different peers, so it treats member `a` as part of an unrelated
+  // Member `b` has different seed peers, so it treats member `a` as part of an unrelated
   // deployment.
   await start({ network, address: 'b', founders: ['b'], join: ['x', 'y'] })
   await eventually(() => expect(a.health().warnings).toEqual([expect.stringMatching(/^b is in/)]))

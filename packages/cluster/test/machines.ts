@@ -52,7 +52,10 @@ export class Machine {
   }
 }
 
-/** Uses the default timeouts with half as many ticks, which makes the tests faster. */
+/**
+ * Doubles the tick interval and halves the tick counts. The timeouts keep their default durations,
+ * but the tests have fewer ticks to simulate.
+ */
 const TIMING = { tickMs: 200, electionTicks: 5, requestTimeoutTicks: 35 }
 
 type Five = readonly [Machine, Machine, Machine, Machine, Machine]

@@ -45,7 +45,7 @@ async function directory(): Promise<string> {
   return path
 }
 
-/** A counter that persists its snapshot in `disk`. */
+/** A durable counter state machine that stores its snapshot in `disk`. */
 function durableCounter(disk: { meta?: SnapshotMeta; count: number }): DurableStateMachine<number> {
   let { count } = disk
   return {

@@ -97,7 +97,8 @@ test('a client without the secret gets no response and cannot join', async () =>
 test('rejects a server with the wrong secret even if NODE_TLS_REJECT_UNAUTHORIZED=0', async () => {
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   onTestFinished(() => void vi.unstubAllEnvs())
-  // This server accepts the second secret but authenticates with the first.
+  // The server accepts the client's secret, but presents a certificate derived from a different
+  // secret.
   const { address: stranger, member } = await startAlone({
     secret: ['x'.repeat(32), 's'.repeat(32)],
   })

@@ -75,7 +75,10 @@ test('learners are not promoted when all members shut down at slightly different
   expect(votersAt(a)).toBe('abc')
 })
 
-/** Throttles AppendEntries messages to this member to two per second. */
+/**
+ * Returns an interceptor that delivers at most two AppendEntries messages per second to member
+ * `id`.
+ */
 function slowly(id: string) {
   const { clock } = virtualWorld()
   let nextMs = 0

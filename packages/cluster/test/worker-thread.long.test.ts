@@ -21,7 +21,7 @@ async function start(options: Options = {}) {
   return await startInRealTime({ workerThread: true, location: await newDirectory(), ...options })
 }
 
-/** Returns the options of the initial members of a cluster. */
+/** Builds the startup options for each member of a new cluster. */
 async function plan(size: number, options: Options = {}): Promise<Options[]> {
   const founders = await freeAddresses(size)
   const shared = { founders, secret: 's'.repeat(32), ...options }
@@ -60,7 +60,8 @@ test('appliedIndex includes every command that a read can observe', async () => 
   let last = 0
   const stateMachine = machine({ apply: (commands) => commands.map(({ index }) => (last = index)) })
   const { node } = await start({ stateMachine, maxApplyBytes: 1 })
-  // Each proposal resolves after the next batch is applied, but before the worker knows that.
+  // Measure when a proposal resolves. At that point the main thread has applied the next batch, but
+  // the worker's applied index does not include it yet.
   const measureLag = () => node.propose(COMMAND).then(() => last - node.status().appliedIndex)
   expect(Math.max(...(await Promise.all(Array.from({ length: 20 }, measureLag))))).toBe(0)
 })
@@ -226,8 +227,8 @@ test('a leader transfers leadership when its main thread hangs', async () => {
   const [one, two] = await plan(2)
   const types: string[] = []
   const log = ({ type }: LogEvent) => types.push(type)
-  // Blocking the test's thread blocks both members. Give only the first member a short timeout, so
-  // that only its watchdog reacts.
+  // Both members share the test's main thread, so both are blocked. Give only the first member a
+  // short timeout, so that only its watchdog fires.
   const [preferred, other] = await Promise.all([
     start({ ...one, log, leaderPriority: 5, requestTimeoutTicks: 80 }),
     start(two),

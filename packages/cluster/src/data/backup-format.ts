@@ -107,8 +107,8 @@ export class BackupReader implements AsyncDisposable {
     this.#peeked = await this.#takeFrame()
     const found = findStateKind(this.#peeked)
     if (found === kind) return
-    // A corrupt backup can look like an unknown state machine type. Verify the checksum first, so
-    // that the user gets a corruption error instead.
+    // Corruption can make the state machine type unrecognisable. Read to the end to verify the
+    // checksum, so that a corrupt backup is not reported as having the wrong type.
     if (found === 'other') for await (const _ of this.readSnapshot());
     throw wrongKind(found)
   }

@@ -17,8 +17,7 @@ const MAX_LAYERS = 3
  * Returns the decompressed chunks of a backup. The first chunk is long enough to detect the format.
  * Disposing the result closes the source.
  *
- * The source is read immediately, because an error on a stream that has no reader would crash the
- * process.
+ * Reading starts immediately, so that the source stream cannot emit an unhandled `error` event.
  *
  * @internal
  */

@@ -2,8 +2,8 @@ import { type DiskSpace, diskSpace } from '@coracle/storage-file'
 import type { Log } from '@coracle/raft-core/log'
 
 /**
- * Creates a `DiskSpace` that waits while disk space or file descriptors are exhausted, and logs the
- * condition.
+ * Creates a `DiskSpace` that pauses writes and logs an error when the disk is full or the process
+ * runs out of file descriptors.
  *
  * @internal
  */

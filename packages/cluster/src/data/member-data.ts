@@ -21,8 +21,8 @@ import { mayBeSameCluster } from '../protocol/identity.ts'
 type Machine<Result> = StateMachine<Result> | DurableStateMachine<Result>
 
 /**
- * Loads a member's storage before the Raft node starts. Also tracks the cluster ID and last log
- * position by intercepting the node's writes, because `NodeStatus` does not expose them.
+ * Loads a member's storage before the Raft node starts. Also intercepts the node's writes to track
+ * two values that `NodeStatus` does not expose: the cluster ID and the last log position.
  */
 export class MemberData {
   /** True if the storage has no term, log entries or snapshot. */
@@ -70,14 +70,14 @@ export class MemberData {
 
   /**
    * Returns the stored member ID, or generates a random ID if the storage is empty. A member that
-   * loses its disk therefore rejoins under a new ID. Reusing the old ID would be unsafe, because
-   * the member has lost its vote and its log (thesis 3.8).
+   * loses its disk must rejoin under a new ID. With the old ID, it could vote twice in one term, or
+   * lack entries that it had acknowledged (Raft thesis, section 3.8).
    */
   async identify(environment: Environment): Promise<NodeId> {
     if (this.#owner !== null) return this.#owner.node
     const owner = { node: drawId(environment), cluster: null }
-    // Store the ID before sending it to any peer. A peer may make this ID a voter, so the ID must
-    // survive a crash.
+    // Persist the ID before sending it to any peer. The peer may add the ID to the membership, so
+    // this member must still have the same ID after a crash.
     await this.storage.append({ reset: null, entries: [], hardState: null, owner })
     return owner.node
   }

@@ -195,8 +195,8 @@ function notEmpty(): RaftError {
 }
 
 /**
- * Builds snapshot metadata for a single-member cluster. The address is left empty to mark the
- * cluster as new, which makes the member wait for its configured peers at startup.
+ * Builds snapshot metadata for a single-member cluster. The member's address is left empty. At
+ * startup, an empty address indicates a new cluster, so the member waits for its seed peers.
  */
 function toSnapshotMeta({ term, index }: Position, id: string): SnapshotMeta {
   const membership = bootstrapMembership([{ id, address: NO_ADDRESS }])

@@ -1,9 +1,10 @@
 /**
  * Chooses the first term and revision after a restore.
  *
- * Applications use terms and revisions as fencing tokens, so a restored cluster must not reuse a
- * value. The backup does not show which values were issued after it was taken. New values are
- * therefore derived from the wall clock, at a rate higher than any cluster's write rate.
+ * Applications use terms and revisions as fencing tokens, so a restored cluster must not reuse
+ * them. The backup does not record the values issued after it was taken. The new values therefore
+ * come from a counter based on the wall clock, which grows faster than any cluster can commit
+ * writes.
  */
 import type { Environment } from '@coracle/raft-core'
 import { checkInteger } from '@coracle/raft-core/checks'
@@ -11,16 +12,19 @@ import { checkInteger } from '@coracle/raft-core/checks'
 /** 2025-01-01T00:00:00Z. */
 const EPOCH_MS = 1_735_689_600_000
 /**
- * Values derived from the clock grow by 1,000 per millisecond. At this rate they stay below 2^53
- * until the year 2310.
+ * Growth rate of the clock-based counter. At this rate, the counter stays below 2^53 until the year
+ * 2310.
  */
 const COUNTS_PER_MS = 1_000
-/** The amount added to the backup's term or revision if the wall clock is unavailable or behind. */
+/**
+ * Fallback increment for the backup's term or revision. Used if there is no wall clock, or if the
+ * clock-based counter is not higher than the value in the backup.
+ */
 const STEP = 1_000_000_000
 /**
- * From this date (1 July 2027), clock-derived revisions grow at the slower `SLOW_COUNTS_PER_MS`
- * rate, because Lua clients lose precision from 10^14. Older releases always use the faster rate,
- * so the date leaves users time to upgrade.
+ * The date (1 July 2027) on which the revision counter slows to `SLOW_COUNTS_PER_MS`. The slower
+ * rate keeps revisions below 10^14, where Lua clients start to lose precision. Older releases do
+ * not slow down, so the date was chosen to give users time to upgrade.
  */
 const SLOWDOWN_MS = 1_814_400_000_000
 /**
@@ -29,8 +33,8 @@ const SLOWDOWN_MS = 1_814_400_000_000
  */
 const SLOW_COUNTS_PER_MS = 20
 /**
- * A revision that exceeds the clock-derived revision by this much is assumed to come from an older
- * release, which uses the faster growth rate.
+ * Threshold for detecting a cluster that was restored by an older release. Older releases use a
+ * faster counter, so their revisions exceed this release's counter by more than this amount.
  */
 const MAX_LEAD = 100 * STEP
 

@@ -51,9 +51,9 @@ export class Autopilot {
     const { self, settings, links } = this.#context
     const { id, address, process, phase } = sender
     if (id === self.id && process !== this.#context.presence.process) return
-    // Temporarily use the address that a starting peer reports, because the membership may still
-    // list its old address. Do not do this before the `starting` phase, when the peer could still
-    // turn out to have a duplicate member ID.
+    // The peer may have restarted at a new address that is not in the membership yet, so
+    // temporarily use the address that it reports. A peer in the `starting` phase has already
+    // passed the duplicate ID check, so the address can be trusted.
     if (phase === 'starting')
       links.overrideAddress(sender, ANNOUNCED_TIMEOUTS * settings.electionMs)
     const { peers } = this.#node.status().membership
@@ -66,7 +66,7 @@ export class Autopilot {
     this.#advertised.set(id, { sender, sinceMs: settings.environment.now() })
   }
 
-  /** Records that the members at this address have been probed, even if the probe failed. */
+  /** Marks every member with this address as probed, whether or not the probe succeeded. */
   markProbed(address: string): void {
     const sinceMs = this.#context.settings.environment.now()
     for (const peer of this.#node.status().membership.peers)

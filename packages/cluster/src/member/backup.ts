@@ -45,7 +45,8 @@ async function* encodeNewest(
   const { clusterId = 0 } = presence.sender
   const info = { name: settings.name, clusterId, ...snapshot.meta.position }
   for await (const bytes of encodeBackup(info, { [Symbol.asyncIterator]: () => chunks })) {
-    // Abort here so that a truncated backup never gets a valid checksum.
+    // An abort closes the snapshot reader, which looks like a normal end of stream. Throw, so that
+    // the truncated backup does not get a valid checksum.
     lifetime.signal.throwIfAborted()
     signal.throwIfAborted()
     yield bytes

@@ -30,14 +30,15 @@ import type { MemberContext } from './context.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * Bootstraps or joins a cluster for a member with empty storage, before its node starts.
+ * Bootstraps a new cluster or joins an existing cluster. Runs before the Raft node starts, if the
+ * member's storage is empty.
  *
- * A delayed reply could otherwise cause this race:
- * 1. A bootstraps, sends the initial membership to B, and then loses its disk.
- * 2. B has not received the reply yet, so all members look empty and A bootstraps again.
- * 3. B accepts the delayed reply. A and B now have different first log entries.
+ * Bootstrap must prevent the following race:
+ * 1. A bootstraps, sends B a reply with the initial membership, and then loses its disk.
+ * 2. The reply is delayed, so B is still empty and A bootstraps again.
+ * 3. B receives the delayed reply. A and B now have different first log entries.
  *
- * To prevent it, bootstrap uses two rounds of requests. Both must return the same member IDs, which
+ * Bootstrap therefore uses two rounds of requests. Both must return the same member IDs, which
  * proves that all initial members were empty at the same time. A member that receives a
  * second-round request also discards the replies to its own in-flight requests.
  */
@@ -45,16 +46,17 @@ export class Bootstrap {
   readonly #context: MemberContext
   readonly #foundsFromMs: number
   /**
-   * The addresses of peers that contacted this member, with expiry times. These peers may belong to
-   * an existing cluster, so bootstrap waits until each entry has been checked or has expired.
+   * Maps the address of each peer that contacted this member to an expiry time. The peer may belong
+   * to an existing cluster, so bootstrap is blocked until the peer replies to a probe or its entry
+   * expires.
    */
   readonly #callers = new Map<string, number>()
   readonly #strangers = new Set<string>()
   /** The latest reply from the cluster that this member is joining. */
   #cluster: MemberReply | undefined
   /**
-   * Addresses of known members of the cluster to join. Unreachable members stay in the set, because
-   * they may hold the last copy of the data.
+   * Addresses of known members of the existing cluster. An unreachable member stays in the set and
+   * blocks bootstrap, because it may have the last copy of the data.
    */
   readonly #survivors = new Set<string>()
   #isAdmitted = false
@@ -206,8 +208,8 @@ export class Bootstrap {
   }
 
   /**
-   * Returns false if this member's previous address still has to be probed. The probe detects
-   * another process that is running with the same member ID, from a copied data directory.
+   * Checks that this member's previous address, if any, has been probed. If the data directory was
+   * copied, the original process may still be running there with the same member ID.
    */
   #hasProbed(listed: string | undefined, replies: Replies): boolean {
     return listed === undefined || listed === this.#context.self.address || replies.has(listed)

@@ -2,14 +2,15 @@ import { type Claim, MAX_CALLERS, type Request } from '../protocol/messages.ts'
 import type { MemberContext } from './context.ts'
 
 /**
- * How long a conflict is reported after the peer's last request. The peer may be in a crash loop,
- * so this must exceed a process manager's restart backoff (up to five minutes).
+ * How long a conflict warning stays active after the peer's last request. This exceeds the restart
+ * backoff of process managers (up to five minutes), so the warning does not flap if the peer is in
+ * a crash loop.
  */
 const REMEMBERED_MS = 600_000
 
 /**
- * A term this high indicates that the cluster was recovered or restored. Elections alone do not
- * reach it in practice.
+ * Threshold for detecting a recovered or restored cluster. Both operations increase the term by a
+ * large amount, whereas normal elections never reach this term in practice.
  */
 const RAISED_TERM = 1_000_000
 
@@ -37,8 +38,8 @@ export class ClusterIdConflicts {
   }
 
   /**
-   * True if this cluster was probably bootstrapped by mistake. This is assumed if a conflicting
-   * peer has recovered or restored data, and this cluster does not.
+   * True if this cluster was probably bootstrapped by mistake: it started empty, while a
+   * conflicting peer has data from a recovery or restore.
    */
   get isOutweighed(): boolean {
     return [...this.#current.values()].some(({ isOutweighing }) => isOutweighing)

@@ -16,7 +16,10 @@ export type OutgoingRequest = Pick<Request, 'type' | 'clusterId'> &
 
 export const PROBE: OutgoingRequest = { type: 'probe' }
 
-/** Resolves the configured contact addresses and sends requests to peers. */
+/**
+ * Resolves the addresses of the seed peers (`founders` and `join`), and sends cluster management
+ * requests.
+ */
 export class Contacts {
   readonly #port: Port
   readonly #settings: Settings
@@ -32,7 +35,7 @@ export class Contacts {
     this.#presence = presence
   }
 
-  /** The `founders` and resolved `join` addresses, excluding this member. */
+  /** The seed peer addresses from `founders` and `join`, excluding this member's own address. */
   get named(): readonly string[] {
     return this.#others([...this.#settings.founders, ...this.#resolved])
   }
@@ -57,7 +60,7 @@ export class Contacts {
   ): Promise<Replies> {
     const others = this.#others(addresses)
     const replies = new Map<string, Reply>()
-    // Keep the address order so that log messages are stable.
+    // Sort the replies in request order, so that log messages do not depend on arrival order.
     const sorted = (): Replies =>
       new Map([...replies].sort(([a], [b]) => others.indexOf(a) - others.indexOf(b)))
     return this.#lifetime.wait(

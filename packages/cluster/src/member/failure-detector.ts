@@ -14,12 +14,11 @@ interface ProgressSample {
 }
 
 /**
- * Tracks two things that `NodeStatus` does not report: whether replication to a member has stalled,
- * and how long a member was down before the current term. The leader sends the downtimes to the
- * other members, so that the next leader can continue counting.
+ * Tracks replication stalls and member downtime across terms, which `NodeStatus` does not report.
+ * The leader sends the downtimes to the other members, so that a leader change does not reset them.
  */
 export class FailureDetector {
-  /** When the set of unresponsive members last changed. */
+  /** The time at which the set of unresponsive members last changed. */
   changedAtMs: number = -Infinity
   readonly #context: MemberContext
   #latest: { readonly absences: readonly Absence[]; readonly atMs: number } = {

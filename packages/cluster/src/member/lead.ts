@@ -15,7 +15,6 @@ export interface Leadership {
 
 type Context = Pick<MemberContext, 'settings' | 'lifetime'>
 
-/** Creates a member's `lead` method. */
 export function leadOperation(
   node: RaftNode,
   context: Context,
@@ -86,8 +85,8 @@ async function endWithTerm(node: RaftNode, term: Term, ended: AbortController): 
 }
 
 /**
- * Whether this node is no longer the leader of `term`. Checking the signal is not enough, because
- * it aborts slightly after leadership is lost.
+ * Checks whether this node has lost leadership since `term` began. Also checks the node's status,
+ * because the signal aborts only after a short delay.
  */
 function hasEnded(node: RaftNode, term: Term, signal: AbortSignal): boolean {
   const status = node.status()

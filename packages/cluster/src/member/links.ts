@@ -60,9 +60,8 @@ export class Links {
   }
 
   /**
-   * Temporarily uses a different address for a peer than the membership lists. This lets members
-   * elect a leader after all their addresses have changed. The leader then records the new
-   * addresses in the membership.
+   * Temporarily overrides a peer's address. Updating an address in the membership requires a
+   * leader. If all addresses have changed, the members need these overrides to elect that leader.
    */
   overrideAddress({ id, address }: Peer, forMs: number): void {
     const listed = this.#peers.find((peer) => peer.id === id)?.address

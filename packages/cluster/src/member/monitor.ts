@@ -9,7 +9,7 @@ import type { Supervisor } from './supervisor.ts'
 import { describeStranger } from './peer-poller.ts'
 import { ReadinessProbe } from './readiness-probe.ts'
 
-/** Adds any shortage of disk space or file descriptors to a health report. */
+/** Adds warnings to a health report if the disk is full or file descriptors are exhausted. */
 export function withShortages(health: Health, space: MemberContext['space']): Health {
   const warnings = [...space.warnings(), ...health.warnings]
   return { ...health, isReady: health.isReady && !space.isFull(), warnings }

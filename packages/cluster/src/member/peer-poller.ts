@@ -15,8 +15,9 @@ import type { Autopilot } from './autopilot.ts'
 /** The shortest polling interval, in election timeouts. */
 export const URGENT_TIMEOUTS = 0.5
 /**
- * Polling interval for peers that may be overloaded, in election timeouts. A longer interval
- * reduces their handshake load, but it must stay below the bootstrap delay of a new member.
+ * Polling interval for peers that may be overloaded, in election timeouts. Each poll costs the peer
+ * a TLS handshake, so these peers are polled less often. The interval must be shorter than the
+ * bootstrap delay, so that a wiped peer discovers this cluster in time.
  */
 const PATIENT_TIMEOUTS = 1.5
 const TROUBLED_TIMEOUTS = 2
@@ -28,9 +29,9 @@ const TROUBLED_TIMEOUTS = 2
 const MAX_PENDING = 2
 
 /**
- * Polls the other members and the configured peers while this member is the leader or has no
- * leader. The replies reveal whether this member was removed, a data directory was copied, or an
- * address changed.
+ * Polls the other members and the seed peers (`founders` and `join`) to detect address changes,
+ * copied data directories and this member's removal. Polling runs on the leader and on members that
+ * have no leader.
  *
  * The requests also notify peers that the cluster exists. Initial members that lost their disks
  * would otherwise bootstrap a second cluster.
@@ -179,8 +180,8 @@ export class PeerPoller {
   }
 
   /**
-   * Whether the reply comes from another cluster. This includes a leader with the same member ID as
-   * this member, which must have been started from a copied data directory.
+   * Checks whether the reply comes from another cluster. A remote leader with this member's ID also
+   * counts as another cluster, because it must be running on a copy of the data directory.
    */
   #isOtherCluster(reply: Reply | undefined): boolean {
     if (reply?.state !== 'member') return false

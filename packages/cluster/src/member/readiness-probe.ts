@@ -7,7 +7,7 @@ const COMMITS_STALLED =
 const READS_STALLED =
   'this member cannot serve reads: it is too far behind, or the leader has lost its quorum'
 
-/** Records when the durable index or commit index stopped advancing while entries were pending. */
+/** A durable index or commit index that has stopped advancing, and the time at which it stopped. */
 interface Stall {
   readonly index: LogIndex
   readonly sinceMs: number
@@ -20,7 +20,10 @@ interface Stall {
 export class ReadinessProbe {
   readonly #node: RaftNode
   readonly #context: MemberContext
-  /** When health-check reads started to hang or fail, or null if the last read succeeded. */
+  /**
+   * The start time of the first health-check read that has not succeeded. Reset to null when a read
+   * succeeds.
+   */
   #readingSinceMs: number | null = null
   #durable: Stall | null = null
   #committed: Stall | null = null

@@ -25,8 +25,8 @@ export class RejoinCheck {
   readonly #context: MemberContext
   readonly #sinceMs: number
   /**
-   * Addresses of peers outside the membership that contacted this member and have non-empty
-   * storage.
+   * Addresses of non-members that have contacted this member and have existing data. They must be
+   * probed before startup continues.
    */
   readonly #callers = new Set<string>()
 
@@ -73,9 +73,9 @@ export class RejoinCheck {
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // After a recovery or restore, probe the peers periodically without waiting for replies.
-    // Otherwise, a peer with an empty disk could bootstrap a new cluster while a probe is waiting
-    // to time out.
+    // After a recovery or restore, send extra probes to the seed peers on a timer. The broadcast
+    // below can block on an unreachable host. In the meantime, a wiped peer that received no probe
+    // could bootstrap a new cluster.
     const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
       if (claim.origin === undefined) return
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))

@@ -23,7 +23,7 @@ import { Supervisor } from './supervisor.ts'
 /** Peer request timeout, in election timeouts. */
 const REQUEST_TIMEOUTS = 3
 
-/** Connects a member in a worker thread to the main thread. */
+/** Hooks used when the member runs in a worker thread. */
 interface Hooks {
   readonly maySendProposals: (term: Term) => boolean
   /**

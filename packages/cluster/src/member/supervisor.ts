@@ -24,7 +24,7 @@ import { isChanging, Autopilot } from './autopilot.ts'
 import { PeerPoller, URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
-/** Waits shorter than this many election timeouts are not logged. */
+/** Delay before the first `waiting` event is logged, in election timeouts. */
 const QUIET_TIMEOUTS = 2
 
 /** Manages a running node's cluster membership from startup to shutdown. */
@@ -134,8 +134,8 @@ export class Supervisor {
     if (isChanging(status)) return 'a membership change to complete'
     if (!peers.some((peer) => peer.id === id && peer.address === address))
       return 'the leader to record its address'
-    // Always notify the leader that this member has restarted. Otherwise, the leader may assume
-    // that the member is still shutting down, and demote it.
+    // Contact the leader even if this member is already a voter. The leader may still have the
+    // member marked as shutting down from before the restart, and would demote it.
     const reply = await this.#sendToLeader()
     if (voters.includes(id)) return null
     if (!hasData(reply)) return 'a reply from the leader'

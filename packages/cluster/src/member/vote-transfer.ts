@@ -7,13 +7,13 @@ import type { MemberContext } from './context.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * A voter that is shutting down stops waiting for a replacement after this many election timeouts
- * without progress. The value leaves time for a leader election.
+ * Idle timeout for replacing a voter during shutdown, in election timeouts. It is long enough for a
+ * leader election.
  */
 const PATIENT_TIMEOUTS = 4
 /**
- * Upper limit on the wait for a replacement voter, in election timeouts. The limit is needed
- * because a slow learner can make progress without ever catching up.
+ * Overall timeout for replacing a voter during shutdown, in election timeouts. The idle timeout is
+ * not enough, because a slow learner can make progress without ever catching up.
  */
 const MAX_TIMEOUTS = 60
 
@@ -60,7 +60,7 @@ async function findAwaited(
   const { voters, outgoing, learners } = node.status().membership
   if (learners.length === 0 && voters.length <= DEFAULT_VOTERS) return undefined
   const reply = await askLeader()
-  // A leader running release 0.2 does not demote voters that are shutting down.
+  // Do not wait if the leader runs release 0.2, which does not replace voters during shutdown.
   if (hasData(reply) && reply.from === undefined) return undefined
   if (hasData(reply) && reply.report !== undefined) return reply.report.awaited
   return [...voters, ...outgoing].includes(node.id) ? LEADER : undefined

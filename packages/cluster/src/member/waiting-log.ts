@@ -2,13 +2,16 @@ import type { Peer, Position } from '@coracle/raft-core'
 import type { Settings } from '../options.ts'
 import { describePeer } from '../protocol/describe.ts'
 
-/** Waits longer than this many election timeouts are logged as warnings. */
+/**
+ * Time after which `waiting` events are logged at `warn` level instead of `info`, in election
+ * timeouts.
+ */
 const NORMAL_TIMEOUTS = 4
 const REPEAT_MS = 30_000
 
 /**
- * Logs why a member is waiting. A message is logged when the reason changes, when the wait is long
- * enough to become a warning, and otherwise every 30 seconds.
+ * Logs why a member is waiting. The message is repeated every 30 seconds, or immediately if the
+ * reason or log level changes.
  */
 export class WaitingLog {
   readonly #self: Peer

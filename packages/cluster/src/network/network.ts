@@ -26,6 +26,9 @@ export interface Port extends AsyncDisposable {
   readonly transport: Transport
   /** Sends a request without retrying and resolves with the reply. Rejects if no reply arrives. */
   request(address: string, request: string): Promise<string>
-  /** Resolves a name to all of its addresses. If omitted, the name is used as is. */
+  /**
+   * Resolves a DNS name to all of its addresses. If this method is not implemented, the name itself
+   * is used as the address.
+   */
   resolve?(name: string): Promise<readonly string[]>
 }

@@ -15,7 +15,10 @@ import type { Network } from './network.ts'
 import { type Secret, tlsFromSecrets } from './secret.ts'
 import { openTlsFiles, type TlsFiles, type TlsSource } from './tls-files.ts'
 
-/** A member with an address requires exactly one of `secret`, `tls` (or `tlsFiles`) and `insecure`. */
+/**
+ * Network and authentication options. If `address` is set, exactly one of `secret`, `tls` (or
+ * `tlsFiles`) and `insecure` is required.
+ */
 export interface SocketOptions {
   /**
    * A shared secret that authenticates peers and encrypts their traffic. Given a list, the member

@@ -7,7 +7,7 @@ import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Log } from '@coracle/raft-core/log'
 import { fileWatcher } from '../file-watcher.ts'
 
-/** The paths of PEM files. */
+/** Paths of the PEM files for mutual TLS. */
 export interface TlsFiles {
   /** This member's certificate, followed by any intermediate certificates. */
   readonly cert: string

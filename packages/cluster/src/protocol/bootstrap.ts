@@ -1,33 +1,36 @@
-/** Rules for bootstrapping or joining a cluster with empty storage. */
+/** Decides whether a member with empty storage should bootstrap a cluster or join one. */
 import { bootstrapMembership, type Membership, type NodeId, type Peer } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, NO_ADDRESS, type Settings } from '../options.ts'
 import { describeUnreachable, listReasons } from './describe.ts'
 import { isSameCluster, newestReply } from './identity.ts'
 import { hasData, type MemberReply, membersAmong, type Replies, type Reply } from './messages.ts'
 
-/** The `startNode` options required for empty storage. */
+/**
+ * The additional `startNode` options for a new member: either the initial membership or the peers
+ * of the cluster to join.
+ */
 export type Admission = { readonly membership: Membership } | { readonly contacts: readonly Peer[] }
 
 /** Log index of the initial membership. */
 const FOUNDING_INDEX = 1
 
 /**
- * The number of election timeouts that a running cluster needs to contact a restarted initial
- * member.
+ * Time allowed for a running cluster to contact a restarted initial member, in election timeouts.
  */
 const CALLED_TIMEOUTS = 2
 /**
- * The number of election timeouts that a cluster needs to elect a leader and contact all restarted
- * members.
+ * Time allowed for a cluster to elect a leader and contact all restarted members, in election
+ * timeouts.
  */
 export const ANNOUNCED_TIMEOUTS = 4
 
 /**
- * Returns the bootstrap delay. If the initial members have lost their disks, this delay lets their
- * existing cluster contact them before they create a new cluster.
+ * Returns how long to wait before bootstrapping. The initial members may be empty because they lost
+ * their disks. The delay gives the surviving members time to contact them, which prevents a second
+ * cluster.
  *
- * The delay is longer if the initial members are a minority of the voters. The other voters may
- * then not have their addresses in `founders` or `join`, and take longer to contact them.
+ * The delay is longer if the initial members are a minority of the voters. In that case, the other
+ * voters may not list them as seed peers, and so take longer to contact them.
  */
 export function foundingDelayMs(settings: Settings): number {
   const { address, founders, voters = DEFAULT_VOTERS, electionMs } = settings

@@ -42,8 +42,8 @@ interface Swap {
 }
 
 /**
- * During a rolling update, an unresponsive voter is replaced after this many election timeouts.
- * This timeout applies only while a new learner has caught up and is waiting for promotion.
+ * Timeout for replacing an unresponsive voter during a rolling update, in election timeouts. It
+ * applies only while a newly started learner is ready for promotion.
  */
 const ROLLOUT_TIMEOUTS = 2
 
@@ -114,11 +114,11 @@ function replaceAbsentVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Replaces a voter that is shutting down with a learner.
+ * Promotes a learner to replace a voter that is shutting down.
  *
- * If the voter has the `preferred` option and the learner does not, first waits to see whether the
- * entire cluster is shutting down. After a full shutdown the operator may restart only the
- * preferred members, so they must remain voters.
+ * Replacing a preferred voter with a non-preferred learner is delayed, in case the entire cluster
+ * is shutting down. After a full shutdown, the operator may restart only the preferred members,
+ * which can form a quorum only if they are still voters.
  */
 function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
   for (const voter of listVoters(roster).filter(isClosing)) {
@@ -131,9 +131,9 @@ function replaceClosingVoter(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Preserves the quorum during a scale-down. Stopped voters still count towards the quorum size, so
- * stopping three of five voters would make the cluster unavailable. If no learner can replace them,
- * this rule demotes the first two before the third stops.
+ * Preserves the quorum during a scale-down when no learner is available. For example, stopping
+ * three of five voters would lose the quorum. This rule demotes two of them first, so that the two
+ * running voters are a majority of the remaining three.
  */
 function keepMajorityAfterClose(roster: Roster, policy: Policy): Changes {
   const voters = listVoters(roster)
@@ -168,8 +168,9 @@ function shrink(roster: Roster): Changes {
 }
 
 /**
- * Reduces a two-voter cluster to one voter and one learner. Two voters tolerate no failure. With
- * one voter, the learner can fail, and either member can restart gracefully.
+ * Reduces a two-voter cluster to one voter and one learner. A two-voter cluster loses its quorum if
+ * either member fails. A single-voter cluster survives a learner failure, or a graceful restart of
+ * either member.
  */
 function leaveTwoVoters(roster: Roster, policy: Policy): Changes {
   const [surplus, other, ...more] = sortForDemotion(listVoters(roster))
@@ -185,8 +186,8 @@ function spreadOverZones(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Swaps a learner that has the `preferred` option with a voter that does not. Preferred members
- * make better voters, because a scale-down stops them last.
+ * Replaces a non-preferred voter with a preferred learner. Preferred members are the last to be
+ * stopped in a scale-down, so they are the safest voters.
  */
 function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
   return findSwap(
@@ -198,9 +199,9 @@ function returnVoteToPreferred(roster: Roster, policy: Policy): Changes {
 }
 
 /**
- * Promotes a learner whose `leaderPriority` is higher than that of every voter, so that it can
- * become leader. The swap is skipped if it would leave fewer preferred voters or a less even spread
- * across zones, because both protect the quorum.
+ * Promotes a learner that has a higher `leaderPriority` than every voter, so that it can become
+ * leader. Availability takes precedence: the swap is skipped if it would reduce the number of
+ * preferred voters or worsen the zone balance.
  */
 function promoteHighestPriority(roster: Roster, policy: Policy): Changes {
   // A voter running an older release does not report its priority. Assume that it outranks every
@@ -260,9 +261,9 @@ function removal(member: MemberStatus, roster: Roster): Changes {
 }
 
 /**
- * Returns the desired number of voters. Members may have different `voters` options during a
- * rolling update. For example, if some specify 3 and others 5, any current count from 3 to 5 is
- * kept.
+ * Returns the desired number of voters. During a rolling update, members may have different
+ * `voters` options. The result is the current voter count, clamped between the lowest and highest
+ * configured values.
  */
 function wantedVoters(roster: Roster): number {
   const { length } = listVoters(roster)
@@ -288,9 +289,8 @@ function allowsTwoVoters(roster: Roster, { founders }: Policy): boolean {
 }
 
 /**
- * Distinguishes a single member's shutdown from a cluster-wide shutdown. Returns true once the
- * member has been closing for an election timeout, which gives the other members time to report
- * their own shutdown.
+ * Returns true if the member started shutting down at least one election timeout ago. If the entire
+ * cluster were shutting down, the other members would have reported their shutdown by then.
  */
 function closesAlone({ phaseMs }: MemberStatus, { electionMs }: Policy): boolean {
   return phaseMs >= electionMs

@@ -22,9 +22,9 @@ export function mayBeSameCluster(a: Membership, b: Membership): boolean {
 }
 
 /**
- * Whether `other` belongs to the same deployment, based on the addresses in `founders` and `join`.
- * This filters out unrelated clusters that contact this member because they used its address in the
- * past.
+ * Checks whether `other` belongs to the same deployment by comparing seed peer addresses
+ * (`founders` and `join`). An unrelated cluster can contact this member if one of its own members
+ * previously had the same address.
  */
 export function isDeployedWith(contacts: readonly string[], other: MemberReply): boolean {
   const { contacts: theirs = [], membership } = other
@@ -53,9 +53,9 @@ function everyMember({ peers, removed }: Membership): readonly Peer[] {
 }
 
 /**
- * Throws if another process has this member's ID, because the two could vote twice in one term
- * (§5.2). The process whose address is in the membership is treated as the original, and does not
- * throw.
+ * Throws if another process has this member's ID, because duplicate members could vote twice in one
+ * term (§5.2). Does not throw in the original process, which is identified by its address in the
+ * membership.
  */
 export function throwIfCopy(self: Peer, listedAddress: string | undefined, replies: Replies): void {
   if (listedAddress === self.address) return

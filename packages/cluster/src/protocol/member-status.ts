@@ -42,8 +42,9 @@ export function isGone(member: MemberStatus, ms: number, roster: Roster, timing:
 }
 
 /**
- * Whether `voter` has responded since another member's last phase change, such as the start of its
- * shutdown. This is stricter than `isResponsive`, which stays true briefly after a voter exits.
+ * Checks whether `voter` has responded since the second member entered its current lifecycle phase,
+ * for example since it began shutting down. This is stricter than `isResponsive`, which stays true
+ * briefly after a voter exits.
  */
 export function hasRespondedSince(
   voter: MemberStatus,

@@ -13,9 +13,9 @@ import { count, flag, list, name, oneOf, optional, record, text } from '../shape
 /**
  * A member's lifecycle phase.
  *
- * - `empty`: not yet part of a cluster.
- * - `checking`: validating existing data against its contacts before starting the node.
- * - `starting`: the node is running, but is still catching up or awaiting promotion.
+ * - `empty`: the member is not part of a cluster yet.
+ * - `checking`: the member is querying its seed peers to verify that its data is safe to use.
+ * - `starting`: the Raft node is running, but is still catching up or awaiting promotion.
  */
 export type Phase = 'empty' | 'checking' | 'starting' | 'serving' | 'closing'
 
@@ -56,18 +56,18 @@ export interface Request {
    */
   readonly clusterId?: ClusterId | undefined
   /**
-   * The expected address of the receiver, which rejects the request on a mismatch. Omitted for
-   * addresses from the `join` option, which may resolve to any member.
+   * The receiver's expected address. The receiver rejects the request if its own address differs.
+   * Omitted for addresses from the `join` option, which may resolve to any member.
    */
   readonly to?: string | undefined
   readonly from?: Sender | undefined
   readonly peer: Peer
   /**
-   * How long each unresponsive member has been down. The leader sends this so that the next leader
-   * can continue counting.
+   * The downtime of each unresponsive member. The leader shares these values so that a leader
+   * change does not reset them.
    */
   readonly absences?: readonly Absence[] | undefined
-  /** A summary of the sender's data. Sent to its configured peers during the startup checks. */
+  /** A summary of the sender's stored data. Sent to the seed peers during the startup checks. */
   readonly claim?: Claim | undefined
 }
 
@@ -78,8 +78,8 @@ export interface Absence {
 }
 
 /**
- * A summary of the sender's stored data. If two members have different cluster IDs, it is used to
- * decide whose data should be kept.
+ * A summary of a member's stored data, used to decide which data to keep when two members have
+ * different cluster IDs.
  */
 export interface Claim {
   readonly lastIndex: LogIndex
@@ -92,7 +92,7 @@ export type Reply =
   /** The member has joined a cluster, but has not yet written the membership to disk. */
   | { readonly state: 'starting'; readonly from?: Sender | undefined }
   | MemberReply
-  /** The address resolves to the requesting process. */
+  /** The member sent the request to itself, through an alias of its own address. */
   | { readonly state: 'self'; readonly from?: undefined }
   /** The request failed. This value is created locally and never sent. */
   | { readonly state: 'unreachable'; readonly why: string; readonly from?: undefined }
@@ -132,8 +132,8 @@ export interface MemberReply {
 export interface Report {
   readonly progress: readonly Progress[]
   /**
-   * Why the requesting member must wait before it finishes starting or shutting down. Undefined if
-   * it can proceed.
+   * The reason why the requesting member must delay its startup or shutdown, or undefined if it can
+   * proceed.
    */
   readonly awaited: string | undefined
 }

@@ -23,9 +23,13 @@ export function chooseSpares(count: number, spares: Roster, voters: Roster): Ros
 }
 
 /**
- * Sorts voters so that the best candidate for demotion comes first. The criteria, in order, are:
- * unresponsive or shutting down, in the zone with the most voters, not `preferred`, lowest
- * priority, and not the leader.
+ * Sorts voters so that the best candidate for demotion comes first. In order of precedence, the
+ * best candidate:
+ * 1. is unresponsive or shutting down;
+ * 2. is in the zone with the most voters;
+ * 3. is not `preferred`;
+ * 4. has the lowest `leaderPriority`;
+ * 5. is not the leader.
  */
 export function sortForDemotion(voters: Roster): Roster {
   const isStaying = (voter: MemberStatus): number => Number(voter.isResponsive && !isClosing(voter))

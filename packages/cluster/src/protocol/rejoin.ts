@@ -25,7 +25,7 @@ export interface RejoinState {
    */
   readonly recoveredAt: Position | null
   readonly founders: readonly string[]
-  /** The other initial members and the resolved `join` addresses. */
+  /** The seed peer addresses from `founders` and `join`, excluding this member's own address. */
   readonly contacts: readonly string[]
   readonly replies: Replies
   /** Time since the member started accepting peer requests, in election timeouts. */
@@ -39,7 +39,8 @@ export interface RejoinState {
 const MAX_REMOVED_PROBES = 32
 
 /**
- * Returns the reason to wait, or null if the node may start. Throws if the data must never be used.
+ * Runs the startup checks. Returns the reason why startup must wait, or null if the node may start.
+ * Throws if the member can never start with its current data.
  */
 export function checkRejoin(situation: RejoinState): string | null {
   const { self, own, replies } = situation
@@ -72,8 +73,8 @@ export function isConfirmed(situation: RejoinState): boolean {
 }
 
 /**
- * Lists the addresses to check at startup. They include the configured peers, the current members,
- * members removed by a recovery, and members that other peers have discovered.
+ * Lists the addresses to probe at startup: the seed peers, the current members, members removed by
+ * a recovery, and members that other peers have discovered.
  */
 export function listProbeTargets({
   self,
@@ -93,8 +94,8 @@ export function listProbeTargets({
 }
 
 export function toClaim({ self, own, recoveredAt }: RejoinState): Claim {
-  // Both restored and standalone members have no stored address. Distinguish them by the membership
-  // index, which is always 1 for a standalone member.
+  // An empty stored address means that the member was either restored or ran standalone. A
+  // standalone member always has membership index 1, so a higher index indicates a restore.
   const isRestored = findAddress(self.id, own) === NO_ADDRESS && own.membershipIndex > 1
   const origin = recoveredAt === null ? (isRestored ? 'restored' : undefined) : 'recovered'
   return { lastIndex: own.last?.index ?? 0, origin }
@@ -146,8 +147,9 @@ function checkSplitBrain(situation: RejoinState): string | null {
 }
 
 /**
- * Blocks startup of a restored or previously standalone member until its configured peers are
- * reachable. The member is about to form a new cluster, so it needs the same check as a bootstrap.
+ * Blocks startup of a restored or previously standalone member until its seed peers are reachable.
+ * The member is about to form a new cluster, and an unreachable peer could belong to an existing
+ * cluster.
  */
 function awaitedAfterRunningAlone(situation: RejoinState): string | null {
   const { self, own, founders, contacts, replies } = situation
@@ -229,8 +231,8 @@ function checkStartupDelay(situation: RejoinState): string | null {
 }
 
 /**
- * Whether the member is about to form a new cluster as its only voter. This applies after a
- * recovery, a restore or standalone operation.
+ * Whether the member is about to form a new single-voter cluster, because it was recovered, was
+ * restored or previously ran standalone.
  */
 function isFormingCluster({ self, own, recoveredAt }: RejoinState): boolean {
   return recoveredAt !== null || findAddress(self.id, own) === NO_ADDRESS

@@ -17,8 +17,8 @@ import {
 } from './member-status.ts'
 
 /**
- * The wait reason sent to a closing voter while its replacement catches up. This string is part of
- * the wire protocol and must not change.
+ * The reason that the leader gives for delaying a voter's shutdown while its replacement catches
+ * up. This string is part of the wire protocol and must not change.
  */
 export const SUCCESSOR = 'another member to take its vote'
 

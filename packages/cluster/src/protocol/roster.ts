@@ -9,7 +9,7 @@ import type { Phase, Progress, Sender } from './messages.ts'
  */
 export interface AdvertisedState {
   readonly sender: Sender | null
-  /** When the member's current lifecycle phase was first observed. */
+  /** The time at which the member was first seen in its current lifecycle phase. */
   readonly sinceMs: number
 }
 
@@ -32,7 +32,7 @@ export interface MemberStatus extends Peer, Omit<Progress, 'isStalled'> {
    * `isResponsive`, which takes an election timeout.
    */
   readonly isPrompt: boolean
-  /** True if the replication lag is small enough for promotion (thesis 4.2.1). */
+  /** True if the replication lag is small enough for promotion (Raft thesis, section 4.2.1). */
   readonly isCaughtUp: boolean
   readonly isReceivingSnapshot: boolean
   /**
@@ -50,8 +50,8 @@ export type Roster = readonly MemberStatus[]
 
 const MAX_MISSED_HEARTBEATS = 2
 /**
- * The grace period after an election, in election timeouts. During this period, the new leader
- * ignores earlier downtime, so that a restarted member has time to respond.
+ * Grace period after an election, in election timeouts. During this period, the new leader ignores
+ * downtime from earlier terms, because the member may have restarted and not responded yet.
  */
 const CONFIRMING_TIMEOUTS = 4
 
@@ -73,8 +73,8 @@ export function toRoster(
     const isConfirmed = ownSilentMs >= CONFIRMING_TIMEOUTS * electionMs
     const silentMs = Math.round(ownSilentMs + (isConfirmed ? history.earlierSilentMs : 0))
     const stalledMs = history.stalledMs >= stallMs ? history.stalledMs : 0
-    // An election resets `silentTicks`, even for members that are down. `matchIndex > 0` proves
-    // that the member has responded to this leader.
+    // An election resets `silentTicks`, so a member that is down can briefly look responsive. Also
+    // require `matchIndex > 0`, which proves that the member has responded to this leader.
     const isResponsive = matchIndex > 0 && silentMs < electionMs && stalledMs === 0
     return {
       id,

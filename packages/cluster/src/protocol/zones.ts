@@ -1,4 +1,7 @@
-/** A zone is a failure domain. A member without a zone is its own failure domain. */
+/**
+ * Computes fault tolerance across zones (failure domains). A member without a `zone` option counts
+ * as a separate zone.
+ */
 import type { Membership } from '@coracle/raft-core'
 import type { Progress } from './messages.ts'
 
@@ -11,8 +14,8 @@ export function countNeighbours({ id, zone }: Placed, members: readonly Placed[]
 }
 
 /**
- * Returns how many zone failures the cluster tolerates in the worst case. Joint consensus requires
- * a majority of both voter sets (§6).
+ * Returns how many zone failures the cluster tolerates in the worst case. During joint consensus,
+ * both the old and new voter sets need a majority (§6), so the lower tolerance applies.
  */
 export function countTolerance(
   { voters, outgoing }: Pick<Membership, 'voters' | 'outgoing'>,

@@ -45,7 +45,7 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
     node,
     ...closeOperations(lifetime, closing, {
       resign: () => worker.call('retire', null),
-      // The worker reports any failure through `stopped`.
+      // Ignore errors from this call, because the `stopped` promise also reports them.
       stop: () => {
         worker.call('close', null).catch(() => {})
       },
@@ -63,7 +63,8 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
       if (lifetime.signal.aborted || isUnresponsive()) return health()
       try {
         const fetching = requests.run('reads', waiting, () => worker.call('fetchHealth', null))
-        // The worker may have stalled too recently for the check above to notice.
+        // Use a timeout, because `isUnresponsive` does not detect a worker that has only just
+        // stalled.
         const fetched = await lifetime.within(settings.stallMs, fetching)
         return fetched === undefined ? health() : qualify(fetched)
       } catch (error) {

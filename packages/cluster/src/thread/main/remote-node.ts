@@ -29,7 +29,8 @@ interface Parts<Result> {
 export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   const { worker, requests, machine } = parts
   const status = (): NodeStatus => {
-    // A batch is visible on this thread before the worker learns that it was applied.
+    // Commands are applied on the main thread, so the worker's `appliedIndex` can lag behind.
+    // Report the higher of the two indexes.
     const shared = parts.status.read()
     const { appliedIndex } = machine
     return appliedIndex > shared.appliedIndex ? { ...shared, appliedIndex } : shared
@@ -115,8 +116,9 @@ function proposer<Result>({
       if (isWanted !== undefined) {
         checkFunction('isWanted', isWanted)
         checks.set(id, bindContext(isWanted))
-        // Call `isWanted` now only if the command can be sent. If a proposal fails before its
-        // callback is called, the caller can conclude that the command had no effect.
+        // Defer the `isWanted` callback if there is no leader or the command is too large. Callers
+        // use the callback to track whether a command may have been sent: if it never ran, a failed
+        // proposal had no effect.
         const { leader, term } = status.read()
         wantedIn = leader !== null && command.length <= requests.options.maxCommandBytes ? term : 0
         if (wantedIn > 0 && isCancelled(id))

@@ -7,11 +7,10 @@ const LIMITS = {
 } as const
 
 /**
- * Bounds the requests in flight to the worker thread. The node's own limits are not enough, because
- * they apply only after the worker has read a request.
+ * Limits the number of in-flight requests to the worker thread. The Raft node has its own limits,
+ * but they do not cover requests that are still in the worker's message queue.
  */
 export class Requests {
-  /** The node's current options. */
   options: NodeOptions
   readonly #pending = { proposals: 0, reads: 0, operations: 0 }
   #bytes = 0

@@ -79,10 +79,11 @@ function describe(options: MemberOptions<unknown>): Omit<WorkerSetup, 'status' |
 interface Connection {
   readonly worker: ToWorker
   /**
-   * Disposing this terminates the thread, which releases its sockets, files and directory locks.
+   * A handle that terminates the worker thread when disposed, releasing its sockets, files and
+   * directory locks.
    */
   readonly thread: AsyncDisposable
-  /** Resolves when the node stops or the thread ends. */
+  /** Resolves when the Raft node stops or the worker thread exits. */
   readonly stopped: Promise<Error | null>
 }
 

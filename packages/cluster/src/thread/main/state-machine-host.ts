@@ -12,8 +12,8 @@ import type { MainCalls, ToWorker } from '../shared/calls.ts'
 import type { Streams } from '../shared/streams.ts'
 
 /**
- * Runs state machine calls from the worker thread on the main thread. Command results stay here
- * until their proposals resolve.
+ * Runs the state machine on the main thread, in response to calls from the worker thread. Keeps
+ * each command's result until its proposal resolves.
  */
 export class StateMachineHost<Result> implements AsyncDisposable {
   /** The index of the last applied command. */

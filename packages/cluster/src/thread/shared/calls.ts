@@ -26,7 +26,7 @@ export interface WorkerSetup {
   readonly options: ClusterOptions
   /** The `durableIndex` of an in-memory state machine, or null for a durable state machine. */
   readonly durableIndex: LogIndex | null
-  /** Which optional callbacks the main thread has. */
+  /** Flags that indicate which optional callbacks the application provided. */
   readonly has: Readonly<Record<'snapshotBase' | 'trace' | 'onWrite' | 'wrapNetwork', boolean>>
   readonly status: StatusMemory
   readonly health: SharedArrayBuffer
@@ -35,7 +35,7 @@ export interface WorkerSetup {
 export interface TimedHealth {
   readonly health: Health
   /**
-   * When the report was created, as `process.uptime()` in seconds. All threads share this clock.
+   * The report's creation time in seconds, from `process.uptime()`. All threads share this clock.
    */
   readonly uptime: number
 }
@@ -56,8 +56,8 @@ export type Event =
   | readonly ['write', StorageWrite]
 
 /**
- * Node methods that are forwarded to the worker unchanged. Each takes an options object as its last
- * argument.
+ * Names of the `RaftNode` methods that are forwarded to the worker unchanged. Each method takes an
+ * options object as its last argument.
  */
 export type NodeOperation =
   | 'transferLeadership'

@@ -3,7 +3,10 @@ import { ErrorCodec, type SentError } from './errors.ts'
 /** Functions that another thread can call. The argument and the result must be cloneable. */
 type Calls<Api> = { readonly [Name in keyof Api]: (input: never) => unknown }
 
-/** The implementation of `Api`. `signal` is present if the caller passed one. */
+/**
+ * The handlers that implement `Api`. A handler receives an abort signal only if the caller passed a
+ * signal.
+ */
 export type Handlers<Api extends Calls<Api>> = {
   readonly [Name in keyof Api]: (
     input: Parameters<Api[Name]>[0],
@@ -36,7 +39,10 @@ interface Caller {
  */
 export class Channel<Local extends Calls<Local>, Remote extends Calls<Remote>> {
   readonly errors: ErrorCodec = new ErrorCodec()
-  /** Runs before each batch of messages is sent, and may add to the batch. */
+  /**
+   * A hook that runs before each batch of messages is sent. Messages sent by the hook are included
+   * in the batch.
+   */
   beforeFlush: (() => void) | undefined
   readonly #port: Port
   readonly #onFailure: (error: Error) => void

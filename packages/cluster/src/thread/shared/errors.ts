@@ -5,8 +5,8 @@ import { InvariantError, RaftError, StorageError } from '@coracle/raft-core'
 export interface SentError {
   readonly id: number
   /**
-   * If this error is being sent back to the thread that created it, the `id` that it had when it
-   * was first sent.
+   * The ID of the original error. Set only when a copy is sent back to the thread that created the
+   * original.
    */
   readonly originalId: number | undefined
   readonly name: string
@@ -32,10 +32,10 @@ const MAX_ORIGINALS = 64
 const MAX_DEPTH = 8
 
 /**
- * Copies errors between threads, preserving their class and `code`, which structured cloning would
- * lose. Callers need both to determine whether a request took effect.
+ * Serialises errors for transfer between threads. Unlike structured cloning, it preserves the
+ * error's class and `code`, which callers need to determine whether a request took effect.
  *
- * If a recent error is sent back to the thread that created it, the original object is used. For
+ * Recently sent errors are cached, so an error that makes a round trip keeps its identity. For
  * example, `stopped` resolves with the same error object that the state machine threw.
  */
 export class ErrorCodec {
@@ -54,7 +54,8 @@ export class ErrorCodec {
     return {
       id,
       originalId: this.#copies.get(error),
-      // An abort reason can be any object, and a field that cannot be cloned would stop the member.
+      // Copy only primitive values. An abort reason can be any object, and an uncloneable field
+      // would make `postMessage` throw, which stops the member.
       name: typeof name === 'string' ? name : 'Error',
       message,
       stack: typeof stack === 'string' ? stack : undefined,

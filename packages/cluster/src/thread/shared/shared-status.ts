@@ -9,7 +9,7 @@ export type StatusMemory = readonly [complete: SharedArrayBuffer, latest: Shared
  */
 export class SharedStatus {
   readonly memory: StatusMemory
-  /** The status at the last membership change. */
+  /** The full node status, including the membership. Written only when the membership changes. */
   readonly #complete: SharedValue<readonly [changes: number, NodeStatus]>
   readonly #latest: SharedValue<readonly [changes: number, Omit<NodeStatus, 'membership'>]>
   #membership: Membership | undefined

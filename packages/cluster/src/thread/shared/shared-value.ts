@@ -3,13 +3,13 @@
  * memory.
  */
 const SLOT_BYTES = 1 << 20
-/** The version, followed by the length of each slot. */
+/** The header contains a version counter and the data length of each of the two buffers. */
 const HEADER_WORDS = 3
 const HEADER_BYTES = HEADER_WORDS * Int32Array.BYTES_PER_ELEMENT
 
 /**
- * A JSON value in shared memory, with a single writer. Unlike with messages, the reader sees the
- * latest value even if its event loop has just been blocked. The value is double-buffered, so the
+ * A JSON value in shared memory, with a single writer. Reads are synchronous, so they return the
+ * latest value even if the reader has a backlog of messages. The value is double-buffered, so the
  * reader never waits for the writer, even if the writer crashes.
  */
 export class SharedValue<Value> {
@@ -35,7 +35,10 @@ export class SharedValue<Value> {
     Atomics.store(this.#header, 0, version)
   }
 
-  /** Returns the same object until the next write. Must not be called before the first write. */
+  /**
+   * Returns the current value. The parsed object is cached until the next write. Must not be called
+   * before the first write.
+   */
   read(): Value {
     for (;;) {
       const version = Atomics.load(this.#header, 0)
@@ -43,8 +46,9 @@ export class SharedValue<Value> {
       const slot = version & 1
       const start = slot * SLOT_BYTES
       const text = this.#slots.toString('utf8', start, start + Atomics.load(this.#header, 1 + slot))
-      // Retry if the value changed while it was being copied. Adding 0 acts as a memory barrier:
-      // the CPU could reorder a plain load with the copy above.
+      // Retry if the version changed during the copy. Read the version with `Atomics.add`, which
+      // acts as a full memory barrier. With a plain load, the CPU could read the version before the
+      // copy finishes.
       if (Atomics.add(this.#header, 0, 0) !== version) continue
       this.#version = version
       return (this.#value = JSON.parse(text) as Value)

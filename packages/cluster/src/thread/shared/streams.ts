@@ -27,7 +27,8 @@ interface Source {
 }
 
 /**
- * Chunks are sent in batches of about this size, because each round trip to a busy thread is slow.
+ * Target size of a batch of chunks. Batching reduces the number of round trips, which are slow if
+ * the other thread is busy.
  */
 const BATCH_BYTES = 256 << 10
 const BATCH_CHUNKS = 1_024
@@ -51,7 +52,10 @@ export class Streams {
     channel.serve({ readStream: (id) => this.#read(id), closeStream: (id) => this.close(id) })
   }
 
-  /** Registers a stream and returns an ID with which the other thread can read it once. */
+  /**
+   * Registers a stream for the other thread to read, and returns its ID. The stream can be read
+   * only once.
+   */
   offer(chunks: AsyncIterable<Uint8Array>): StreamId {
     this.#sources.set(++this.#lastId, { chunks })
     return this.#lastId
@@ -60,8 +64,9 @@ export class Streams {
   /** Reads a stream that the other thread registered with `offer`. */
   open(id: StreamId): AsyncIterableIterator<Uint8Array> {
     let batch: Chunks = { chunks: [], isLast: false }
-    // Implement the iterator by hand, so that `return` always closes the stream immediately. A
-    // generator skips its cleanup if it has not started, and delays it during a read.
+    // Use a manual iterator, so that `return()` always closes the stream immediately. An async
+    // generator would skip its `finally` block if iteration had not started, and would queue
+    // `return()` behind a pending `next()`.
     const reader: AsyncIterableIterator<Uint8Array> = {
       [Symbol.asyncIterator]: () => reader,
       next: async () => {

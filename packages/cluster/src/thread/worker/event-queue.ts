@@ -42,7 +42,9 @@ export class EventQueue {
     if (this.#events.length > 0) this.#main.notify('events', this.#events.splice(0))
   }
 
-  /** Waits until the main thread has received all queued events, then resets the limits. */
+  /**
+   * Waits until the main thread has received all queued events, then resets the queue's capacity.
+   */
   async drain(): Promise<void> {
     this.flush()
     await this.#main.call('ping', null)

@@ -20,7 +20,7 @@ import { remoteSpace, restoreBuffers, shareNetwork, timeWrites } from './remote-
 import { remoteStateMachine } from './remote-state-machine.ts'
 import { Watchdog } from './watchdog.ts'
 
-/** Runs an ordinary member in the worker thread, on behalf of the main thread. */
+/** Runs a member in the worker thread, and handles calls from the main thread. */
 export class MemberHost {
   readonly #main: ToMain
   readonly #setup: WorkerSetup
@@ -74,9 +74,10 @@ export class MemberHost {
       space: remoteSpace(main),
       log: (event) => events.add(['log', event]),
       trace(event) {
-        // Update the shared status before the transport sends any messages. If this node is the
-        // only voter, the main thread serves reads based on that status. A read could be stale if a
-        // peer saw a new entry first.
+        // A flush publishes the node's status to the main thread, and must run before the transport
+        // sends any messages. In a single-voter cluster, the main thread uses that status to decide
+        // whether its state is up to date. With an outdated status, a read could miss an entry that
+        // a peer has already seen.
         main.requestFlush()
         if (has.trace) events.trace(event)
       },
@@ -103,8 +104,8 @@ export class MemberHost {
       propose: (proposal, waiting) => gate.propose(proposal, waiting),
       read: (consistency, waiting) => node.read({ consistency, ...waiting }),
       async snapshot(atLeast, waiting) {
-        // The main thread may have applied a batch whose completion has not reached the node yet.
-        // Wait for it, so that the snapshot includes the batch.
+        // The node's applied index can lag behind the main thread's. Wait until it catches up, so
+        // that the snapshot includes every applied command.
         await node.read({ consistency: { atLeast }, ...waiting })
         return await node.snapshot(waiting)
       },
@@ -137,8 +138,8 @@ export class MemberHost {
   }
 
   /**
-   * Notifies the main thread of status changes. Only one notification is in flight, so that none
-   * pile up while the main thread is blocked.
+   * Notifies the main thread of status changes. Sends one notification at a time, so that
+   * notifications do not accumulate while the main thread is blocked.
    */
   async #reportChanges(node: RaftNode): Promise<void> {
     for await (const _ of node.watch()) {
@@ -166,7 +167,7 @@ export class MemberHost {
   }
 }
 
-/** Lets the reader interrupt a pending read by closing the stream. */
+/** Wraps a stream so that calling `return()` on its iterator aborts a pending read. */
 function abortOnReturn(
   open: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {

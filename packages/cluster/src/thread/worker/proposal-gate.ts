@@ -4,12 +4,12 @@ import type { Lifetime } from '../../member/lifetime.ts'
 import type { SentProposal, ToMain } from '../shared/calls.ts'
 
 /**
- * Supports the `isWanted` cancellation callback of proposals, which can run only on the main
- * thread. The worker caches each callback's result for the current term.
+ * Implements proposal cancellation across threads. A proposal's `isWanted` callback can run only on
+ * the main thread, so the worker caches its result for the current term.
  *
- * After a term change, all queued proposals wait until the main thread has run the callbacks again.
- * This preserves proposal order, and lets a former leader cancel commands such as lease revocations
- * before they are forwarded to the new leader.
+ * After a term change, the callbacks run again. This lets a former leader cancel commands, such as
+ * lease revocations, before they are forwarded to the new leader. All queued proposals wait for the
+ * callbacks, to preserve proposal order.
  */
 export class ProposalGate {
   readonly #node: RaftNode
@@ -20,7 +20,10 @@ export class ProposalGate {
    * Cancelled proposals are removed.
    */
   readonly #wanted = new Map<number, Term>()
-  /** The term in which proposals may be sent without further cancellation checks, or null. */
+  /**
+   * The term for which all pending proposals have passed their cancellation checks. Null if a check
+   * may still be needed.
+   */
   #openIn: Term | null = null
   #isChecking = false
 
@@ -55,7 +58,8 @@ export class ProposalGate {
     for (const id of await this.#main.call('findUnwanted', ids)) this.#wanted.delete(id)
     for (const id of ids) if (this.#wanted.has(id)) this.#wanted.set(id, term)
     this.#isChecking = false
-    // Wake the node with a no-op request, so that it sends the proposals before its next tick.
+    // Wake the node with a no-op request, so that it sends the proposals without waiting for the
+    // next tick.
     await succeeds(this.#node.reconfigure({}))
   }
 }

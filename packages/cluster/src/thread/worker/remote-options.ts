@@ -8,8 +8,8 @@ import type { ToMain } from '../shared/calls.ts'
 const MAX_PEER_REQUESTS = 256
 
 /**
- * Notifies the main thread when the log runs out of disk space or file descriptors. The main thread
- * tracks these conditions for both the log and the state machine.
+ * Notifies the main thread when a Raft log write fails because the disk is full or file descriptors
+ * are exhausted. The main thread tracks these errors for both the Raft log and the state machine.
  */
 export function remoteSpace(main: ToMain): DiskSpace {
   const disposed = new AbortController()

@@ -53,8 +53,9 @@ function inMemory(main: ToMain, streams: Streams, durableIndex: LogIndex): State
       const { stream, isLive } = prepared
       prepared = undefined
       const chunks = streams.open(stream)
-      // If the snapshot reads live state, return a promise. That makes the node stop applying
-      // commands until it has read the last chunk.
+      // If the snapshot reads directly from mutable state, commands must not be applied until it is
+      // complete. Returning a promise makes the node pause applying until it has read the last
+      // chunk.
       return isLive ? (Promise.resolve(chunks) as unknown as typeof chunks) : chunks
     },
     async restore(chunks) {
@@ -103,9 +104,9 @@ async function apply(main: ToMain, commands: readonly Command[]): Promise<readon
 }
 
 /**
- * Lets the main thread read `chunks` while `use` runs. If the stream fails, rejects with the
- * original error object rather than a copy. The node compares errors by identity to distinguish an
- * interrupted transfer from a state machine failure.
+ * Exposes `chunks` to the main thread as a stream for the duration of the `use` callback. If the
+ * stream fails, rejects with the original error object rather than a copy. The node compares errors
+ * by identity to distinguish an interrupted snapshot transfer from a state machine failure.
  */
 async function lend(
   streams: Streams,

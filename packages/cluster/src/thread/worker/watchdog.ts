@@ -4,12 +4,12 @@ import { type MemberContext, succeeds } from '../../member/context.ts'
 const BLOCKED = 'the main thread of this member is blocked'
 
 /**
- * Transfers leadership to another member if the main thread hangs. Otherwise the worker's
- * heartbeats would keep this member leader, although leader tasks such as lease expiry have
- * stopped.
+ * Transfers leadership to another member if the main thread hangs. Otherwise the worker would keep
+ * sending heartbeats, and this member would remain leader while unable to run tasks such as lease
+ * expiry.
  */
 export class Watchdog {
-  /** A health warning while the main thread is blocked, otherwise null. */
+  /** The health warning to report while the main thread is blocked. Null at all other times. */
   warning: string | null = null
   /**
    * Resolves once the watchdog has restored `leaderPriority`, which it sets to 0 while the main
@@ -53,7 +53,8 @@ export class Watchdog {
     log({ level: 'warn', type: 'main-thread-blocked', message })
     const configured = await this.#reconfigure({})
     await this.#reconfigure({ leaderPriority: 0 })
-    // A member with priority 0 can still be elected, so keep checking.
+    // A member with priority 0 can still be elected, so transfer leadership again whenever that
+    // happens.
     for (let ticks = 0, attempts = 0; this.#isWaiting; ticks += 1) {
       if (ticks % node.electionTicks === 0 && this.#node.status().role === 'leader')
         await this.#transfer(attempts++)
