@@ -20,9 +20,10 @@ interface State {
 export function runOnModel(before: Rows, steps: readonly Step[]): { rows: Rows; output: Output } {
   const start = { rows: before, written: [] }
   const lax = run({ committed: before, isStrict: false }, start, steps)
-  // Mirror how the database reports a unique constraint violation. It first checks the constraint
-  // only at commit. After a violation, it reruns the transaction and checks after each nested
-  // transaction, so that the nested transaction that wrote the duplicate gets the error.
+  // Mirror how the database reports a unique constraint violation. The first attempt defers the
+  // uniqueness check until commit. If that check fails, the transaction is retried with a check
+  // after each nested transaction. The error is then thrown from the nested transaction that wrote
+  // the duplicate.
   const { state, output } =
     lax.output === 'duplicate' ? run({ committed: before, isStrict: true }, start, steps) : lax
   return { rows: state.rows, output }
@@ -64,8 +65,8 @@ function run(
     } else if (step.type === 'by-color') {
       output.push(sorted().filter(({ value }) => value.color === step.color))
     } else if (step.type === 'by-badge') {
-      // Several rows can have the same `badge` within a transaction, because uniqueness is checked
-      // only at commit. If several rows match, return the row that was given the badge first.
+      // The unique constraint on `badge` is deferred until commit, so several rows can match during
+      // a transaction. Prefer a committed match, and otherwise the earliest written row.
       const rank = (key: number): number =>
         options.committed.get(key)?.badge === step.badge ? -1 : written.indexOf(key)
       const holders = sorted().filter(({ value }) => value.badge === step.badge)

@@ -23,8 +23,8 @@ export type Step =
       readonly reverse: boolean
     }
   /**
-   * Range queries with `from` as the lower bound. `count` counts rows by primary key. `count-items`
-   * and `by-item` use the index on the elements of `Row.log`.
+   * Range queries with `from` as the lower bound. `count` scans the primary key. `count-items` and
+   * `by-item` scan the multi-valued index on the `Row.log` array.
    */
   | { readonly type: 'count' | 'count-items' | 'by-item'; readonly from: number }
   | { readonly type: 'by-color'; readonly color: string }
@@ -42,8 +42,8 @@ export type Step =
   | { readonly type: 'pause' | 'throw' }
 
 /**
- * Number of distinct row keys. The database uses one conflict detection method for small range
- * reads and another for large range reads. With 24 keys, the tests cover both methods.
+ * Number of distinct row keys. The database detects conflicts differently for small and large range
+ * reads, and 24 keys are enough to test both cases.
  */
 const KEYS = 24
 /** Page size for `by-item` queries. */
@@ -61,8 +61,8 @@ export const FILL: readonly Step[] = Array.from({ length: KEYS }, (_, key) => ({
 }))
 
 /**
- * A transaction that reads all rows and queries the indexes. Tests run it to detect lost writes and
- * missing index entries.
+ * A transaction that reads all rows and queries the secondary indexes. Tests run it to detect lost
+ * writes and missing index entries.
  */
 export const AUDIT: readonly Step[] = [
   { type: 'list', from: 0, limit: KEYS, reverse: false },

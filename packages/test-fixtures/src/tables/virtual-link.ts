@@ -1,4 +1,7 @@
-/** A simulated client connection that adds latency and drops, delays or duplicates requests. */
+/**
+ * A simulated client connection with network latency. It can also drop, delay or duplicate
+ * requests.
+ */
 import type { ClusterMember } from '@coracle/etcd-api'
 import { type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
 import {
@@ -58,8 +61,8 @@ export class VirtualLink implements Carrier, Connection {
   hasLocalMember = false
   onRequest = (_fault: (typeof FAULTS)[number] | null): void => {}
   /**
-   * A hook that runs once, before the next commit request is sent. Tests use it to act between a
-   * transaction's reads and its commit.
+   * A hook that runs once, before the next commit request is sent. Tests use it to inject an
+   * operation between a transaction's reads and its commit.
    */
   beforeCommit: (() => Promise<unknown>) | null = null
   readonly #world: World
@@ -68,8 +71,8 @@ export class VirtualLink implements Carrier, Connection {
   #reach: NetworkState = 'open'
   #memberIndex: number
   /**
-   * The last revision that the simulated local replica has applied. A restore creates a new cluster
-   * and invalidates the revision, so `running` records the cluster that the revision came from.
+   * The last revision applied by the simulated local replica, and the cluster instance that it
+   * belongs to. The revision becomes invalid when a restore replaces that instance.
    */
   #applied: { readonly running: unknown; readonly revision: number } | null = null
 

@@ -1,7 +1,7 @@
 /**
- * Defines the kinds of cluster that client tests run against. The in-process cluster and the
- * Coracle server are always available. Targets that need etcd or nginx are skipped if the program
- * is not installed.
+ * Defines the test targets: the cluster setups that client tests run against. The in-process
+ * cluster and the Coracle server are always available. Targets that need etcd or nginx are skipped
+ * if the program is not installed.
  */
 import { startCluster as startEmbedded } from '@coracle/etcd-api'
 import { type ClientOptions, type EtcdClient, etcdClient } from '@coracle/etcd-client'
@@ -86,7 +86,7 @@ export const TARGETS: readonly Target[] = [
   },
 ]
 
-/** The kinds of cluster in which a test can partition members from each other. */
+/** The test targets that support network partitions between members. */
 export const PARTITIONED_TARGETS: readonly Target[] = [
   TARGETS[0]!,
   ...PRODUCTS.map((product) => ({
