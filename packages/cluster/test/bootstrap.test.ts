@@ -66,13 +66,13 @@ const [a, b] = [
 const EMPTY: Reply = { state: 'empty', id: 'b', founders }
 const byAddress = (replies: Record<string, Reply>) => new Map(Object.entries(replies))
 
-test('does not bootstrap if the initial members have different founders options', () => {
+test('a cluster does not bootstrap if the initial members have different founders lists', () => {
   expect(foundingMembership(a, founders, byAddress({ b: EMPTY }))).not.toBeNull()
   const other = { ...EMPTY, founders: ['b', 'c'] }
   expect(foundingMembership(a, founders, byAddress({ b: other }))).toBeNull()
 })
 
-test('does not bootstrap if a peer already belongs to a cluster', () => {
+test('a member does not bootstrap if a peer already belongs to a cluster', () => {
   const replies = byAddress({ b: EMPTY, c: { state: 'starting' } })
   expect(foundingMembership(a, founders, replies)).toBeNull()
 })

@@ -34,7 +34,7 @@ async function startFive() {
   return { a, b, c, d, e, network }
 }
 
-test('a new cluster reports not ready if a member with recovered data contacts it', async () => {
+test('a newly bootstrapped cluster fails its readiness check if a recovered member of the old cluster contacts it', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
@@ -53,7 +53,7 @@ test('a new cluster reports not ready if a member with recovered data contacts i
   expect(await count(a)).toBe(21)
 })
 
-test('members with empty disks wait for the initial member that has the recovered data', async () => {
+test('wiped members wait for the recovered member instead of bootstrapping a new cluster', async () => {
   const { a, b, c, d, e } = await startFive()
   await closeAll([a, b, c, d, e])
   await recoverMember({ storage: d.open() })

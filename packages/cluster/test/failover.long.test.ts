@@ -10,7 +10,7 @@ test.each([
   ['TCP', tcpTransport],
   ['gRPC', grpcTransport],
 ])(
-  'pending proposals commit after a leader failure, before the election timeout (%s)',
+  'after a leader failure, pending proposals commit without waiting for the election timeout (%s)',
   async (_, open) => {
     const founders = await freeAddresses(3)
     const transports = new Map<string, Transport>()

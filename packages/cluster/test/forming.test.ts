@@ -67,7 +67,7 @@ test('initial members that lost their disks wait until the surviving member is r
   expect((await eventually(() => survivor.node.propose(COMMAND))).result).toBeGreaterThan(result)
 })
 
-test('a learner replaces a failed voter, which can rejoin at a new address', async () => {
+test('a failed voter is replaced by a learner and can later rejoin at a new address', async () => {
   const { shared, a, b, c, storageOfC } = await threeFounders({
     replaceAfterMs: 2_000,
     handOver: false,
@@ -123,7 +123,7 @@ test('a standalone member can be expanded into a cluster', async () => {
   await expect(start({ network, address: 'a' })).rejects.toThrow('requires founders or join')
 })
 
-test('the only initial member rejoins the existing cluster after losing its disk', async () => {
+test('a member rejoins after disk loss even if it is the only initial member', async () => {
   const shared = { network: virtualNetwork(), founders: ['a'] }
   const [a, b, c] = await Promise.all(founders.map((address) => start({ ...shared, address })))
   await a!.close()

@@ -70,7 +70,7 @@ test('a preferred learner replaces a healthy voter only if all voters are respon
   expect(repair(roster(0))).toEqual(['promote-learner D', 'demote-voter c'])
 })
 
-test('a cluster does not keep exactly two voters unless that count is configured', () => {
+test('the leader avoids a two-voter configuration unless it is explicitly requested', () => {
   const rested = { twoVotersMs: policy.replaceAfterMs }
   expect(repair(asking('aB'))).toEqual([])
   expect(repair(asking('aBC'))).toEqual(['promote-learner B', 'promote-learner C'])

@@ -39,13 +39,13 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
     replies: new Map(Object.entries(replies)),
   })
 
-test('a member can rejoin even if one configured peer belongs to another cluster', () => {
+test('a member can rejoin even if one seed peer belongs to another cluster', () => {
   expect(awaited('a', { b: replyOf('b', 1), c: replyOf('c', 2) })).toBeNull()
   expect(awaited('a', { b: DOWN, c: replyOf('c', 2) })).toMatch('its other configured peers')
   expect(() => awaited('a', { b: replyOf('b', 2), c: replyOf('c', 2) })).toThrow('another cluster')
 })
 
-test('a member with a new address waits until it can reach a peer', () => {
+test('a member whose address has changed does not start until it can reach a peer', () => {
   expect(awaited('a', { b: DOWN, c: DOWN })).toBeNull()
   expect(awaited('x', { a: DOWN, b: DOWN, c: DOWN })).toMatch(/moved from a.*new addresses/)
   expect(awaited('x', { a: DOWN, b: replyOf('b', 1), c: DOWN })).toBeNull()
@@ -55,7 +55,7 @@ test('detects a copied data directory when the original member runs release 0.2'
   expect(() => awaited('x', { a: { ...replyOf('a', 1), from: undefined } })).toThrow('is a copy')
 })
 
-test('ignores a join request with a different cluster ID', async () => {
+test('the leader ignores a join request with a different cluster ID', async () => {
   const network = virtualNetwork()
   const { node, health } = await start({ network, address: 'a', founders: ['a'] })
   const peer = { id: 'b', address: 'b' }
@@ -87,7 +87,7 @@ test('a joining member does not bootstrap a new cluster if its peers become unre
   await eventually(() => expect(events).toContainEqual(expect.objectContaining(warning)))
 })
 
-test('a member does not join if its configured peers belong to different clusters', async () => {
+test('a member does not join if its seed peers belong to different clusters', async () => {
   const network = virtualNetwork()
   const events: LogEvent[] = []
   const log = (event: LogEvent) => events.push(event)

@@ -68,7 +68,7 @@ function durableCounter(disk: { meta?: SnapshotMeta; count: number }): DurableSt
   }
 }
 
-test('fetchHealth() reports a failed voter on every running member', async () => {
+test('every running member reports a failed voter in fetchHealth()', async () => {
   const events: LogEvent[] = []
   const { members } = await startThree({ log: (event) => events.push(event) })
   const [a, b, c] = members as [RunningMember, RunningMember, RunningMember]
@@ -236,7 +236,7 @@ test('a backup stream releases its snapshot when the consumer disconnects', asyn
   expect(() => JSON.stringify(member.backup())).toThrow('pipeline')
 })
 
-test('a durable state machine is backed up, restored and recovered', async () => {
+test('backup, restore and recovery work with a durable state machine', async () => {
   const original = await startInRealTime({ stateMachine: durableCounter({ count: 0 }) })
   await original.node.propose(COMMAND)
   const backup = await buffer(original.backup())
@@ -253,7 +253,7 @@ test('a durable state machine is backed up, restored and recovered', async () =>
 })
 
 test.each([0, 1])(
-  'startup after a restore rejects old state machine data (%i snapshots since the backup)',
+  'a restored member fails to start if its state machine was not cleared (%i snapshots since the backup)',
   async (later) => {
     const state = { count: 0 }
     const original = await startInRealTime({ stateMachine: durableCounter(state) })

@@ -57,7 +57,7 @@ const malformed = fc.oneof(
     .map((change) => JSON.stringify({ ...JOIN, ...change })),
 )
 
-test('a malformed request gets a short 400 response and appends no entry', async () => {
+test('a malformed request gets a short 400 response and does not change the Raft log', async () => {
   const { address, member } = await startAlone({ insecure: true })
   const { lastIndex } = member.node.status()
   await fc.assert(

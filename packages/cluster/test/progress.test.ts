@@ -25,7 +25,7 @@ test('a voter with a hung disk is reported as not ready and replaced by a learne
   await until('it votes again', () => votersAt(leader) === 'abc' && stuck.member.health().isReady)
 })
 
-test('the leader is not ready while a majority of disks are hung', async () => {
+test('the leader reports not ready while disk writes hang on a majority of voters', async () => {
   const [a, b, c] = (await startFleet()).machines
   const leader = await findLeader([a, b, c])
   let resume = (): void => {}
@@ -37,7 +37,7 @@ test('the leader is not ready while a majority of disks are hung', async () => {
   expect(leader.member.health().isReady).toBe(true)
 })
 
-test('a member that gets heartbeats but no entries is not ready', async () => {
+test('a member reports not ready if it receives heartbeats but no log entries', async () => {
   const { machines, transports } = await startFleet()
   const [a, , , d] = machines
   await d.start()

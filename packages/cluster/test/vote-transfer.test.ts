@@ -6,7 +6,7 @@ import { COMMAND } from './support.ts'
 const JOIN = { founders: [], join: ['a', 'b', 'c'] }
 const pass = (ms: number) => virtualWorld().clock.sleep(ms)
 
-test('new members replace all voters when the voters shut down concurrently', async () => {
+test('learners replace all voters when the voters shut down concurrently', async () => {
   const [a, b, c, d, e, f] = (await startFleet()).machines
   await startAll([d, e, f], JOIN)
   await closeAll([a, b, c])
@@ -67,7 +67,7 @@ test('logs a warning if a voter cannot be replaced before it shuts down', async 
   expect(votersAt(c)).toBe('abc')
 })
 
-test('learners are not promoted when all members shut down at slightly different times', async () => {
+test('learners are not promoted during a staggered shutdown of the entire cluster', async () => {
   const [a, b, c, d, e] = (await startFleet()).machines
   await startAll([d, e])
   await Promise.all([closeAll([a, b, c]), pass(700).then(() => closeAll([d, e]))])

@@ -56,7 +56,7 @@ test('each proposal gets its own result, even with one entry per batch', async (
   expect(node.status().appliedIndex).toBe(applied.at(-1)!.index)
 })
 
-test('appliedIndex includes every command that a read can observe', async () => {
+test('status().appliedIndex never lags behind the state machine', async () => {
   let last = 0
   const stateMachine = machine({ apply: (commands) => commands.map(({ index }) => (last = index)) })
   const { node } = await start({ stateMachine, maxApplyBytes: 1 })
@@ -69,7 +69,7 @@ test('appliedIndex includes every command that a read can observe', async () => 
 test.each([
   ['has no prototype', Object.create(null) as unknown],
   ['cannot be cloned', { message: 'cancelled', name() {}, stack: [() => {}] }],
-])('an abort reason that %s affects only its own request', async (_, reason) => {
+])('aborting a request with a reason that %s does not affect other requests', async (_, reason) => {
   const { node } = await start()
   const reading = new AbortController()
   const read = node.read({ consistency: { atLeast: 1_000 }, signal: reading.signal })
@@ -136,7 +136,7 @@ test('a worker crash stops the member and releases its port and directory', asyn
   expect((await (await start(options)).node.propose(COMMAND)).result).toBe(2)
 })
 
-test('fetchHealth returns the local report if the worker does not respond', async () => {
+test('fetchHealth() returns the cached health report if the worker does not respond', async () => {
   const spawned = new Promise<Worker>((resolve) => process.once('worker', resolve))
   const member = await start({ requestTimeoutTicks: 80 })
   const worker = await spawned
@@ -147,7 +147,7 @@ test('fetchHealth returns the local report if the worker does not respond', asyn
   expect(await pending).toMatchObject({ isReady: false })
 })
 
-test('no command is applied while a snapshot reads live state', async () => {
+test('no command is applied while a snapshot is streamed from mutable state', async () => {
   let last = 0
   const stateMachine = machine({
     apply: (commands) => commands.map(({ index }) => (last = index)),
