@@ -10,7 +10,7 @@ test.each([
   ['TCP', tcpTransport],
   ['gRPC', grpcTransport],
 ])(
-  'pending proposals commit after a leader failure, before the election timeout (%s)',
+  'after a leader failure, pending proposals commit without waiting for the election timeout (%s)',
   async (_, open) => {
     const founders = await freeAddresses(3)
     const transports = new Map<string, Transport>()
@@ -19,8 +19,8 @@ test.each([
       transports.set(options.id, opened)
       return opened
     }
-    // Use a long tick. Shorter ticks cause more peer requests, and their TLS handshakes would
-    // overload a busy test machine.
+    // Use a long tick interval. A shorter interval causes more peer requests, and their TLS
+    // handshakes would overload a busy test machine.
     const members = await Promise.all(
       founders.map((address) =>
         startInRealTime({ address, founders, transport, secret: 's'.repeat(32), tickMs: 100 }),

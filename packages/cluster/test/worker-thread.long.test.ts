@@ -21,7 +21,7 @@ async function start(options: Options = {}) {
   return await startInRealTime({ workerThread: true, location: await newDirectory(), ...options })
 }
 
-/** Returns the options of the initial members of a cluster. */
+/** Builds the startup options for each member of a new cluster. */
 async function plan(size: number, options: Options = {}): Promise<Options[]> {
   const founders = await freeAddresses(size)
   const shared = { founders, secret: 's'.repeat(32), ...options }
@@ -56,11 +56,12 @@ test('each proposal gets its own result, even with one entry per batch', async (
   expect(node.status().appliedIndex).toBe(applied.at(-1)!.index)
 })
 
-test('appliedIndex includes every command that a read can observe', async () => {
+test('status().appliedIndex never lags behind the state machine', async () => {
   let last = 0
   const stateMachine = machine({ apply: (commands) => commands.map(({ index }) => (last = index)) })
   const { node } = await start({ stateMachine, maxApplyBytes: 1 })
-  // Each proposal resolves after the next batch is applied, but before the worker knows that.
+  // Measure when a proposal resolves. At that point the main thread has applied the next batch, but
+  // the worker's applied index does not include it yet.
   const measureLag = () => node.propose(COMMAND).then(() => last - node.status().appliedIndex)
   expect(Math.max(...(await Promise.all(Array.from({ length: 20 }, measureLag))))).toBe(0)
 })
@@ -68,7 +69,7 @@ test('appliedIndex includes every command that a read can observe', async () => 
 test.each([
   ['has no prototype', Object.create(null) as unknown],
   ['cannot be cloned', { message: 'cancelled', name() {}, stack: [() => {}] }],
-])('an abort reason that %s affects only its own request', async (_, reason) => {
+])('aborting a request with a reason that %s does not affect other requests', async (_, reason) => {
   const { node } = await start()
   const reading = new AbortController()
   const read = node.read({ consistency: { atLeast: 1_000 }, signal: reading.signal })
@@ -135,7 +136,7 @@ test('a worker crash stops the member and releases its port and directory', asyn
   expect((await (await start(options)).node.propose(COMMAND)).result).toBe(2)
 })
 
-test('fetchHealth returns the local report if the worker does not respond', async () => {
+test('fetchHealth() returns the cached health report if the worker does not respond', async () => {
   const spawned = new Promise<Worker>((resolve) => process.once('worker', resolve))
   const member = await start({ requestTimeoutTicks: 80 })
   const worker = await spawned
@@ -146,7 +147,7 @@ test('fetchHealth returns the local report if the worker does not respond', asyn
   expect(await pending).toMatchObject({ isReady: false })
 })
 
-test('no command is applied while a snapshot reads live state', async () => {
+test('no command is applied while a snapshot is streamed from mutable state', async () => {
   let last = 0
   const stateMachine = machine({
     apply: (commands) => commands.map(({ index }) => (last = index)),
@@ -226,8 +227,8 @@ test('a leader transfers leadership when its main thread hangs', async () => {
   const [one, two] = await plan(2)
   const types: string[] = []
   const log = ({ type }: LogEvent) => types.push(type)
-  // Blocking the test's thread blocks both members. Give only the first member a short timeout, so
-  // that only its watchdog reacts.
+  // Both members share the test's main thread, so both are blocked. Give only the first member a
+  // short timeout, so that only its watchdog fires.
   const [preferred, other] = await Promise.all([
     start({ ...one, log, leaderPriority: 5, requestTimeoutTicks: 80 }),
     start(two),
