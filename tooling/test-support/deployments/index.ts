@@ -10,12 +10,13 @@ import type { Product } from './product.ts'
  * running its scenario.
  */
 export function testDeployments<Network>(product: Product<Network>): void {
-  const deploy = (name: string, sizes: number[], steps: (fleet: Fleet) => Promise<void>): void => {
+  type Steps = (fleet: Fleet, usesSockets: boolean) => Promise<void>
+  const deploy = (name: string, sizes: number[], steps: Steps): void => {
     const run = async (size: number, sockets?: string[]): Promise<void> => {
       await using fleet = new Fleet(product, size, sockets)
       await fleet.start(fleet.addresses)
       await fleet.check()
-      await steps(fleet)
+      await steps(fleet, sockets !== undefined)
       await fleet.check()
     }
     test.concurrent.for(sizes)(`${name} (cluster size %i)`, (size) => run(size))
@@ -82,7 +83,7 @@ export function testDeployments<Network>(product: Product<Network>): void {
   deploy(
     'reports and excludes a member that was not wiped before a restore',
     [3, 5],
-    async (fleet) => {
+    async (fleet, usesSockets) => {
       const { last: forgotten, others } = fleet
       const backup = await buffer(fleet.at(forgotten).member.backup())
       await fleet.stop(fleet.addresses)
@@ -92,8 +93,8 @@ export function testDeployments<Network>(product: Product<Network>): void {
       // until the test aborts it.
       const refused = expect(fleet.start([forgotten])).rejects.toThrow(/aside|abort/)
       const joined = fleet.start(others.slice(1))
-      // Depending on the start order, the restored member rejects the conflict too, and must be
-      // started again once the conflict is resolved.
+      // Sockets open in any order, so the restored member may also detect the conflict. It must
+      // then be restarted once the conflict is resolved.
       const restored = fleet.start([fleet.first]).catch((error: unknown) => error)
       await until(`${forgotten} is named`, () =>
         fleet.messages.some((message) => message.includes(forgotten) && message.includes('aside')),
@@ -101,6 +102,7 @@ export function testDeployments<Network>(product: Product<Network>): void {
       await Promise.all([fleet.stop([forgotten]), refused])
       await fleet.wipe([forgotten])
       const retry = async (error: unknown): Promise<void> => {
+        if (!usesSockets) expect(error).toBeUndefined()
         if (error === undefined) return
         expect(error).toMatchObject({ code: 'WRONG_STORAGE' })
         await fleet.start([fleet.first])
