@@ -17,23 +17,50 @@ export const DISASTERS: Readonly<Record<string, Operation>> = {
   },
 
   async 'restore in any order'(deployment) {
-    const { world, hosts } = deployment
-    const backup: Uint8Array[] = []
-    for await (const chunk of world.random.pick(hosts).member?.backup() ?? []) backup.push(chunk)
-    await recoverFromDisaster(deployment, async (host) => {
-      host.wipe()
-      const environment = createEnvironment(world, () => true)
-      await restoreBackup(backup, { storage: host.openDisk(), environment })
-    })
+    await recoverFromDisaster(deployment, await prepareRestore(deployment))
+  },
+
+  /**
+   * Learners replace the voters that the operator stops, so the original cluster survives at
+   * addresses that the restored member does not know. A random plan almost never has this outcome.
+   */
+  async 'restore while the original cluster runs on other hosts'(deployment) {
+    await recoverFromDisaster(deployment, await prepareRestore(deployment), planForgottenQuorum)
   },
 }
 
-async function recoverFromDisaster(
-  deployment: Deployment,
-  choose: (host: Host) => Promise<unknown>,
-): Promise<void> {
-  const { world, founders } = deployment
-  const { random } = world
+type Recover = (host: Host) => Promise<unknown>
+
+interface RecoveryPlan {
+  /** The host whose data the operator wants to keep. */
+  readonly chosen: Host
+  /** Hosts that the operator also recovers, by mistake. */
+  readonly alsoChosen: readonly Host[]
+  /** Hosts that the operator forgets to wipe. */
+  readonly forgotten: readonly Host[]
+  /** Forgotten hosts that the operator does not stop either. */
+  readonly leftRunning: readonly Host[]
+}
+
+async function prepareRestore({ world, hosts }: Deployment): Promise<Recover> {
+  const backup: Uint8Array[] = []
+  for await (const chunk of world.random.pick(hosts).member?.backup() ?? []) backup.push(chunk)
+  return async (host) => {
+    host.wipe()
+    const environment = createEnvironment(world, () => true)
+    await restoreBackup(backup, { storage: host.openDisk(), environment })
+  }
+}
+
+async function planForgottenQuorum(deployment: Deployment): Promise<RecoveryPlan> {
+  const chosen = deployment.world.random.pick(deployment.hosts)
+  const learners = deployment.addHosts(3)
+  await deployment.startAll(learners)
+  return { chosen, alsoChosen: [], forgotten: learners, leftRunning: learners }
+}
+
+async function planAtRandom(deployment: Deployment): Promise<RecoveryPlan> {
+  const { random } = deployment.world
   const learners = deployment.addHosts(random.pick([0, 1, 2, 2, 3]))
   await deployment.startAll(learners)
   const [chosen, ...others] = random.shuffle(deployment.hosts) as [Host, ...Host[]]
@@ -43,12 +70,23 @@ async function recoverFromDisaster(
     : draw(random.pick([0, 0, 0.3, 0.7]))
   const alsoChosen = draw(random.pick([0, 0, 0.3])).filter((host) => !forgotten.includes(host))
   const leftRunning = random.chance(0.7) ? forgotten : []
+  return { chosen, alsoChosen, forgotten, leftRunning }
+}
+
+async function recoverFromDisaster(
+  deployment: Deployment,
+  recover: Recover,
+  plan = planAtRandom,
+): Promise<void> {
+  const { world, founders } = deployment
+  const { chosen, alsoChosen, forgotten, leftRunning } = await plan(deployment)
+  const others = deployment.hosts.filter((host) => host !== chosen)
 
   await stop(
     deployment,
     deployment.hosts.filter((host) => !leftRunning.includes(host)),
   )
-  for (const host of [chosen, ...alsoChosen]) await choose(host)
+  for (const host of [chosen, ...alsoChosen]) await recover(host)
   for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
   const order = await startInAnyOrder(deployment, chosen)
 
