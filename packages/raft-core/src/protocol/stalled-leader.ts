@@ -56,7 +56,7 @@ export function tickWrite({ effects }: RaftState): void {
 }
 
 /**
- * Transfers leadership to the most up-to-date voter if the leader's disk is stalled. If the
+ * Transfers leadership to the most suitable voter if the leader's disk is stalled. If the
  * transfer has not succeeded after another election timeout, the leader steps down to allow an
  * election. Does nothing in a single-voter cluster.
  */
