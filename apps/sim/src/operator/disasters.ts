@@ -89,6 +89,7 @@ async function recoverFromDisaster(
   for (const host of [chosen, ...alsoChosen]) await recover(host)
   for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
   const order = await startInAnyOrder(deployment, chosen)
+  checkOriginalDetected(deployment, chosen, leftRunning)
 
   // Wiped hosts may bootstrap a new cluster if they start before the recovered host.
   const mayBootstrap =
@@ -151,6 +152,28 @@ function checkOneCluster({ world, hosts }: Deployment): void {
   })
   if (leading.some((a) => leading.some((b) => !isSameCluster(a, b))))
     world.violated('one cluster', `${leading.map(({ address }) => address).join(' and ')} lead`)
+}
+
+/**
+ * A restored member must not start while any member of the original cluster is running. This is
+ * stricter than `checkOneCluster`, which fails only in the rare runs where both clusters have a
+ * leader. Detection relies on the original members' probes reaching the initial members.
+ */
+function checkOriginalDetected(
+  { world, founders }: Deployment,
+  chosen: Host,
+  leftRunning: readonly Host[],
+): void {
+  if (chosen.member === null || founders.length === 0 || world.plan.loss > 0) return
+  const { clusterId } = chosen.member.health()
+  const original = leftRunning.find(
+    ({ member }) => member && member.health().clusterId !== clusterId,
+  )
+  if (original !== undefined)
+    world.violated(
+      'one cluster',
+      `${chosen.address} started although ${original.address} is running`,
+    )
 }
 
 /**
