@@ -25,9 +25,10 @@ variables are ignored.
 with a warning. The file accepts flag names as keys, plus etcd's \`client-transport-security\`,
 \`peer-transport-security\` and \`discovery-config\` sections. Durations without a unit are in nanoseconds.
 
-Unknown flags cause an error, while unknown variables and configuration keys log a warning. Both messages suggest
-the closest name. If etcd tolerates an out-of-range value, Coracle logs a warning and uses the nearest valid
-value or the default.
+Unknown flags cause an error, while unknown environment variables and configuration keys log a warning. Both messages suggest
+the closest name.
+
+For out-of-range values that etcd accepts, Coracle logs a warning and uses the nearest valid value or the default.
 
 \`coracle --help\` lists the essential flags. Add \`--all\`, or pipe the output, to list every flag.
 
@@ -51,15 +52,19 @@ unless the cluster was [migrated from etcd](../operate/moving.md#history-retenti
 
 ## URLs
 
-- URL flags accept a comma-separated list. The member binds every listen URL, and peers try its advertised URLs
-  in order.
-- A listen URL must specify an IP address, \`localhost\` or a Unix socket, such as \`unix:///run/coracle.sock\`
-  (\`unixs://\` for TLS). As in etcd, \`unix://localhost:2379\` is a socket path. The member removes stale sockets
-  at startup and its own sockets at shutdown.
-- To change a member's peer URLs, restart it with a new \`--initial-advertise-peer-urls\`. This is equivalent to
-  \`member update\`. After bootstrap, an unchanged or omitted flag has no effect.
-- \`--initial-cluster\` and \`--initial-advertise-peer-urls\` may use different host names for this member if both
-  resolve to the same address.
+URL flags accept a comma-separated list. The member binds every listen URL, and peers try its advertised URLs in order.
+
+A listen URL must specify an IP address, \`localhost\` or a Unix socket.
+
+For a Unix socket, use a URL such as \`unix:///run/coracle.sock\`, or \`unixs://\` for TLS. As in etcd,
+\`unix://localhost:2379\` creates a socket file named \`localhost:2379\`. The member removes stale sockets at startup and
+its own sockets at shutdown.
+
+To change a member's peer URLs, run \`member update\`, or restart the member with a new \`--initial-advertise-peer-urls\`.
+Restarting with that flag unchanged or omitted does not undo a \`member update\`.
+
+\`--initial-cluster\` and \`--initial-advertise-peer-urls\` may use different host names for the same member if both resolve
+to the same address.
 
 ## DNS discovery
 
@@ -67,9 +72,10 @@ With \`--discovery-srv=example.com\`, a new member queries the SRV records \`_et
 (\`https\`) and \`_etcd-server._tcp.example.com\` (\`http\`). Each record defines an initial member, so do not set
 \`--initial-cluster\`.
 
-The member finds its own record by matching \`--initial-advertise-peer-urls\` by name or address. Startup fails if
-no record matches or the DNS query fails. Unless \`--peer-trusted-ca-file\` is set, peer certificates must be
-valid for the discovery domain.
+The member finds its own record by comparing each target's host name or IP address with \`--initial-advertise-peer-urls\`.
+Startup fails if no record matches or the DNS query fails.
+
+Unless \`--peer-trusted-ca-file\` is set, peer certificates must be valid for the discovery domain.
 
 ## Discovery service
 
@@ -81,32 +87,48 @@ coracle --endpoints=http://10.0.0.9:2379 \\
   put /_etcd/registry/TOKEN/_config/size 3
 \`\`\`
 
-- Each member writes \`name=url,...\` to \`/_etcd/registry/TOKEN/members/ID\`, then polls at least every 2 seconds
-  until all members have registered. In this example, a fourth member fails with \`discovery: cluster is full\`.
-  Every member needs a unique \`--name\`.
-- The token replaces \`--initial-cluster-token\`. Do not set \`--initial-cluster\` or \`--discovery-srv\`.
-- If the service is unavailable, the member retries the endpoints indefinitely, with exponential backoff of up to
-  30 seconds between rounds. Each failure logs a warning. The member exits if access is denied or the size is
-  not set.
-- An endpoint's scheme determines whether TLS is used. Endpoints without a scheme use TLS if \`--discovery-cert\`,
-  \`--discovery-cacert\` or \`--discovery-insecure-transport=false\` is set.
-- After bootstrap, these flags are ignored and the discovery service is no longer needed.
+Start each member with a unique \`--name\`, and without \`--initial-cluster\` or \`--discovery-srv\`. Each member then:
+
+1. Registers by writing \`name=url,...\` to \`/_etcd/registry/TOKEN/members/ID\`.
+2. Polls until all members have registered, waiting up to 2 seconds between polls.
+3. Bootstraps the cluster, using the discovery token in place of \`--initial-cluster-token\`.
+
+After bootstrap, the discovery flags are ignored and the service is no longer needed.
+
+| problem | result |
+|---|---|
+| The service is unavailable. | The member logs each failure as a warning and retries indefinitely, with exponential backoff of up to 30 seconds. |
+| Access is denied, or the cluster size is not set. | The member exits. |
+| More members start than the cluster size allows. | The extra members fail with \`discovery: cluster is full\`. |
+
+A discovery endpoint's scheme determines whether TLS is used. Endpoints without a scheme use TLS if \`--discovery-cert\`,
+\`--discovery-cacert\` or \`--discovery-insecure-transport=false\` is set.
 
 ## TLS
 
-- \`https\` URLs require \`--cert-file\` and \`--key-file\`, or \`--auto-tls\`, which generates a certificate in
-  \`<data-dir>/fixtures\`. \`http\` and \`https\` client URLs may share a port.
-- gRPC, JSON, \`/health\` and \`/metrics\` share a port, with or without ALPN.
-- As in etcd, \`--trusted-ca-file\` makes client certificates mandatory. With \`--client-cert-auth\`, the
-  certificate's common name is used as the user name.
-- Certificates, keys, CAs and revocation lists are checked for changes every second and reloaded for new
-  connections. If the new files are invalid or mismatched, the member logs a warning and keeps the previous ones.
-- Outgoing peer connections use \`--peer-client-cert-file\`, falling back to \`--peer-cert-file\`. A SAN in the
-  certificate must match or resolve to the source address, unless \`--peer-skip-client-san-verification\` is set.
-- As in etcd, revocation checks compare only serial numbers. An expired revocation list logs a warning at startup.
-- You can enable peer TLS one member at a time. Set the \`--peer-*\` files on all members, then change each
-  member's peer URL to \`https\` and restart it.
-- As in Go, an intermediate CA can be a trust anchor. See [Certificates](certificates.md) for the validation rules.
+\`https\` URLs require \`--cert-file\` and \`--key-file\`, or \`--auto-tls\`, which generates a certificate in
+\`<data-dir>/fixtures\`.
+
+gRPC, JSON, \`/health\` and \`/metrics\` share a port, with or without ALPN. \`http\` and \`https\` client URLs may share a
+port.
+
+As in etcd, \`--trusted-ca-file\` makes client certificates mandatory. With \`--client-cert-auth\`, the certificate's common
+name is used as the user name.
+
+Outgoing peer connections use \`--peer-client-cert-file\`, falling back to \`--peer-cert-file\`. A SAN in the certificate
+must match or resolve to the source address, unless \`--peer-skip-client-san-verification\` is set.
+
+You can enable peer TLS one member at a time. Set the \`--peer-*\` files on all members, then change each member's peer
+URL to \`https\` and restart it.
+
+Certificates, keys, CAs and revocation lists are checked for changes every second and reloaded for new connections. If
+the new files are invalid or mismatched, the member logs a warning and keeps the previous ones.
+
+As in etcd, revocation checks compare only serial numbers. The member logs a warning at startup if the revocation list
+has expired.
+
+As in Go's \`crypto/x509\`, an intermediate CA can be a trust anchor. See [Certificates](certificates.md) for the
+validation rules.
 
 ## Ignored flags
 
