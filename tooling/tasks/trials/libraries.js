@@ -75,7 +75,13 @@ async function tryAfterPnpmInit({ home }) {
   const page = readFileSync('apps/docs/start/installing.md', 'utf8')
   const [, start] = /^(pnpm add \$\(.* vendor) /m.exec(page)
   const project = newProject(home)
+  const installed = (await project.run('pnpm --version')).trim()
   await project.run('rm package.json && pnpm init')
+  // `pnpm init` pins the latest pnpm. Pin the installed version, so that the test downloads no pnpm.
+  const manifest = readManifest(project.folder)
+  manifest.devEngines.packageManager.version = installed
+  manifest.packageManager = `pnpm@${installed}`
+  project.write('package.json', JSON.stringify(manifest))
   project.write('pnpm-workspace.yaml', findBlocks(page, ['yaml'])[0])
   await project.run(`${start} replica storage-level transport-grpc)`)
   await runExample(project, REPLICA_EXAMPLE, 'node')
