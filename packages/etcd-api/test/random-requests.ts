@@ -15,7 +15,11 @@ export const WATCH = 'Watch/Watch'
 export const KEEP_ALIVE = 'Lease/LeaseKeepAlive'
 
 /** Lease ids covering small, negative and unsafe integer values. */
-export const LEASES = [1n, 7n, -5n, 9_007_199_254_740_993n, 0x7fff_ffff_ffff_fff0n] as const
+const COMMON_LEASES = [1n, 7n, -5n, 9_007_199_254_740_993n, 0x7fff_ffff_ffff_fff0n] as const
+/** Lease ids that are seldom granted, so most requests for them fail. */
+const RARE_LEASES = [1_000n, 1_001n, 1_002n] as const
+/** Every lease id that a sequence can grant. */
+export const LEASES = [...COMMON_LEASES, ...RARE_LEASES]
 
 const NOTHING = new Uint8Array(0)
 const KEYS: readonly Uint8Array[] = [
@@ -212,8 +216,8 @@ function key(random: Random): Uint8Array {
   return pick(random, KEYS)
 }
 
-function leaseId(random: Random): object | number {
-  return chance(random, 12) ? random(3) + 1_000 : wireId(pick(random, LEASES))
+function leaseId(random: Random): object {
+  return wireId(pick<bigint>(random, chance(random, 12) ? RARE_LEASES : COMMON_LEASES))
 }
 
 function count(random: Random): object | number {
