@@ -19,7 +19,7 @@ const COMMON_LEASES = [1n, 7n, -5n, 9_007_199_254_740_993n, 0x7fff_ffff_ffff_fff
 /** Lease ids that are seldom granted, so most requests for them fail. */
 const RARE_LEASES = [1_000n, 1_001n, 1_002n] as const
 /** Every lease id that a sequence can grant. */
-export const LEASES = [...COMMON_LEASES, ...RARE_LEASES]
+export const LEASES: readonly bigint[] = [...COMMON_LEASES, ...RARE_LEASES]
 
 const NOTHING = new Uint8Array(0)
 const KEYS: readonly Uint8Array[] = [
