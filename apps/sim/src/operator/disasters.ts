@@ -21,11 +21,11 @@ export const DISASTERS: Readonly<Record<string, Operation>> = {
   },
 
   /**
-   * Learners replace the voters that the operator stops, so the original cluster survives at
-   * addresses that the restored member does not know. A random plan almost never has this outcome.
+   * The operator leaves three learners running, at addresses that the restored member does not
+   * know. They may replace the stopped voters, and keep the original cluster available.
    */
   async 'restore while the original cluster runs on other hosts'(deployment) {
-    await recoverFromDisaster(deployment, await prepareRestore(deployment), planForgottenQuorum)
+    await recoverFromDisaster(deployment, await prepareRestore(deployment), planRunningLearners)
   },
 }
 
@@ -52,7 +52,7 @@ async function prepareRestore({ world, hosts }: Deployment): Promise<Recover> {
   }
 }
 
-async function planForgottenQuorum(deployment: Deployment): Promise<RecoveryPlan> {
+async function planRunningLearners(deployment: Deployment): Promise<RecoveryPlan> {
   const chosen = deployment.world.random.pick(deployment.hosts)
   const learners = deployment.addHosts(3)
   await deployment.startAll(learners)
