@@ -20,8 +20,9 @@ export function testDeployments<Network>(product: Product<Network>): void {
       await fleet.check()
     }
     test.concurrent.for(sizes)(`${name} (cluster size %i)`, (size) => run(size))
-    // Threads are slow to start, so only the nightly run covers every size.
-    test.concurrent.for(process.env['CORACLE_ALL_SIZES'] ? sizes : [3])(
+    // Threads are slow to start, so only the nightly run covers every size. These tests are
+    // CPU-bound, and would time out on a small machine if they ran concurrently.
+    test.for(process.env['CORACLE_ALL_SIZES'] ? sizes : [3])(
       `${name} (cluster size %i, worker threads)`,
       async (size) => run(size, (await freeAddresses(2 * size)).sort()),
     )
