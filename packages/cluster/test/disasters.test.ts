@@ -24,6 +24,20 @@ const withBlackHoles = (network: Network): Network => ({
   },
 })
 
+/** Delays outgoing requests. The member still replies to incoming requests immediately. */
+const withDelay = (network: Network, delayMs: () => number): Network => ({
+  attach(endpoint) {
+    const port = network.attach(endpoint)
+    return {
+      ...port,
+      async request(address, text) {
+        await virtualWorld().clock.sleep(delayMs())
+        return await port.request(address, text)
+      },
+    }
+  },
+})
+
 /** Starts a five-member cluster and commits 20 commands. */
 async function startFive() {
   const { machines, network } = await startFleet()
@@ -73,6 +87,36 @@ test('initial members with empty disks join a recovered member instead of bootst
   const recovered = d.start({ network: withBlackHoles(network) })
   await virtualWorld().clock.sleep(100)
   await Promise.all([recovered, startAll([a, b, c])])
+  expect(await count(a)).toBe(21)
+})
+
+test('wiped members keep waiting for a recovered member whose startup checks are slow', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await closeAll([a, b, c, d, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  await recoverMember({ storage: d.open() })
+  let delayMs = 1
+  const starts = [d.start({ network: withDelay(network, () => delayMs) }), startAll([a, b, c])]
+  await virtualWorld().clock.sleep(1_000)
+  delayMs = 10_000
+  await virtualWorld().clock.sleep(8_000)
+  delayMs = 1
+  await Promise.all(starts)
+  expect(await count(a)).toBe(21)
+})
+
+test('initial members join a recovered cluster if they are wiped after restarting with old data', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await closeAll([a, b, c, d, e])
+  await recoverMember({ storage: d.open() })
+  await d.start()
+  // The delay lets the leader poll each removed member before that member detects its removal.
+  const slow = { network: withDelay(network, () => 2_000) }
+  await Promise.all(
+    [a, b, c].map((old) => expect(old.start(slow)).rejects.toMatchObject({ code: 'REMOVED' })),
+  )
+  for (const founder of [a, b, c]) founder.wipe()
+  await startAll([a, b, c])
   expect(await count(a)).toBe(21)
 })
 

@@ -159,10 +159,14 @@ export class Bootstrap {
     const { settings, contacts } = this.#context
     const { named } = contacts
     const options = [...settings.founders, ...settings.join]
+    // A survivor that is still running its startup checks has no cluster to join yet. It must keep
+    // blocking bootstrap between its requests.
+    const hasCalled = (address: string): boolean =>
+      this.#callers.has(address) || (this.#cluster === undefined && this.#survivors.has(address))
     const isIntended = ([address, reply]: readonly [string, Reply]): boolean =>
       named.includes(address) ||
       !hasData(reply) ||
-      (this.#callers.has(address) && isDeployedWith(options, reply)) ||
+      (hasCalled(address) && isDeployedWith(options, reply)) ||
       (this.#cluster !== undefined && isSameCluster(this.#cluster, reply))
     const intended = new Map([...replies].filter(isIntended))
     // If several clusters reply, prefer the cluster that is configured in `founders` and `join`.

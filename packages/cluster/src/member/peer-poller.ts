@@ -141,6 +141,10 @@ export class PeerPoller {
     // An operator may be restoring this peer from a backup. A restored member waits only briefly
     // for an existing cluster to contact it, so keep polling.
     if (isSilent || this.#isOtherCluster(reply)) return PATIENT_TIMEOUTS
+    // A removed member exchanges no heartbeats, so only polling detects that it has been wiped.
+    const sender = reply.from
+    if (sender !== undefined && !membership.peers.some(({ id }) => id === sender.id))
+      return PATIENT_TIMEOUTS
     if (role !== 'leader') return TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#autopilot.findPhase(id))
     if (phases.includes(undefined)) return URGENT_TIMEOUTS
