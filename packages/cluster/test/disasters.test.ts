@@ -6,6 +6,8 @@ import { closeAll, type Machine, startAll, startFleet } from './machines.ts'
 import { COMMAND } from './support.ts'
 
 const count = async ({ member }: Machine) => (await member.node.propose(COMMAND)).result
+const crashAll = (machines: readonly Machine[]) =>
+  Promise.all(machines.map(({ member }) => member.node[Symbol.asyncDispose]()))
 const warns = (machine: Machine, words: RegExp) =>
   until(`${machine.address} warns`, () => words.test(machine.warnings))
 
@@ -34,6 +36,20 @@ const withDelay = (network: Network, delayMs: () => number): Network => ({
         await virtualWorld().clock.sleep(delayMs())
         return await port.request(address, text)
       },
+    }
+  },
+})
+
+/** Passes the reply to each outgoing request through `edit`. */
+const withReplies = (
+  network: Network,
+  edit: (reply: string, address: string) => string,
+): Network => ({
+  attach(endpoint) {
+    const port = network.attach(endpoint)
+    return {
+      ...port,
+      request: async (address, text) => edit(await port.request(address, text), address),
     }
   },
 })
@@ -105,20 +121,101 @@ test('wiped members keep waiting for a recovered member whose startup checks are
   expect(await count(a)).toBe(21)
 })
 
-test('initial members join a recovered cluster if they are wiped after restarting with old data', async () => {
+test('wiped members keep waiting for a survivor that is then restored from a backup', async () => {
   const { a, b, c, d, e, network } = await startFive()
-  await closeAll([a, b, c, d, e])
-  await recoverMember({ storage: d.open() })
-  await d.start()
-  // The delay lets the leader poll each removed member before that member detects its removal.
-  const slow = { network: withDelay(network, () => 2_000) }
-  await Promise.all(
-    [a, b, c].map((old) => expect(old.start(slow)).rejects.toMatchObject({ code: 'REMOVED' })),
-  )
+  const backup = await buffer(a.member.backup())
+  await crashAll([a, b, c, e])
   for (const founder of [a, b, c]) founder.wipe()
-  await startAll([a, b, c])
+  const founders = startAll([a, b, c])
+  await virtualWorld().clock.sleep(10_000)
+  await crashAll([d])
+  d.wipe()
+  await restoreBackup(backup, { storage: d.open() })
+  let delayMs = 1
+  const restored = d.start({ network: withDelay(network, () => delayMs) })
+  await virtualWorld().clock.sleep(1_000)
+  delayMs = 20_000
+  await virtualWorld().clock.sleep(18_000)
+  delayMs = 1
+  await Promise.all([founders, restored])
   expect(await count(a)).toBe(21)
 })
+
+test('wiped members do not bootstrap after two conflicting clusters have contacted them', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await closeAll([a, b, c, d, e])
+  for (const machine of [a, b, c, e]) machine.wipe()
+  await recoverMember({ storage: d.open() })
+  await d.start()
+  await e.start({ founders: ['e'] })
+  await e.member.close()
+  await recoverMember({ storage: e.open() })
+  await e.start()
+  // Both clusters make contact while the first probes are in flight, so neither is preferred.
+  let delayMs = 2_000
+  const founders = startAll([a, b, c], { network: withDelay(network, () => delayMs) })
+  await warns(a, /to belong to one cluster/)
+  delayMs = 1
+  await virtualWorld().clock.sleep(10_000)
+  await closeAll([d, e])
+  await virtualWorld().clock.sleep(30_000)
+  await Promise.all([d.start(), founders])
+  expect(await count(a)).toBe(21)
+})
+
+test('a wiped member names the survivor whose startup checks it is waiting for', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await closeAll([a, b, c, d, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  await recoverMember({ storage: d.open() })
+  let delayMs = 1
+  const starts = [d.start({ network: withDelay(network, () => delayMs) }), startAll([a, b, c])]
+  await virtualWorld().clock.sleep(1_000)
+  delayMs = 60_000
+  await virtualWorld().clock.sleep(50_000)
+  delayMs = 1
+  await Promise.all(starts)
+  expect(a.warnings).toMatch(/waiting for the startup checks of d/)
+})
+
+test('a member without a leader contacts initial members more often than the bootstrap delay', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  let polls = 0
+  await d.member.close()
+  await d.start({
+    network: withReplies(network, (reply, address) => {
+      if (address === a.address) polls += 1
+      return reply
+    }),
+  })
+  await crashAll([b, c, e])
+  await virtualWorld().clock.sleep(10_000)
+  polls = 0
+  await virtualWorld().clock.sleep(30_000)
+  // Every 1.5 election timeouts. The bootstrap delay is two.
+  expect(polls).toBe(20)
+})
+
+test.each([
+  ['this release', (reply: string) => reply],
+  ['release 0.2', (reply: string) => JSON.stringify({ ...JSON.parse(reply), from: undefined })],
+])(
+  'initial members of %s join a recovered cluster if they are wiped after restarting with old data',
+  async (_, edit) => {
+    const { a, b, c, d, e, network } = await startFive()
+    await closeAll([a, b, c, d, e])
+    await recoverMember({ storage: d.open() })
+    await d.start({ network: withReplies(network, edit) })
+    // The delay lets the leader poll each removed member before that member detects its removal.
+    const slow = { network: withDelay(network, () => 2_000) }
+    await Promise.all(
+      [a, b, c].map((old) => expect(old.start(slow)).rejects.toMatchObject({ code: 'REMOVED' })),
+    )
+    for (const founder of [a, b, c]) founder.wipe()
+    await startAll([a, b, c])
+    expect(await count(a)).toBe(21)
+  },
+)
 
 test('a cluster restored from a backup stays ready when a member of the old cluster contacts it', async () => {
   const { a, b, c, d, e } = await startFive()
@@ -174,7 +271,7 @@ test('a recovered member does not start while a peer with a longer log is runnin
   await e.member.close()
   await count(a)
   await d.member.node.read()
-  await Promise.all([a, b, c].map(({ member }) => member.node[Symbol.asyncDispose]()))
+  await crashAll([a, b, c])
   for (let calls = 0; calls < 2; calls += 1) await recoverMember({ storage: e.open() })
   const recovered = e.start()
   await warns(e, /they have newer logs: the log of d ends in term \d+ at index \d+/)

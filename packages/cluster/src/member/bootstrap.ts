@@ -55,10 +55,10 @@ export class Bootstrap {
   /** The latest reply from the cluster that this member is joining. */
   #cluster: MemberReply | undefined
   /**
-   * Addresses of known members of the existing cluster. An unreachable member stays in the set and
-   * blocks bootstrap, because it may have the last copy of the data.
+   * The latest reply from each peer that has data of this deployment, by address. A survivor may have
+   * the last copy of the data, so it blocks bootstrap until it reports no data or unrelated data.
    */
-  readonly #survivors = new Set<string>()
+  readonly #survivors = new Map<string, MemberReply>()
   #isAdmitted = false
   /**
    * Set when another member is about to bootstrap. Replies to in-flight requests may then be stale,
@@ -137,14 +137,14 @@ export class Bootstrap {
     await contacts.resolve()
     const cluster = this.#cluster
     const members = [
-      ...this.#survivors,
+      ...this.#listSurvivorsOf(cluster),
       ...(cluster?.membership.peers ?? []).map(({ address }) => address),
     ]
     const join: OutgoingRequest = { type: 'join', clusterId: cluster?.from?.clusterId }
     const isFromLeader = (reply: MemberReply): boolean =>
       cluster !== undefined && reply.report !== undefined && isSameCluster(cluster, reply)
     const replies = await contacts.broadcast(
-      [...contacts.named, ...this.#callers.keys(), ...members],
+      [...contacts.named, ...this.#callers.keys(), ...this.#survivors.keys(), ...members],
       (address) =>
         outgoingRequest === PROBE && members.includes(address) ? join : outgoingRequest,
       (early) =>
@@ -159,10 +159,8 @@ export class Bootstrap {
     const { settings, contacts } = this.#context
     const { named } = contacts
     const options = [...settings.founders, ...settings.join]
-    // A survivor that is still running its startup checks has no cluster to join yet. It must keep
-    // blocking bootstrap between its requests.
     const hasCalled = (address: string): boolean =>
-      this.#callers.has(address) || (this.#cluster === undefined && this.#survivors.has(address))
+      this.#callers.has(address) || this.#survivors.has(address)
     const isIntended = ([address, reply]: readonly [string, Reply]): boolean =>
       named.includes(address) ||
       !hasData(reply) ||
@@ -175,17 +173,21 @@ export class Bootstrap {
     for (const [address, reply] of replies) {
       if (reply.state === 'unreachable') continue
       const isMember = hasData(reply) && intended.has(address)
-      if (isMember && (cluster === undefined || isSameCluster(cluster, reply)))
-        this.#survivors.add(address)
+      if (isMember) this.#survivors.set(address, reply)
       else this.#survivors.delete(address)
       if (hasData(reply) && !isMember && this.#callers.has(address)) this.#strangers.add(address)
       else this.#strangers.delete(address)
       this.#callers.delete(address)
     }
     const isDisputed = cluster === undefined && membersAmong(intended).length > 0
-    if (isDisputed) this.#survivors.clear()
-    this.#cluster = cluster ?? (this.#survivors.size > 0 ? this.#cluster : undefined)
+    const mayReturn = !isDisputed && this.#listSurvivorsOf(this.#cluster).length > 0
+    this.#cluster = cluster ?? (mayReturn ? this.#cluster : undefined)
     return intended
+  }
+
+  #listSurvivorsOf(cluster: MemberReply | undefined): readonly string[] {
+    if (cluster === undefined) return []
+    return [...this.#survivors].flatMap(([at, reply]) => (isSameCluster(cluster, reply) ? at : []))
   }
 
   /**
@@ -200,7 +202,7 @@ export class Bootstrap {
       this.#strangers.delete(address)
     }
     const callers = [...this.#callers.keys()].filter((address) => !this.#strangers.has(address))
-    return [...new Set([...this.#survivors, ...callers])]
+    return [...new Set([...this.#survivors.keys(), ...callers])]
   }
 
   #describeAwaited(replies: Replies): string {

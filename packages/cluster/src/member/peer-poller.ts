@@ -131,21 +131,23 @@ export class PeerPoller {
       ({ id, silentTicks }) => here.includes(id) && silentTicks > 2 * settings.node.heartbeatTicks,
     )
     const reply = this.replies.get(address)
-    if (!hasData(reply) && reply?.state !== 'self') {
-      // This peer may be an initial member that lost its disk. Poll it frequently, so that it
-      // discovers this cluster before it bootstraps a new one.
-      const mayFound =
-        contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
+    // An initial member that loses its disk must discover this cluster before it bootstraps a new one.
+    const mayFound =
+      contacts.named.includes(address) || here.some((id) => membership.voters.includes(id))
+    if (!hasData(reply) && reply?.state !== 'self')
       return mayFound ? URGENT_TIMEOUTS : TROUBLED_TIMEOUTS
-    }
     // An operator may be restoring this peer from a backup. A restored member waits only briefly
     // for an existing cluster to contact it, so keep polling.
     if (isSilent || this.#isOtherCluster(reply)) return PATIENT_TIMEOUTS
-    // A removed member exchanges no heartbeats, so only polling detects that it has been wiped.
-    const sender = reply.from
-    if (sender !== undefined && !membership.peers.some(({ id }) => id === sender.id))
-      return PATIENT_TIMEOUTS
-    if (role !== 'leader') return TROUBLED_TIMEOUTS
+    // Heartbeats flow only between the leader and current members. Otherwise, only polling detects
+    // that a peer has been wiped. Release 0.2 sends no ID, so its address identifies it.
+    const isMember =
+      reply.state === 'self' ||
+      membership.peers.some((peer) =>
+        reply.from === undefined ? peer.address === address : peer.id === reply.from.id,
+      )
+    if (!isMember) return PATIENT_TIMEOUTS
+    if (role !== 'leader') return mayFound ? PATIENT_TIMEOUTS : TROUBLED_TIMEOUTS
     const phases = here.map((id) => this.#autopilot.findPhase(id))
     if (phases.includes(undefined)) return URGENT_TIMEOUTS
     const isOutdated =
