@@ -193,7 +193,7 @@ function quickStart({ dataDir }: Options, { members }: ClusterPlan, program: str
   const endpoints = colors.cyan(`ETCDCTL_ENDPOINTS=${members.map(addressOf).join(',')}`)
   const client = invocation(program)
   return `
-${colors.bold('Coracle is ready.')} Every member serves the etcd v3 API, also to etcdctl. In another terminal:
+${colors.bold('Coracle is ready.')} Every member serves the etcd v3 API and works with etcdctl. In another terminal:
 
   export ${endpoints}
   ${client} put greeting hello
