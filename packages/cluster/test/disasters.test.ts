@@ -54,14 +54,18 @@ const withReplies = (
   },
 })
 
+const withDns = (network: Network, lookUp: () => string[]): Network => ({
+  attach: (endpoint) => ({ ...network.attach(endpoint), resolve: () => Promise.resolve(lookUp()) }),
+})
+
 /** Starts a five-member cluster and commits 20 commands. */
 async function startFive() {
   const { machines, network } = await startFleet()
-  const [a, b, c, d, e] = machines
+  const [a, b, c, d, e, f] = machines
   await startAll([d, e])
   for (let calls = 0; calls < 20; calls += 1) await count(a)
   await virtualWorld().clock.sleep(1_000)
-  return { a, b, c, d, e, network }
+  return { a, b, c, d, e, f, network }
 }
 
 test('a newly bootstrapped cluster fails its readiness check if a recovered member of the old cluster contacts it', async () => {
@@ -161,6 +165,53 @@ test('wiped members do not bootstrap after two conflicting clusters have contact
   await virtualWorld().clock.sleep(30_000)
   await Promise.all([d.start(), founders])
   expect(await count(a)).toBe(21)
+})
+
+test('wiped members do not bootstrap while a survivor restarts without a recovery', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await crashAll([a, b, c, d, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  const survivor = d.start({ network: withBlackHoles(network) })
+  await virtualWorld().clock.sleep(100)
+  await Promise.race([survivor, startAll([a, b, c]), virtualWorld().clock.sleep(30_000)])
+  expect(a.events.filter(({ type }) => type === 'founded')).toHaveLength(1)
+  expect(a.warnings).toMatch(/waiting for a leader to add this member/)
+})
+
+test('a member does not join a cluster that appeared in DNS only briefly', async () => {
+  const { a, b, c, d, e, f, network } = await startFive()
+  await e.member.leave()
+  e.wipe()
+  await e.start({ founders: ['e'], join: ['service'] })
+  let found = ['a', 'e']
+  const joined = f.start({
+    founders: [],
+    join: ['service'],
+    network: withDns(network, () => found),
+  })
+  await warns(f, /to belong to one cluster/)
+  found = ['a']
+  await crashAll([a, b, c, d])
+  await virtualWorld().clock.sleep(10_000)
+  await Promise.all([joined, startAll([a, b, c, d])])
+  expect(await count(f)).toBe(21)
+})
+
+test('conflicting clusters stop blocking bootstrap when DNS no longer lists them', async () => {
+  const { machines, network } = await startFleet()
+  const [, , , d, e, f] = machines
+  for (const other of [d, e]) await other.start({ founders: [other.address] })
+  let found = ['d', 'e']
+  const started = f.start({
+    founders: ['f'],
+    join: ['service'],
+    network: withDns(network, () => found),
+  })
+  await warns(f, /to belong to one cluster/)
+  found = []
+  await crashAll([d, e])
+  await Promise.race([started, virtualWorld().clock.sleep(30_000)])
+  expect(await count(f)).toBe(1)
 })
 
 test('a wiped member names the survivor whose startup checks it is waiting for', async () => {

@@ -56,7 +56,7 @@ export class Bootstrap {
   #cluster: MemberReply | undefined
   /**
    * The latest reply from each peer that has data of this deployment, by address. A survivor may have
-   * the last copy of the data, so it blocks bootstrap until it reports no data or unrelated data.
+   * the last copy of the data, so it blocks bootstrap even while it is unreachable.
    */
   readonly #survivors = new Map<string, MemberReply>()
   #isAdmitted = false
@@ -134,7 +134,7 @@ export class Bootstrap {
    */
   async #pollPeers(outgoingRequest: OutgoingRequest): Promise<Replies> {
     const { self, contacts } = this.#context
-    await contacts.resolve()
+    await this.#resolve()
     const cluster = this.#cluster
     const members = [
       ...this.#listSurvivorsOf(cluster),
@@ -155,12 +155,28 @@ export class Bootstrap {
     return this.#learn(replies)
   }
 
+  /**
+   * Refreshes the seed peers. A running member that DNS no longer lists was listed by mistake, unless
+   * it belongs to the cluster that this member is joining.
+   */
+  async #resolve(): Promise<void> {
+    const { contacts } = this.#context
+    const previous = contacts.named
+    await contacts.resolve()
+    const kept = [...contacts.named, ...this.#listSurvivorsOf(this.#cluster)]
+    for (const address of previous)
+      if (!kept.includes(address) && this.#survivors.get(address)?.state === 'member')
+        this.#survivors.delete(address)
+  }
+
   #learn(replies: Replies): Replies {
     const { settings, contacts } = this.#context
     const { named } = contacts
     const options = [...settings.founders, ...settings.join]
+    // Once a cluster is chosen, a survivor of another cluster counts only while it makes contact.
+    // Otherwise, this member would join it during an outage of the chosen cluster.
     const hasCalled = (address: string): boolean =>
-      this.#callers.has(address) || this.#survivors.has(address)
+      this.#callers.has(address) || (this.#cluster === undefined && this.#survivors.has(address))
     const isIntended = ([address, reply]: readonly [string, Reply]): boolean =>
       named.includes(address) ||
       !hasData(reply) ||
@@ -210,7 +226,7 @@ export class Bootstrap {
     const silent = this.#listAwaited().filter((at) => replies.get(at)?.state === 'unreachable')
     return silent.length === 0 || [...replies.values()].some(hasData)
       ? awaitedByEmpty(self, settings.founders, replies)
-      : `${silent.join(' or ')}, where its cluster was seen. If that cluster is permanently lost, restart this member`
+      : `${silent.join(' or ')}, where its cluster was seen. If that cluster is permanently lost, restart this member. Restore a backup first, or the new cluster will be empty`
   }
 
   /**

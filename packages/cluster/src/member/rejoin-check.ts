@@ -73,11 +73,11 @@ export class RejoinCheck {
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // After a recovery or restore, send extra probes to the seed peers on a timer. The broadcast
-    // below can block on an unreachable host. In the meantime, a wiped peer that received no probe
-    // could bootstrap a new cluster.
-    const stopCalling = settings.environment.every(URGENT_TIMEOUTS * settings.electionMs, () => {
-      if (claim.origin === undefined) return
+    // Send extra probes to the seed peers on a timer. The broadcast below can block on an unreachable
+    // host. In the meantime, a wiped peer that received no probe could bootstrap a new cluster.
+    // Ordinary restarts probe less often, because many members may restart at once.
+    const timeouts = claim.origin === undefined ? 2 * URGENT_TIMEOUTS : URGENT_TIMEOUTS
+    const stopCalling = settings.environment.every(timeouts * settings.electionMs, () => {
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))
     })
     return await contacts

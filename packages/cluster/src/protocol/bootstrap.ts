@@ -95,7 +95,7 @@ export function awaitedByEmpty(self: Peer, founders: readonly string[], replies:
     return 'its contacts to belong to one cluster: correct founders and join'
   const checking = [...replies].flatMap(([at, { state }]) => (state === 'checking' ? at : []))
   if (members.length === 0 && checking.length > 0)
-    return `the startup checks of ${checking.join(' and ')}${listReasons(unreachable)}`
+    return `the startup checks of ${checking.toSorted().join(' and ')}${listReasons(unreachable)}`
   if ([...replies.values()].some(knowsCluster))
     return `a leader to add this member${listReasons(unreachable)}`
   if (!founders.includes(self.address))
