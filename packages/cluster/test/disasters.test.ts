@@ -330,3 +330,18 @@ test('a recovered member does not start while a peer with a longer log is runnin
   await recovered
   expect(await count(e)).toBe(21)
 })
+
+test('a recovered member detects an old majority that starts while its probes are timing out', async () => {
+  const { machines, network } = await startFleet()
+  const [a, b, c] = machines
+  await crashAll([a, b, c])
+  await recoverMember({ storage: c.open() })
+  const recovered = c.start({ network: withBlackHoles(network) })
+  // The last round of probes before the startup delay ends is now in flight.
+  await virtualWorld().clock.sleep(4_500)
+  await startAll([a, b])
+  await virtualWorld().clock.sleep(10_000)
+  expect(c.warnings).toMatch(/they still form a majority/)
+  await closeAll([a, b])
+  await recovered
+})

@@ -25,10 +25,10 @@ export class RejoinCheck {
   readonly #context: MemberContext
   readonly #sinceMs: number
   /**
-   * Addresses of non-members that have contacted this member and have existing data. They must be
-   * probed before startup continues.
+   * The process ID of each non-member that has contacted this member and has existing data, by
+   * address. These processes must be probed before startup continues.
    */
-  readonly #callers = new Set<string>()
+  readonly #callers = new Map<string, string>()
 
   constructor(context: MemberContext) {
     this.#context = context
@@ -39,7 +39,7 @@ export class RejoinCheck {
     const { reply } = this.#context.presence
     const isPeer = reply.membership.peers.some(({ id }) => id === from?.id)
     if (from !== undefined && from.phase !== 'empty' && !isPeer && this.#callers.size < MAX_CALLERS)
-      this.#callers.add(from.address)
+      this.#callers.set(from.address, from.process)
     return reply
   }
 
@@ -54,11 +54,17 @@ export class RejoinCheck {
     for (;;) {
       await contacts.resolve()
       const before = this.#toState(replies)
-      const asked = [...listProbeTargets(before), ...this.#callers]
+      const callers = new Map(this.#callers)
+      const asked = [...listProbeTargets(before), ...callers.keys()]
       replies = await this.#pollPeers(asked, toClaim(before))
       const awaited = checkRejoin(this.#toState(replies))
+      // A probe that was sent before a process started reports it as unreachable.
+      const hasProbedCallers = [...this.#callers].every(
+        ([at, process]) =>
+          callers.get(at) === process || replies.get(at)?.from?.process === process,
+      )
       if (awaited !== null) waiting.report(awaited)
-      else if ([...this.#callers].every((address) => asked.includes(address))) break
+      else if (hasProbedCallers) break
       await lifetime.sleep(waiting.backoffMs)
     }
     // Update the phase immediately after the checks, with no `await` in between. Otherwise, two
