@@ -118,10 +118,11 @@ test('wiped members keep waiting for a recovered member whose startup checks are
   let delayMs = 1
   const starts = [d.start({ network: withDelay(network, () => delayMs) }), startAll([a, b, c])]
   await virtualWorld().clock.sleep(1_000)
-  delayMs = 10_000
-  await virtualWorld().clock.sleep(8_000)
+  delayMs = 60_000
+  await virtualWorld().clock.sleep(50_000)
   delayMs = 1
   await Promise.all(starts)
+  expect(a.warnings).toMatch(/waiting for the startup checks of d/)
   expect(await count(a)).toBe(21)
 })
 
@@ -212,21 +213,6 @@ test('conflicting clusters stop blocking bootstrap when DNS no longer lists them
   await crashAll([d, e])
   await Promise.race([started, virtualWorld().clock.sleep(30_000)])
   expect(await count(f)).toBe(1)
-})
-
-test('a wiped member names the survivor whose startup checks it is waiting for', async () => {
-  const { a, b, c, d, e, network } = await startFive()
-  await closeAll([a, b, c, d, e])
-  for (const founder of [a, b, c]) founder.wipe()
-  await recoverMember({ storage: d.open() })
-  let delayMs = 1
-  const starts = [d.start({ network: withDelay(network, () => delayMs) }), startAll([a, b, c])]
-  await virtualWorld().clock.sleep(1_000)
-  delayMs = 60_000
-  await virtualWorld().clock.sleep(50_000)
-  delayMs = 1
-  await Promise.all(starts)
-  expect(a.warnings).toMatch(/waiting for the startup checks of d/)
 })
 
 test('a member without a leader contacts initial members more often than the bootstrap delay', async () => {
