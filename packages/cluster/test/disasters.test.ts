@@ -2,7 +2,9 @@ import { buffer } from 'node:stream/consumers'
 import { until, virtualWorld } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { type Network, recoverMember, restoreBackup } from '../src/index.ts'
+import { MAX_CALLERS } from '../src/protocol/messages.ts'
 import { closeAll, type Machine, startAll, startFleet } from './machines.ts'
+import { withBlackHoles, withDelay, withDns, withReplies, withUnreachable } from './networks.ts'
 import { COMMAND } from './support.ts'
 
 const count = async ({ member }: Machine) => (await member.node.propose(COMMAND)).result
@@ -11,52 +13,21 @@ const crashAll = (machines: readonly Machine[]) =>
 const warns = (machine: Machine, words: RegExp) =>
   until(`${machine.address} warns`, () => words.test(machine.warnings))
 
-/**
- * Simulates unreachable hosts: requests to unused addresses time out instead of failing
- * immediately.
- */
-const withBlackHoles = (network: Network): Network => ({
-  attach(endpoint) {
-    const port = network.attach(endpoint)
-    const timeOut = async (reason: unknown): Promise<never> => {
-      await virtualWorld().clock.sleep(endpoint.timeoutMs)
-      throw reason
-    }
-    return { ...port, request: (address, text) => port.request(address, text).catch(timeOut) }
-  },
-})
+const sleep = (ms: number) => virtualWorld().clock.sleep(ms)
+const countBootstraps = ({ events }: Machine) =>
+  events.filter(({ type }) => type === 'founded').length
 
-/** Delays outgoing requests. The member still replies to incoming requests immediately. */
-const withDelay = (network: Network, delayMs: () => number): Network => ({
-  attach(endpoint) {
-    const port = network.attach(endpoint)
-    return {
-      ...port,
-      async request(address, text) {
-        await virtualWorld().clock.sleep(delayMs())
-        return await port.request(address, text)
-      },
-    }
-  },
-})
+/** Sends a request to `to` on behalf of an unreachable process that has data. */
+function announcer(network: Network, address: string, to: string): () => Promise<string> {
+  const id = `absent-${address}`
+  const reply = () => Promise.reject(new Error('unreachable'))
+  const port = network.attach({ id, address: id, timeoutMs: 5_000, reply })
+  const from = { id, address, process: id, phase: 'checking', isPreferred: false }
+  const request = { type: 'announce', cluster: 'coracle', from, peer: { id, address } }
+  return () => port.request(to, JSON.stringify(request))
+}
 
-/** Passes the reply to each outgoing request through `edit`. */
-const withReplies = (
-  network: Network,
-  edit: (reply: string, address: string) => string,
-): Network => ({
-  attach(endpoint) {
-    const port = network.attach(endpoint)
-    return {
-      ...port,
-      request: async (address, text) => edit(await port.request(address, text), address),
-    }
-  },
-})
-
-const withDns = (network: Network, lookUp: () => string[]): Network => ({
-  attach: (endpoint) => ({ ...network.attach(endpoint), resolve: () => Promise.resolve(lookUp()) }),
-})
+const addressesOf = (length: number) => Array.from({ length }, (_, at) => `x${at}`)
 
 /** Starts a five-member cluster and commits 20 commands. */
 async function startFive() {
@@ -64,7 +35,7 @@ async function startFive() {
   const [a, b, c, d, e, f] = machines
   await startAll([d, e])
   for (let calls = 0; calls < 20; calls += 1) await count(a)
-  await virtualWorld().clock.sleep(1_000)
+  await sleep(1_000)
   return { a, b, c, d, e, f, network }
 }
 
@@ -94,7 +65,7 @@ test('wiped members wait for the recovered member instead of bootstrapping a new
   const storage = d.open()
   for (const machine of [b, c, d, e]) machine.wipe()
   const others = startAll([b, c, d, e])
-  await virtualWorld().clock.sleep(10_000)
+  await sleep(10_000)
   await Promise.all([a.start({ storage }), others])
   expect(await count(d)).toBe(21)
 })
@@ -105,7 +76,7 @@ test('initial members with empty disks join a recovered member instead of bootst
   for (const founder of [a, b, c]) founder.wipe()
   await recoverMember({ storage: d.open() })
   const recovered = d.start({ network: withBlackHoles(network) })
-  await virtualWorld().clock.sleep(100)
+  await sleep(100)
   await Promise.all([recovered, startAll([a, b, c])])
   expect(await count(a)).toBe(21)
 })
@@ -117,9 +88,9 @@ test('wiped members keep waiting for a recovered member whose startup checks are
   await recoverMember({ storage: d.open() })
   let delayMs = 1
   const starts = [d.start({ network: withDelay(network, () => delayMs) }), startAll([a, b, c])]
-  await virtualWorld().clock.sleep(1_000)
+  await sleep(1_000)
   delayMs = 60_000
-  await virtualWorld().clock.sleep(50_000)
+  await sleep(50_000)
   delayMs = 1
   await Promise.all(starts)
   expect(a.warnings).toMatch(/waiting for the startup checks of d/)
@@ -132,15 +103,15 @@ test('wiped members keep waiting for a survivor that is then restored from a bac
   await crashAll([a, b, c, e])
   for (const founder of [a, b, c]) founder.wipe()
   const founders = startAll([a, b, c])
-  await virtualWorld().clock.sleep(10_000)
+  await sleep(10_000)
   await crashAll([d])
   d.wipe()
   await restoreBackup(backup, { storage: d.open() })
   let delayMs = 1
   const restored = d.start({ network: withDelay(network, () => delayMs) })
-  await virtualWorld().clock.sleep(1_000)
+  await sleep(1_000)
   delayMs = 20_000
-  await virtualWorld().clock.sleep(18_000)
+  await sleep(18_000)
   delayMs = 1
   await Promise.all([founders, restored])
   expect(await count(a)).toBe(21)
@@ -161,9 +132,9 @@ test('wiped members do not bootstrap after two conflicting clusters have contact
   const founders = startAll([a, b, c], { network: withDelay(network, () => delayMs) })
   await warns(a, /to belong to one cluster/)
   delayMs = 1
-  await virtualWorld().clock.sleep(10_000)
+  await sleep(10_000)
   await closeAll([d, e])
-  await virtualWorld().clock.sleep(30_000)
+  await sleep(30_000)
   await Promise.all([d.start(), founders])
   expect(await count(a)).toBe(21)
 })
@@ -173,8 +144,8 @@ test('wiped members do not bootstrap while a survivor restarts without a recover
   await crashAll([a, b, c, d, e])
   for (const founder of [a, b, c]) founder.wipe()
   const survivor = d.start({ network: withBlackHoles(network) })
-  await virtualWorld().clock.sleep(100)
-  await Promise.race([survivor, startAll([a, b, c]), virtualWorld().clock.sleep(30_000)])
+  await sleep(100)
+  await Promise.race([survivor, startAll([a, b, c]), sleep(30_000)])
   expect(a.events.filter(({ type }) => type === 'founded')).toHaveLength(1)
   expect(a.warnings).toMatch(/waiting for a leader to add this member/)
 })
@@ -193,7 +164,7 @@ test('a member does not join a cluster that appeared in DNS only briefly', async
   await warns(f, /to belong to one cluster/)
   found = ['a']
   await crashAll([a, b, c, d])
-  await virtualWorld().clock.sleep(10_000)
+  await sleep(10_000)
   await Promise.all([joined, startAll([a, b, c, d])])
   expect(await count(f)).toBe(21)
 })
@@ -211,7 +182,7 @@ test('conflicting clusters stop blocking bootstrap when DNS no longer lists them
   await warns(f, /to belong to one cluster/)
   found = []
   await crashAll([d, e])
-  await Promise.race([started, virtualWorld().clock.sleep(30_000)])
+  await Promise.race([started, sleep(30_000)])
   expect(await count(f)).toBe(1)
 })
 
@@ -226,9 +197,9 @@ test('a member without a leader contacts initial members more often than the boo
     }),
   })
   await crashAll([b, c, e])
-  await virtualWorld().clock.sleep(10_000)
+  await sleep(10_000)
   polls = 0
-  await virtualWorld().clock.sleep(30_000)
+  await sleep(30_000)
   // Every 1.5 election timeouts. The bootstrap delay is two.
   expect(polls).toBe(20)
 })
@@ -324,10 +295,141 @@ test('a recovered member detects an old majority that starts while its probes ar
   await recoverMember({ storage: c.open() })
   const recovered = c.start({ network: withBlackHoles(network) })
   // The last round of probes before the startup delay ends is now in flight.
-  await virtualWorld().clock.sleep(4_500)
+  await sleep(4_500)
   await startAll([a, b])
-  await virtualWorld().clock.sleep(10_000)
+  await sleep(10_000)
   expect(c.warnings).toMatch(/they still form a majority/)
   await closeAll([a, b])
   await recovered
+})
+
+test('a recovered member detects a restarted old majority when its list of callers is full', async () => {
+  const { machines, network } = await startFleet()
+  const [a, b, c] = machines
+  await crashAll([a, b, c])
+  await recoverMember({ storage: c.open() })
+  const recovered = c.start({ network: withBlackHoles(network) })
+  await sleep(10)
+  for (const address of ['a', 'b', ...addressesOf(MAX_CALLERS - 2)])
+    await announcer(network, address, 'c')()
+  await sleep(4_500)
+  await startAll([a, b])
+  await sleep(10_000)
+  expect(c.warnings).toMatch(/they still form a majority/)
+  await closeAll([a, b])
+  await recovered
+})
+
+test('callers keep blocking bootstrap when the list of callers is full', async () => {
+  const { machines, network } = await startFleet()
+  const f = machines[5]
+  const started = f.start({ founders: ['f'] })
+  await sleep(10)
+  const announcers = addressesOf(MAX_CALLERS).map((address) => announcer(network, address, 'f'))
+  for (let rounds = 0; rounds < 20; rounds += 1) {
+    for (const announce of announcers) await announce()
+    await sleep(1_900)
+  }
+  expect(countBootstraps(f)).toBe(0)
+  await started
+})
+
+test('a removed member in a crash loop does not block the restart of a voter', async () => {
+  const { machines, network } = await startFleet({ voters: 5 })
+  const [a, b, c, d, e, f] = machines
+  await startAll([d, e])
+  const learner = { founders: [], join: ['d'] }
+  await f.start(learner)
+  await sleep(2_000)
+  await crashAll([f])
+  await a.member.remove(f.member.node.id)
+  await sleep(2_000)
+  await crashAll([a, b, c])
+  const slow = { network: withUnreachable(network, ['b', 'c']) }
+  const crashLoop = async (): Promise<void> => {
+    for (let starts = 0; starts < 15; starts += 1) {
+      await expect(f.start({ ...learner, ...slow })).rejects.toMatchObject({ code: 'REMOVED' })
+      await sleep(2_000)
+    }
+  }
+  const looping = crashLoop()
+  await sleep(2_300)
+  expect(await Promise.race([a.start(slow), looping])).toBeDefined()
+  expect(a.warnings).toMatch(/waiting for a reply from f/)
+  await looping
+})
+
+test('a member does not join a cluster that DNS listed only during its startup checks', async () => {
+  const { a, b, c, d, e, f, network } = await startFive()
+  await e.member.leave()
+  e.wipe()
+  const other = { founders: ['e'], join: ['service'] }
+  await e.start(other)
+  await crashAll([a, b, c, d, e])
+  const restarted = e.start({ ...other, network: withBlackHoles(network) })
+  let found = ['a', 'e']
+  const joined = f.start({
+    founders: [],
+    join: ['service'],
+    network: withDns(network, () => found),
+  })
+  await sleep(1_000)
+  found = ['a']
+  await restarted
+  await sleep(10_000)
+  await Promise.all([joined, startAll([a, b, c, d])])
+  expect(await count(f)).toBe(21)
+})
+
+test.each([
+  ['EAI_AGAIN', 0],
+  ['ENOTFOUND', 1],
+])(
+  'after the DNS error %s, a member that saw two clusters bootstraps %i times',
+  async (code, bootstraps) => {
+    const { machines, network } = await startFleet()
+    const [, , , d, e, f] = machines
+    for (const other of [d, e]) await other.start({ founders: [other.address] })
+    let lookUp = () => Promise.resolve(['d', 'e'])
+    const dns = withDns(network, () => lookUp())
+    const started = f.start({ founders: ['f'], join: ['service'], network: dns })
+    await warns(f, /to belong to one cluster/)
+    lookUp = () => Promise.reject(Object.assign(new Error(code), { code }))
+    await crashAll([d, e])
+    await Promise.race([started, sleep(30_000)])
+    expect(countBootstraps(f)).toBe(bootstraps)
+  },
+)
+
+test('wiped members do not bootstrap while a restarting survivor waits for DNS', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  await crashAll([a, b, c, d, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  const slow = withDns(network, () => sleep(5_000).then(() => []))
+  const survivor = d.start({ join: ['service'], network: slow })
+  await sleep(100)
+  await Promise.race([Promise.all([survivor, startAll([a, b, c])]), sleep(30_000)])
+  expect(countBootstraps(a)).toBe(1)
+})
+
+test('wiped members keep waiting for a restored survivor when a second survivor is wiped', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  const backup = await buffer(a.member.backup())
+  await crashAll([a, b, c])
+  for (const founder of [a, b, c]) founder.wipe()
+  const founders = startAll([a, b, c])
+  await sleep(10_000)
+  await crashAll([d, e])
+  for (const survivor of [d, e]) survivor.wipe()
+  await restoreBackup(backup, { storage: d.open() })
+  let delayMs = 1
+  const restored = d.start({ network: withDelay(network, () => delayMs) })
+  await sleep(1_000)
+  delayMs = 20_000
+  await sleep(5_000)
+  const wiped = e.start()
+  await sleep(13_000)
+  delayMs = 1
+  await Promise.all([founders, restored, wiped])
+  expect(await count(a)).toBe(21)
 })

@@ -59,6 +59,8 @@ export class Bootstrap {
    * the last copy of the data, so it blocks bootstrap even while it is unreachable.
    */
   readonly #survivors = new Map<string, MemberReply>()
+  /** The survivors that DNS stopped listing, and that have not made contact since. */
+  readonly #delisted = new Set<string>()
   #isAdmitted = false
   /**
    * Set when another member is about to bootstrap. Replies to in-flight requests may then be stale,
@@ -77,9 +79,10 @@ export class Bootstrap {
     if (this.#isAdmitted) return { state: 'starting', from }
     if (type === 'found') this.#isFenced = true
     const isMember = caller === undefined ? type === 'announce' : caller.phase !== 'empty'
-    if (isMember && this.#callers.size < MAX_CALLERS) {
+    const address = caller?.address ?? peer.address
+    if (isMember && (this.#callers.has(address) || this.#callers.size < MAX_CALLERS)) {
       const untilMs = settings.environment.now() + ANNOUNCED_TIMEOUTS * settings.electionMs
-      this.#callers.set(caller?.address ?? peer.address, untilMs)
+      this.#callers.set(address, untilMs)
     }
     const callers = this.#listAwaited().slice(0, MAX_CALLERS)
     const isJoining = callers.length > 0
@@ -157,30 +160,29 @@ export class Bootstrap {
 
   /**
    * Refreshes the seed peers. A running member that DNS no longer lists was listed by mistake, unless
-   * it belongs to the cluster that this member is joining.
+   * it belongs to the cluster that this member is joining. A peer that is still in its startup checks
+   * blocks bootstrap until they finish, because DNS may have dropped it after a crash.
    */
   async #resolve(): Promise<void> {
     const { contacts } = this.#context
     const previous = contacts.named
     await contacts.resolve()
     const kept = [...contacts.named, ...this.#listSurvivorsOf(this.#cluster)]
-    for (const address of previous)
-      if (!kept.includes(address) && this.#survivors.get(address)?.state === 'member')
-        this.#survivors.delete(address)
+    for (const address of previous.filter((each) => !kept.includes(each))) {
+      const state = this.#survivors.get(address)?.state
+      if (state === 'member') this.#survivors.delete(address)
+      if (state === 'checking') this.#delisted.add(address)
+    }
   }
 
   #learn(replies: Replies): Replies {
     const { settings, contacts } = this.#context
     const { named } = contacts
     const options = [...settings.founders, ...settings.join]
-    // Once a cluster is chosen, a survivor of another cluster counts only while it makes contact.
-    // Otherwise, this member would join it during an outage of the chosen cluster.
-    const hasCalled = (address: string): boolean =>
-      this.#callers.has(address) || (this.#cluster === undefined && this.#survivors.has(address))
     const isIntended = ([address, reply]: readonly [string, Reply]): boolean =>
       named.includes(address) ||
       !hasData(reply) ||
-      (hasCalled(address) && isDeployedWith(options, reply)) ||
+      (this.#isCandidate(address, reply) && isDeployedWith(options, reply)) ||
       (this.#cluster !== undefined && isSameCluster(this.#cluster, reply))
     const intended = new Map([...replies].filter(isIntended))
     // If several clusters reply, prefer the cluster that is configured in `founders` and `join`.
@@ -193,12 +195,24 @@ export class Bootstrap {
       else this.#survivors.delete(address)
       if (hasData(reply) && !isMember && this.#callers.has(address)) this.#strangers.add(address)
       else this.#strangers.delete(address)
+      if (!isMember || this.#callers.has(address)) this.#delisted.delete(address)
       this.#callers.delete(address)
     }
     const isDisputed = cluster === undefined && membersAmong(intended).length > 0
     const mayReturn = !isDisputed && this.#listSurvivorsOf(this.#cluster).length > 0
     this.#cluster = cluster ?? (mayReturn ? this.#cluster : undefined)
     return intended
+  }
+
+  /** Whether a peer that is not a seed peer may belong to this deployment. */
+  #isCandidate(address: string, { state }: Reply): boolean {
+    if (this.#callers.has(address)) return true
+    if (!this.#survivors.has(address)) return false
+    // A survivor in its startup checks cannot be joined, so keeping it only blocks bootstrap.
+    if (state === 'checking') return true
+    // A running survivor must make contact again if another cluster was chosen or DNS dropped it.
+    // Otherwise, this member would join it during an outage of the intended cluster.
+    return this.#cluster === undefined && !this.#delisted.has(address)
   }
 
   #listSurvivorsOf(cluster: MemberReply | undefined): readonly string[] {

@@ -1,10 +1,4 @@
-import {
-  type Claim,
-  MAX_CALLERS,
-  type Replies,
-  type Reply,
-  type Request,
-} from '../protocol/messages.ts'
+import { MAX_CALLERS, type Replies, type Reply, type Request } from '../protocol/messages.ts'
 import {
   checkRejoin,
   isConfirmed,
@@ -16,6 +10,12 @@ import type { OutgoingRequest } from './contacts.ts'
 import type { MemberContext } from './context.ts'
 import { URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
+
+/**
+ * Maximum consecutive rounds of probes that are repeated only because a non-member restarted.
+ * Without a limit, a removed member in a crash loop would block startup indefinitely.
+ */
+const MAX_EXTRA_ROUNDS = 2
 
 /**
  * Queries the peers of a restarting member to verify that it can safely start with its existing
@@ -38,7 +38,8 @@ export class RejoinCheck {
   reply({ from }: Request): Reply {
     const { reply } = this.#context.presence
     const isPeer = reply.membership.peers.some(({ id }) => id === from?.id)
-    if (from !== undefined && from.phase !== 'empty' && !isPeer && this.#callers.size < MAX_CALLERS)
+    if (from === undefined || from.phase === 'empty' || isPeer) return reply
+    if (this.#callers.has(from.address) || this.#callers.size < MAX_CALLERS)
       this.#callers.set(from.address, from.process)
     return reply
   }
@@ -48,23 +49,22 @@ export class RejoinCheck {
    * not be used.
    */
   async check(): Promise<Replies> {
-    const { self, settings, lifetime, contacts, presence } = this.#context
+    const { self, settings, lifetime, presence } = this.#context
     const waiting = new WaitingLog(self, settings)
     let replies: Replies = new Map()
+    let extraRounds = 0
     for (;;) {
-      await contacts.resolve()
-      const before = this.#toState(replies)
       const callers = new Map(this.#callers)
-      const asked = [...listProbeTargets(before), ...callers.keys()]
-      replies = await this.#pollPeers(asked, toClaim(before))
+      replies = await this.#pollPeers([...callers.keys()], replies)
       const awaited = checkRejoin(this.#toState(replies))
       // A probe that was sent before a process started reports it as unreachable.
-      const hasProbedCallers = [...this.#callers].every(
-        ([at, process]) =>
-          callers.get(at) === process || replies.get(at)?.from?.process === process,
+      const missed = [...this.#callers].flatMap(([at, process]) =>
+        callers.get(at) === process || replies.get(at)?.from?.process === process ? [] : at,
       )
-      if (awaited !== null) waiting.report(awaited)
-      else if (hasProbedCallers) break
+      const unprobed = missed.find((at) => !callers.has(at) || extraRounds < MAX_EXTRA_ROUNDS)
+      if (awaited === null && unprobed === undefined) break
+      waiting.report(awaited ?? `a reply from ${unprobed}`)
+      extraRounds = awaited === null ? extraRounds + 1 : 0
       await lifetime.sleep(waiting.backoffMs)
     }
     // Update the phase immediately after the checks, with no `await` in between. Otherwise, two
@@ -73,22 +73,27 @@ export class RejoinCheck {
     return replies
   }
 
-  async #pollPeers(addresses: readonly string[], claim: Claim): Promise<Replies> {
+  async #pollPeers(callers: readonly string[], previous: Replies): Promise<Replies> {
     const { settings, contacts, lifetime } = this.#context
+    const claim = toClaim(this.#toState(previous))
     const ask = (address: string): OutgoingRequest => ({
       type: 'probe',
       claim: contacts.named.includes(address) ? claim : undefined,
     })
-    // Send extra probes to the seed peers on a timer. The broadcast below can block on an unreachable
+    // Send extra probes to the seed peers on a timer. A round can block on DNS or on an unreachable
     // host. In the meantime, a wiped peer that received no probe could bootstrap a new cluster.
     // Ordinary restarts probe less often, because many members may restart at once.
     const timeouts = claim.origin === undefined ? 2 * URGENT_TIMEOUTS : URGENT_TIMEOUTS
     const stopCalling = settings.environment.every(timeouts * settings.electionMs, () => {
       for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))
     })
-    return await contacts
-      .broadcast(addresses, ask, (early) => isConfirmed(this.#toState(early)))
-      .finally(stopCalling)
+    try {
+      await contacts.resolve()
+      const addresses = [...listProbeTargets(this.#toState(previous)), ...callers]
+      return await contacts.broadcast(addresses, ask, (early) => isConfirmed(this.#toState(early)))
+    } finally {
+      stopCalling()
+    }
   }
 
   #toState(replies: Replies): RejoinState {
