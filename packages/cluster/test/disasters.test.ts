@@ -18,13 +18,15 @@ const countBootstraps = ({ events }: Machine) =>
   events.filter(({ type }) => type === 'founded').length
 
 /** Sends a request to `to` on behalf of an unreachable process that has data. */
-function announcer(network: Network, address: string, to: string): () => Promise<string> {
+function announcer(network: Network, address: string, to: string) {
   const id = `absent-${address}`
   const reply = () => Promise.reject(new Error('unreachable'))
   const port = network.attach({ id, address: id, timeoutMs: 5_000, reply })
-  const from = { id, address, process: id, phase: 'checking', isPreferred: false }
-  const request = { type: 'announce', cluster: 'coracle', from, peer: { id, address } }
-  return () => port.request(to, JSON.stringify(request))
+  return (process = id): Promise<string> => {
+    const from = { id, address, process, phase: 'checking', isPreferred: false }
+    const request = { type: 'announce', cluster: 'coracle', from, peer: { id, address } }
+    return port.request(to, JSON.stringify(request))
+  }
 }
 
 const addressesOf = (length: number) => Array.from({ length }, (_, at) => `x${at}`)
@@ -381,25 +383,75 @@ test('a member does not join a cluster that DNS listed only during its startup c
   expect(await count(f)).toBe(21)
 })
 
-test.each([
-  ['EAI_AGAIN', 0],
-  ['ENOTFOUND', 1],
-])(
-  'after the DNS error %s, a member that saw two clusters bootstraps %i times',
-  async (code, bootstraps) => {
-    const { machines, network } = await startFleet()
-    const [, , , d, e, f] = machines
-    for (const other of [d, e]) await other.start({ founders: [other.address] })
-    let lookUp = () => Promise.resolve(['d', 'e'])
-    const dns = withDns(network, () => lookUp())
-    const started = f.start({ founders: ['f'], join: ['service'], network: dns })
-    await warns(f, /to belong to one cluster/)
-    lookUp = () => Promise.reject(Object.assign(new Error(code), { code }))
-    await crashAll([d, e])
-    await Promise.race([started, sleep(30_000)])
-    expect(countBootstraps(f)).toBe(bootstraps)
-  },
-)
+test('wiped members join a restored member that made contact before DNS dropped it', async () => {
+  const { a, b, c, d, e, network } = await startFive()
+  const backup = await buffer(a.member.backup())
+  await crashAll([a, b, c, d, e])
+  for (const machine of [a, b, c, d]) machine.wipe()
+  await restoreBackup(backup, { storage: d.open() })
+  let found = ['a', 'b', 'c', 'd']
+  const options = { join: ['service'], network: withDns(network, () => found) }
+  const starts = [d.start({ ...options, founders: [] }), startAll([a, b, c], options)]
+  await sleep(1_500)
+  found = []
+  await Promise.all(starts)
+  expect(await count(a)).toBe(21)
+})
+
+test('a member does not join a cluster that reuses an address during a DNS outage', async () => {
+  const { machines, network } = await startFleet()
+  const [a, , , , e, f] = machines
+  await count(a)
+  let lookUp = () => Promise.resolve(['e'])
+  const joined = f.start({
+    founders: [],
+    join: ['service'],
+    network: withDns(network, () => lookUp()),
+  })
+  await sleep(2_000)
+  lookUp = () => Promise.reject(Object.assign(new Error('EAI_AGAIN'), { code: 'EAI_AGAIN' }))
+  await sleep(10_000)
+  await e.start({ founders: ['e'] })
+  await sleep(10_000)
+  lookUp = () => Promise.resolve(['a'])
+  await joined
+  expect(await count(f)).toBe(2)
+})
+
+test('a crash loop at another address does not hide an old majority from a recovered member', async () => {
+  const { machines, network } = await startFleet()
+  const [a, b, c] = machines
+  await crashAll([a, b, c])
+  await recoverMember({ storage: c.open() })
+  const recovered = c.start({ network: withBlackHoles(network) })
+  await sleep(10)
+  for (const address of ['a', 'b']) await announcer(network, address, 'c')()
+  // The old majority starts during the last round that the crash loop can add.
+  const announce = announcer(network, 'x', 'c')
+  for (let restarts = 0; restarts < 12; restarts += 1) {
+    await announce(`process-${restarts}`)
+    await sleep(1_000)
+  }
+  await startAll([a, b])
+  await sleep(10_000)
+  expect(c.warnings).toMatch(/they still form a majority/)
+  await closeAll([a, b])
+  await recovered
+})
+
+test('a non-member that makes contact during a slow DNS lookup is probed in the same round', async () => {
+  const { machines, network } = await startFleet({ voters: 5 })
+  const [a, b, c, d] = machines
+  await crashAll([c])
+  await d.start()
+  await sleep(2_000)
+  await crashAll([a, b, d])
+  const slow = withDns(network, () => sleep(5_000).then(() => ['a', 'b']))
+  const restarted = c.start({ join: ['service'], network: slow })
+  await sleep(100)
+  await Promise.all([restarted, startAll([a, b, d])])
+  expect(c.warnings).not.toMatch(/a reply from d/)
+})
 
 test('wiped members do not bootstrap while a restarting survivor waits for DNS', async () => {
   const { a, b, c, d, e, network } = await startFive()

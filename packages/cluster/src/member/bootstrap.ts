@@ -59,8 +59,8 @@ export class Bootstrap {
    * the last copy of the data, so it blocks bootstrap even while it is unreachable.
    */
   readonly #survivors = new Map<string, MemberReply>()
-  /** The survivors that DNS stopped listing, and that have not made contact since. */
-  readonly #delisted = new Set<string>()
+  /** The survivors that were found among the seed peers, and have never made contact. */
+  readonly #listedOnly = new Set<string>()
   #isAdmitted = false
   /**
    * Set when another member is about to bootstrap. Replies to in-flight requests may then be stale,
@@ -160,19 +160,16 @@ export class Bootstrap {
 
   /**
    * Refreshes the seed peers. A running member that DNS no longer lists was listed by mistake, unless
-   * it belongs to the cluster that this member is joining. A peer that is still in its startup checks
-   * blocks bootstrap until they finish, because DNS may have dropped it after a crash.
+   * it belongs to the cluster that this member is joining.
    */
   async #resolve(): Promise<void> {
     const { contacts } = this.#context
     const previous = contacts.named
     await contacts.resolve()
     const kept = [...contacts.named, ...this.#listSurvivorsOf(this.#cluster)]
-    for (const address of previous.filter((each) => !kept.includes(each))) {
-      const state = this.#survivors.get(address)?.state
-      if (state === 'member') this.#survivors.delete(address)
-      if (state === 'checking') this.#delisted.add(address)
-    }
+    for (const address of previous)
+      if (!kept.includes(address) && this.#survivors.get(address)?.state === 'member')
+        this.#forget(address)
   }
 
   #learn(replies: Replies): Replies {
@@ -191,11 +188,12 @@ export class Bootstrap {
     for (const [address, reply] of replies) {
       if (reply.state === 'unreachable') continue
       const isMember = hasData(reply) && intended.has(address)
+      if (named.includes(address) && !this.#survivors.has(address)) this.#listedOnly.add(address)
+      if (this.#callers.has(address)) this.#listedOnly.delete(address)
       if (isMember) this.#survivors.set(address, reply)
-      else this.#survivors.delete(address)
+      else this.#forget(address)
       if (hasData(reply) && !isMember && this.#callers.has(address)) this.#strangers.add(address)
       else this.#strangers.delete(address)
-      if (!isMember || this.#callers.has(address)) this.#delisted.delete(address)
       this.#callers.delete(address)
     }
     const isDisputed = cluster === undefined && membersAmong(intended).length > 0
@@ -204,15 +202,20 @@ export class Bootstrap {
     return intended
   }
 
+  #forget(address: string): void {
+    this.#survivors.delete(address)
+    this.#listedOnly.delete(address)
+  }
+
   /** Whether a peer that is not a seed peer may belong to this deployment. */
   #isCandidate(address: string, { state }: Reply): boolean {
     if (this.#callers.has(address)) return true
     if (!this.#survivors.has(address)) return false
     // A survivor in its startup checks cannot be joined, so keeping it only blocks bootstrap.
     if (state === 'checking') return true
-    // A running survivor must make contact again if another cluster was chosen or DNS dropped it.
+    // A running survivor must make contact if another cluster was chosen, or if only DNS named it.
     // Otherwise, this member would join it during an outage of the intended cluster.
-    return this.#cluster === undefined && !this.#delisted.has(address)
+    return this.#cluster === undefined && !this.#listedOnly.has(address)
   }
 
   #listSurvivorsOf(cluster: MemberReply | undefined): readonly string[] {

@@ -25,8 +25,8 @@ export class Contacts {
   readonly #settings: Settings
   readonly #lifetime: Lifetime
   readonly #presence: Presence
-  /** Most recent DNS results for each name in `join`. */
-  #results: readonly (readonly string[])[] = []
+  /** Most recent DNS results for `join`. */
+  #resolved: readonly string[] = []
 
   constructor(port: Port, settings: Settings, lifetime: Lifetime, presence: Presence) {
     this.#port = port
@@ -37,21 +37,16 @@ export class Contacts {
 
   /** The seed peer addresses from `founders` and `join`, excluding this member's own address. */
   get named(): readonly string[] {
-    return this.#others([...this.#settings.founders, ...this.#results.flat()])
+    return this.#others([...this.#settings.founders, ...this.#resolved])
   }
 
   async resolve(): Promise<void> {
-    const resolve = async (name: string, at: number): Promise<readonly string[]> => {
-      try {
-        return (await this.#port.resolve?.(name)) ?? [name]
-      } catch (error) {
-        // An outage of the DNS server does not mean that the peers are gone. Without earlier results,
-        // use the name as the address. The request then fails with the DNS error, which gets logged.
-        const isTemporary = (error as NodeJS.ErrnoException | undefined)?.code === 'EAI_AGAIN'
-        return (isTemporary ? this.#results[at] : undefined) ?? [name]
-      }
-    }
-    this.#results = await this.#lifetime.wait(() => Promise.all(this.#settings.join.map(resolve)))
+    // If the DNS lookup fails, use the name as the address. The request then fails with the DNS
+    // error, which gets logged.
+    const resolve = async (name: string): Promise<readonly string[]> =>
+      (await this.#port.resolve?.(name).catch(() => null)) ?? [name]
+    const found = await this.#lifetime.wait(() => Promise.all(this.#settings.join.map(resolve)))
+    this.#resolved = found.flat()
   }
 
   /**
@@ -110,8 +105,7 @@ export class Contacts {
    */
   #mayBeAlias(address: string): boolean {
     const { founders, address: own } = this.#settings
-    if (founders.includes(address)) return !founders.includes(own)
-    return this.#results.some((addresses) => addresses.includes(address))
+    return founders.includes(address) ? !founders.includes(own) : this.#resolved.includes(address)
   }
 
   #others(addresses: readonly string[]): readonly string[] {

@@ -12,10 +12,16 @@ import { URGENT_TIMEOUTS } from './peer-poller.ts'
 import { WaitingLog } from './waiting-log.ts'
 
 /**
- * Maximum consecutive rounds of probes that are repeated only because a non-member restarted.
- * Without a limit, a removed member in a crash loop would block startup indefinitely.
+ * Maximum rounds of probes that each non-member can add after the other checks have passed. Without
+ * a limit, a removed member in a crash loop would block startup indefinitely.
  */
 const MAX_EXTRA_ROUNDS = 2
+
+interface Round {
+  /** The callers that were known when the probes were sent. */
+  readonly callers: ReadonlyMap<string, string>
+  readonly replies: Replies
+}
 
 /**
  * Queries the peers of a restarting member to verify that it can safely start with its existing
@@ -52,19 +58,22 @@ export class RejoinCheck {
     const { self, settings, lifetime, presence } = this.#context
     const waiting = new WaitingLog(self, settings)
     let replies: Replies = new Map()
-    let extraRounds = 0
+    const extraRounds = new Map<string, number>()
     for (;;) {
-      const callers = new Map(this.#callers)
-      replies = await this.#pollPeers([...callers.keys()], replies)
+      const round = await this.#pollPeers(replies)
+      replies = round.replies
       const awaited = checkRejoin(this.#toState(replies))
-      // A probe that was sent before a process started reports it as unreachable.
-      const missed = [...this.#callers].flatMap(([at, process]) =>
-        callers.get(at) === process || replies.get(at)?.from?.process === process ? [] : at,
-      )
-      const unprobed = missed.find((at) => !callers.has(at) || extraRounds < MAX_EXTRA_ROUNDS)
-      if (awaited === null && unprobed === undefined) break
-      waiting.report(awaited ?? `a reply from ${unprobed}`)
-      extraRounds = awaited === null ? extraRounds + 1 : 0
+      if (awaited === null) {
+        const missed = this.#listMissed(round).filter(
+          (at) => (extraRounds.get(at) ?? 0) < MAX_EXTRA_ROUNDS,
+        )
+        if (missed.length === 0) break
+        for (const at of missed) extraRounds.set(at, (extraRounds.get(at) ?? 0) + 1)
+        waiting.report(`a reply from ${missed.join(' and ')}`)
+      } else {
+        extraRounds.clear()
+        waiting.report(awaited)
+      }
       await lifetime.sleep(waiting.backoffMs)
     }
     // Update the phase immediately after the checks, with no `await` in between. Otherwise, two
@@ -73,7 +82,7 @@ export class RejoinCheck {
     return replies
   }
 
-  async #pollPeers(callers: readonly string[], previous: Replies): Promise<Replies> {
+  async #pollPeers(previous: Replies): Promise<Round> {
     const { settings, contacts, lifetime } = this.#context
     const claim = toClaim(this.#toState(previous))
     const ask = (address: string): OutgoingRequest => ({
@@ -89,11 +98,23 @@ export class RejoinCheck {
     })
     try {
       await contacts.resolve()
-      const addresses = [...listProbeTargets(this.#toState(previous)), ...callers]
-      return await contacts.broadcast(addresses, ask, (early) => isConfirmed(this.#toState(early)))
+      const callers = new Map(this.#callers)
+      const addresses = [...listProbeTargets(this.#toState(previous)), ...callers.keys()]
+      const isEnough = (early: Replies): boolean => isConfirmed(this.#toState(early))
+      return { callers, replies: await contacts.broadcast(addresses, ask, isEnough) }
     } finally {
       stopCalling()
     }
+  }
+
+  /**
+   * Lists the callers whose latest process the round did not probe. A probe that was sent before a
+   * process started reports it as unreachable.
+   */
+  #listMissed({ callers, replies }: Round): readonly string[] {
+    return [...this.#callers].flatMap(([at, process]) =>
+      callers.get(at) === process || replies.get(at)?.from?.process === process ? [] : at,
+    )
   }
 
   #toState(replies: Replies): RejoinState {

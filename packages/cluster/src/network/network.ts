@@ -28,7 +28,7 @@ export interface Port extends AsyncDisposable {
   request(address: string, request: string): Promise<string>
   /**
    * Resolves a DNS name to all of its addresses. If this method is not implemented, the name itself
-   * is used as the address. If it rejects with the code `EAI_AGAIN`, the previous result is kept.
+   * is used as the address.
    */
   resolve?(name: string): Promise<readonly string[]>
 }
