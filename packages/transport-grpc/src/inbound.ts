@@ -1,7 +1,7 @@
 /** Manages inbound peer streams and dispatches their messages. */
-import type { Message, NodeId, TransportHandlers } from '@coracle/raft-core'
+import type { Message, NodeId } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
-import type { WireInbound } from '@coracle/raft-core/transport'
+import type { CallerHandlers, InboundObservers, WireInbound } from '@coracle/raft-core/transport'
 import { status } from '@grpc/grpc-js'
 import { decodeFrame } from './frame.ts'
 import { readBulkKeepaliveMs, readIncarnation } from './handshake.ts'
@@ -12,17 +12,10 @@ import { receiveSnapshot } from './snapshot-receiver.ts'
 
 const STOPPING = { code: status.UNAVAILABLE, details: 'the node is shutting down' }
 
-interface Observers {
-  readonly onChange: (peer: NodeId) => void
-  readonly onGreeting: ((peer: NodeId, incarnation: string) => void) | undefined
-  readonly offersBulk: () => boolean
-}
-
 export class Inbound implements WireInbound<TlsMaterial> {
   readonly #options: Resolved
-  readonly #handlers: TransportHandlers
-  readonly #onChange: Observers['onChange']
-  readonly #onGreeting: Observers['onGreeting']
+  readonly #onChange: InboundObservers['onChange']
+  readonly #onGreeting: InboundObservers['onGreeting']
   readonly #listener: Listener
   /**
    * Each peer's current inbound stream, by purpose. A new stream closes the previous stream, whose
@@ -32,15 +25,15 @@ export class Inbound implements WireInbound<TlsMaterial> {
   readonly #receiving = new Set<SnapshotCall>()
   #isClosed = false
 
-  constructor(options: Resolved, handlers: TransportHandlers, observers: Observers) {
+  constructor(options: Resolved, observers: InboundObservers) {
     this.#options = options
-    this.#handlers = handlers
     this.#onChange = observers.onChange
     this.#onGreeting = observers.onGreeting
     this.#listener = new Listener(options, {
+      admit: observers.admit,
       offersBulk: observers.offersBulk,
-      onMessages: (peer, call) => this.#receiveMessages(peer, call),
-      onSnapshot: (peer, call) => this.#receiveSnapshot(peer, call),
+      onMessages: (peer, call, handlers) => this.#receiveMessages(peer, call, handlers),
+      onSnapshot: (peer, call, handlers) => this.#receiveSnapshot(peer, call, handlers),
     })
   }
 
@@ -71,9 +64,9 @@ export class Inbound implements WireInbound<TlsMaterial> {
   }
 
   /** Receives messages from a peer that completed the handshake. */
-  #receiveMessages(from: NodeId, call: MessagesCall): void {
+  #receiveMessages(from: NodeId, call: MessagesCall, handlers: CallerHandlers): void {
     const incarnation = readIncarnation(call.metadata)
-    if (incarnation !== null) this.#onGreeting?.(from, incarnation)
+    if (incarnation !== null) this.#onGreeting(from, incarnation)
     const key = toKey(readBulkKeepaliveMs(call.metadata) === null ? 'control' : 'bulk', from)
     const older = this.#streams.get(key)
     this.#streams.set(key, call)
@@ -83,7 +76,7 @@ export class Inbound implements WireInbound<TlsMaterial> {
     })
     this.#onChange(from)
     const ends = { from, to: this.#options.id }
-    call.on('data', (frame: Bytes) => this.#receive(key, call, frame, ends))
+    call.on('data', (frame: Bytes) => this.#receive(key, call, frame, ends, handlers))
     call.on('end', () => call.end())
     call.on('close', () => {
       if (this.#streams.get(key) !== call) return
@@ -97,21 +90,22 @@ export class Inbound implements WireInbound<TlsMaterial> {
     call: MessagesCall,
     frame: Bytes,
     ends: { from: NodeId; to: NodeId },
+    handlers: CallerHandlers,
   ): void {
     if (this.#streams.get(key) !== call || this.#isClosed) return
     const message = decode(frame, ends)
     // Ignore unknown message types from newer versions.
     if (message === null) return
-    if (!(message instanceof CodecError)) return this.#handlers.onMessage(message)
+    if (!(message instanceof CodecError)) return handlers.onMessage(message)
     this.#streams.delete(key)
     this.#listener.report(call.getPeer(), message.message)
     call.emit('error', { code: status.INVALID_ARGUMENT, details: message.message })
   }
 
-  #receiveSnapshot(from: NodeId, call: SnapshotCall): void {
+  #receiveSnapshot(from: NodeId, call: SnapshotCall, handlers: CallerHandlers): void {
     this.#receiving.add(call)
     // An OK status acknowledges that the snapshot is stored. An error status reports failure.
-    receiveSnapshot(call, { from, to: this.#options.id }, this.#handlers)
+    receiveSnapshot(call, { from, to: this.#options.id }, handlers)
       .then(
         () => call.end(),
         (reason: unknown) => {

@@ -1,13 +1,18 @@
 /** Accepts gRPC calls from cluster members. */
 import type { NodeId } from '@coracle/raft-core'
-import { formatPlace } from '@coracle/raft-core/transport'
+import {
+  type Caller,
+  type CallerHandlers,
+  formatPlace,
+  type InboundObservers,
+} from '@coracle/raft-core/transport'
 import {
   type handleBidiStreamingCall,
   Server,
   type ServerDuplexStream,
   status,
 } from '@grpc/grpc-js'
-import type { SecureContextOptions } from 'node:tls'
+import { checkServerIdentity, type SecureContextOptions } from 'node:tls'
 import { sharedOptions } from './dial.ts'
 import { agreedVersion, readBulkKeepaliveMs, readHello, welcomeMetadata } from './handshake.ts'
 import { sendKeepalives } from './keepalive.ts'
@@ -19,10 +24,9 @@ export type MessagesCall = ServerDuplexStream<Bytes, Bytes>
 export type SnapshotCall = ServerDuplexStream<Bytes, Bytes>
 
 /** Handlers for calls that pass the handshake. */
-export interface Calls {
-  offersBulk(): boolean
-  onMessages(peer: NodeId, call: MessagesCall): void
-  onSnapshot(peer: NodeId, call: SnapshotCall): void
+export interface Calls extends Pick<InboundObservers, 'admit' | 'offersBulk'> {
+  onMessages(peer: NodeId, call: MessagesCall, handlers: CallerHandlers): void
+  onSnapshot(peer: NodeId, call: SnapshotCall, handlers: CallerHandlers): void
 }
 
 /** How long peers have to close their connections during graceful shutdown. */
@@ -39,9 +43,9 @@ export class Listener {
     this.#calls = calls
     this.#server = new Server(sharedOptions(options))
     const messages: handleBidiStreamingCall<Bytes, Bytes> = (call) =>
-      this.#accept(call, (peer) => this.#calls.onMessages(peer, call))
+      this.#accept(call, (peer, handlers) => this.#calls.onMessages(peer, call, handlers))
     const snapshot: handleBidiStreamingCall<Bytes, Bytes> = (call) =>
-      this.#accept(call, (peer) => this.#calls.onSnapshot(peer, call))
+      this.#accept(call, (peer, handlers) => this.#calls.onSnapshot(peer, call, handlers))
     this.#server.addService(SERVICE, { Messages: messages, Snapshot: snapshot })
   }
 
@@ -90,26 +94,37 @@ export class Listener {
     this.#options.trace({ type: 'connection-refused', remote, why })
   }
 
-  #accept(call: MessagesCall | SnapshotCall, handle: (peer: NodeId) => void): void {
-    const peer = this.#handshake(call)
-    if (peer instanceof Error)
-      call.emit('error', { code: status.FAILED_PRECONDITION, details: peer.message })
-    else handle(peer)
-  }
-
-  #handshake(call: MessagesCall | SnapshotCall): NodeId | Error {
+  #accept(
+    call: MessagesCall | SnapshotCall,
+    handle: (peer: NodeId, handlers: CallerHandlers) => void,
+  ): void {
     const { cluster, id } = this.#options
-    const peer = readHello(call.metadata, cluster, id)
-    if (peer instanceof Error) {
-      this.report(call.getPeer(), peer.message)
-      return peer
+    const remote = call.getPeer()
+    const reject = ({ message }: Error): void => {
+      this.report(remote, message)
+      call.emit('error', { code: status.FAILED_PRECONDITION, details: message })
     }
+    const peer = readHello(call.metadata, cluster, id)
+    if (peer instanceof Error) return reject(peer)
+    const handlers = this.#calls.admit({ id: peer, remote, checkHost: this.#hostCheck(call) })
+    if (handlers instanceof Error) return reject(handlers)
     for (const shared of this.#shared) shared.markIdentified(parseRemoteEnd(call))
     const offers = { bulk: this.#calls.offersBulk() }
     call.sendMetadata(welcomeMetadata(cluster, id, agreedVersion(call.metadata), offers))
     const keepaliveMs = readBulkKeepaliveMs(call.metadata)
     if (keepaliveMs !== null) sendKeepalives(call, keepaliveMs)
-    return peer
+    handle(peer, handlers)
+  }
+
+  #hostCheck(call: MessagesCall | SnapshotCall): Caller['checkHost'] {
+    const { transportSecurityType, sslPeerCertificate: leaf } = call.getAuthContext()
+    if (transportSecurityType === undefined) return null
+    const check = this.#options.tls?.checkServerIdentity ?? checkServerIdentity
+    // grpc-js omits the issuers, which `checkServerIdentity` receives on outbound connections.
+    const certificate = this.#shared
+      .flatMap((shared) => shared.certificates())
+      .find(({ fingerprint256 }) => fingerprint256 === leaf?.fingerprint256)
+    return (host) => (certificate ? check(host, certificate) : new Error('no certificate'))
   }
 }
 

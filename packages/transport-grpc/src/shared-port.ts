@@ -1,6 +1,7 @@
 /** Serves gRPC and HTTP/1 on one port by inspecting the first bytes of each connection. */
 import {
   applyPartialChains,
+  authorizeCaller,
   ConnectionLimit,
   formatAddress,
   type Place,
@@ -9,6 +10,7 @@ import type { Server } from '@grpc/grpc-js'
 import { createServer, type Server as Listener, type Socket } from 'node:net'
 import {
   createServer as createSecureServer,
+  type PeerCertificate,
   type SecureContextOptions,
   Server as SecureListener,
   type TLSSocket,
@@ -23,6 +25,8 @@ export interface SharedPort {
    * Marks a connection's handshake as complete. No-op if the connection belongs to another port.
    */
   markIdentified(remote: RemoteEnd): void
+  /** Returns the certificates of the open TLS connections, including their issuers. */
+  certificates(): readonly PeerCertificate[]
   /** Replaces the certificate used for new connections. */
   setSecureContext(tls: SecureContextOptions): void
   /** Stops accepting connections. */
@@ -63,7 +67,15 @@ export function openSharedPort(
       process.nextTick(() => socket.resume())
     })
   }
-  const listener = tls === null ? createServer() : secureListener(tls, options, detectProtocol)
+  const certificates = new Set<PeerCertificate>()
+  const onAuthorized = (socket: TLSSocket): void => {
+    if (socket.destroyed) return
+    const certificate = socket.getPeerCertificate(true)
+    certificates.add(certificate)
+    socket.once('close', () => certificates.delete(certificate))
+    detectProtocol(socket)
+  }
+  const listener = tls === null ? createServer() : secureListener(tls, options, onAuthorized)
   listener.on('connection', (socket) => {
     sockets.add(socket)
     socket.on('error', () => {})
@@ -80,6 +92,7 @@ export function openSharedPort(
       resolve({
         place: boundPlace(place, listener),
         markIdentified: (remote) => connectionLimit.markIdentified(remote),
+        certificates: () => [...certificates],
         setSecureContext(changed) {
           if (!(listener instanceof SecureListener)) return
           listener.setSecureContext(changed)
@@ -104,18 +117,18 @@ function boundPlace(place: Place, listener: Listener): Place {
 
 function secureListener(
   tls: TlsMaterial,
-  { handshakeTimeoutMs, trace }: Resolved,
-  detectProtocol: (socket: Socket) => void,
+  options: Resolved,
+  onAuthorized: (socket: TLSSocket) => void,
 ): Listener {
   const report = (socket: Socket, why: string): void => {
     const remote = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0)
-    trace({ type: 'connection-refused', remote, why })
+    options.trace({ type: 'connection-refused', remote, why })
     socket.destroy()
   }
   const listener = createSecureServer({
     requestCert: true,
     rejectUnauthorized: true,
-    handshakeTimeout: handshakeTimeoutMs,
+    handshakeTimeout: options.handshakeTimeoutMs,
     ...tls,
     ALPNProtocols: ['h2', 'http/1.1'],
   })
@@ -124,13 +137,13 @@ function secureListener(
   // closes.
   listener.on('keylog', (_line, socket) => socket.remoteAddress)
   listener.on('tlsClientError', (error, socket) =>
-    report(socket, `TLS failed: ${tls.explain?.(error, socket) ?? error.message}`),
+    report(socket, `TLS failed: ${options.tls?.explain?.(error, socket) ?? error.message}`),
   )
   return listener.on('secureConnection', (socket: TLSSocket) => {
     socket.on('error', () => {})
-    if (tls.checkCaller === undefined) return detectProtocol(socket)
-    tls.checkCaller(socket).then(
-      () => detectProtocol(socket),
+    // Read `options.tls` for each connection, because `renewTls` replaces it.
+    authorizeCaller(options.tls, socket).then(
+      () => onAuthorized(socket),
       (error: Error) => report(socket, error.message),
     )
   })

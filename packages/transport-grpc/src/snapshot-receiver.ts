@@ -1,6 +1,7 @@
 /** Receives a snapshot, applying backpressure to the sender if the consumer is slow. */
-import type { NodeId, OpenSnapshot, TransportHandlers } from '@coracle/raft-core'
+import type { NodeId, OpenSnapshot } from '@coracle/raft-core'
 import { CodecError, decodeMessage } from '@coracle/raft-core/codec'
+import type { CallerHandlers } from '@coracle/raft-core/transport'
 import { decodeFrame } from './frame.ts'
 import type { SnapshotCall } from './listener.ts'
 import { decodeSnapshotFrame, encodeHeld } from './snapshot-frames.ts'
@@ -9,7 +10,7 @@ import { decodeSnapshotFrame, encodeHeld } from './snapshot-frames.ts'
 export async function receiveSnapshot(
   call: SnapshotCall,
   ends: { readonly from: NodeId; readonly to: NodeId },
-  handlers: TransportHandlers,
+  handlers: CallerHandlers,
 ): Promise<void> {
   // Keep the stream open if the consumer stops early, because the final status still has to be
   // sent.

@@ -8,6 +8,7 @@ import { vacantAddress, vacantPath } from './nodes.ts'
 
 networkTransportConformance({
   reportsDown: true,
+  verifiesCallers: true,
   test,
   open: grpcTransport,
   vacantAddress,

@@ -1,11 +1,12 @@
 import { createServer } from 'node:http'
 import { get } from 'node:https'
 import { connect } from 'node:net'
+import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls'
 import { until } from '@coracle/tooling-test-support'
 import { status } from '@grpc/grpc-js'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { certify } from '@coracle/tooling-test-support/certificates'
-import { call, hello, refusals, startNode } from './nodes.ts'
+import { call, hello, refusals, startNode, vacantAddress } from './nodes.ts'
 
 const identity = certify('b', '127.0.0.1')
 const tls = { ...identity, ca: identity.cert }
@@ -94,3 +95,36 @@ test.each([
     expect(caller.events[0]).toMatchObject({ type })
   },
 )
+
+test("checkServerIdentity receives the issuers of a caller's certificate", async () => {
+  const issuers: unknown[] = []
+  const checkServerIdentity = (_host: string, certificate: PeerCertificate): undefined => {
+    issuers.push((certificate as DetailedPeerCertificate).issuerCertificate.subject.CN)
+  }
+  const node = await startNode('b', { tls: { ...tls, checkServerIdentity } })
+  node.transport.setPeers([{ id: 'a', address: await vacantAddress() }])
+  const caller = await startNode('a', { tls })
+  caller.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => {
+    caller.transport.send({ type: 'timeout-now', from: 'a', to: 'b', term: 1 })
+    return node.received.length + refusals(node).length > 0
+  })
+  expect(issuers).toEqual(['b'])
+})
+
+test('with requestCert: false, a caller needs no certificate', async () => {
+  const node = await startNode('b', { tls: { ...tls, requestCert: false } })
+  node.transport.setPeers([{ id: 'a', address: await vacantAddress() }])
+  const caller = await startNode('a', { tls })
+  caller.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => {
+    caller.transport.send({ type: 'timeout-now', from: 'a', to: 'b', term: 1 })
+    return node.received.length + refusals(node).length > 0
+  })
+  expect(refusals(node)).toEqual([])
+})
+
+test('renewTls rejects a checkCaller that is not a function', async () => {
+  const { transport } = await startNode('b', { tls })
+  expect(() => transport.renewTls({ checkCaller: true as never })).toThrow(/checkCaller/)
+})

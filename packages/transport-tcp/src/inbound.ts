@@ -1,7 +1,7 @@
 /** Manages inbound peer connections and dispatches their messages. */
-import type { NodeId, TransportHandlers } from '@coracle/raft-core'
+import type { NodeId } from '@coracle/raft-core'
 import { decodeMessage } from '@coracle/raft-core/codec'
-import type { WireInbound } from '@coracle/raft-core/transport'
+import type { CallerHandlers, InboundObservers, WireInbound } from '@coracle/raft-core/transport'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
 import type { Hello, Purpose } from './handshake.ts'
@@ -9,17 +9,10 @@ import { Listener } from './listener.ts'
 import type { Resolved, TlsMaterial } from './options.ts'
 import { receiveSnapshot } from './snapshot-receiver.ts'
 
-interface Observers {
-  readonly onChange: (peer: NodeId) => void
-  readonly onGreeting: ((peer: NodeId, incarnation: string) => void) | undefined
-  readonly offersBulk: () => boolean
-}
-
 export class Inbound implements WireInbound<TlsMaterial> {
   readonly #options: Resolved
-  readonly #handlers: TransportHandlers
-  readonly #onChange: Observers['onChange']
-  readonly #onGreeting: Observers['onGreeting']
+  readonly #onChange: InboundObservers['onChange']
+  readonly #onGreeting: InboundObservers['onGreeting']
   readonly #listener: Listener
   /**
    * Each peer's current inbound connection, by purpose. A new connection closes the previous
@@ -27,13 +20,12 @@ export class Inbound implements WireInbound<TlsMaterial> {
    */
   readonly #connections = new Map<string, Connection>()
 
-  constructor(options: Resolved, handlers: TransportHandlers, observers: Observers) {
+  constructor(options: Resolved, observers: InboundObservers) {
     this.#options = options
-    this.#handlers = handlers
     this.#onChange = observers.onChange
     this.#onGreeting = observers.onGreeting
-    this.#listener = new Listener(options, observers.offersBulk, (hello, connection) =>
-      this.#accepted(hello, connection),
+    this.#listener = new Listener(options, observers, (hello, connection, handlers) =>
+      this.#accepted(hello, connection, handlers),
     )
   }
 
@@ -60,8 +52,12 @@ export class Inbound implements WireInbound<TlsMaterial> {
   }
 
   /** Handles an inbound connection after its handshake completes. */
-  #accepted({ from: peer, purpose, incarnation }: Hello, connection: Connection): void {
-    if (purpose === 'messages' && incarnation !== undefined) this.#onGreeting?.(peer, incarnation)
+  #accepted(
+    { from: peer, purpose, incarnation }: Hello,
+    connection: Connection,
+    handlers: CallerHandlers,
+  ): void {
+    if (purpose === 'messages' && incarnation !== undefined) this.#onGreeting(peer, incarnation)
     const key = toKey(purpose, peer)
     this.#connections.get(key)?.destroy(new Error('replaced by a newer connection of the peer'))
     this.#connections.set(key, connection)
@@ -71,13 +67,12 @@ export class Inbound implements WireInbound<TlsMaterial> {
       this.#onChange(peer)
     })
     this.#onChange(peer)
-    if (purpose !== 'snapshot') return this.#receiveMessages(peer, connection)
+    if (purpose !== 'snapshot') return this.#receiveMessages(peer, connection, handlers)
     const maxBufferBytes = this.#options.maxSnapshotBufferBytes
-    const handlers = this.#handlers
     receiveSnapshot(connection, { from: peer, to: this.#options.id, handlers, maxBufferBytes })
   }
 
-  #receiveMessages(from: NodeId, connection: Connection): void {
+  #receiveMessages(from: NodeId, connection: Connection, handlers: CallerHandlers): void {
     const ends = { from, to: this.#options.id }
     connection.onPayload((payload) => {
       const message = decodeMessage(payload, ends)
@@ -85,7 +80,7 @@ export class Inbound implements WireInbound<TlsMaterial> {
       if (message === null) return
       if (message.type === 'install-snapshot')
         throw new ProtocolError('install-snapshot is not allowed on a connection for messages')
-      this.#handlers.onMessage(message)
+      handlers.onMessage(message)
     })
   }
 }

@@ -2,17 +2,22 @@
 import { CodecError } from '@coracle/raft-core/codec'
 import {
   applyPartialChains,
+  authorizeCaller,
+  type Caller,
+  type CallerHandlers,
   ConnectionLimit,
   formatAddress,
   formatPlace,
+  type InboundObservers,
   type Place,
 } from '@coracle/raft-core/transport'
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net'
 import {
+  checkServerIdentity,
   createServer as createSecureServer,
   type SecureContextOptions,
   Server as SecureServer,
-  type TLSSocket,
+  TLSSocket,
 } from 'node:tls'
 import { Connection } from './connection.ts'
 import { MAGIC, ProtocolError } from './frame.ts'
@@ -28,7 +33,7 @@ import type { Resolved, TlsMaterial } from './options.ts'
 /** Grace period for a rejected peer to read the error before the connection is closed. */
 const REJECTION_GRACE_MS = 1_000
 
-export type OnCall = (hello: Hello, connection: Connection) => void
+export type OnCall = (hello: Hello, connection: Connection, handlers: CallerHandlers) => void
 
 /** A listen endpoint and its server. */
 interface Endpoint {
@@ -39,15 +44,15 @@ interface Endpoint {
 export class Listener {
   readonly #options: Resolved
   readonly #onCall: OnCall
-  readonly #offersBulk: () => boolean
+  readonly #observers: InboundObservers
   readonly #endpoints: readonly Endpoint[]
   readonly #connections = new Set<Connection>()
   readonly #sockets = new Set<Socket>()
 
-  constructor(options: Resolved, offersBulk: () => boolean, onCall: OnCall) {
+  constructor(options: Resolved, observers: InboundObservers, onCall: OnCall) {
     this.#options = options
     this.#onCall = onCall
-    this.#offersBulk = offersBulk
+    this.#observers = observers
     this.#endpoints = options.listen.map(({ secure, ...place }) => {
       const server = this.#createServer(secure ? options.tls : null)
       return { place, server }
@@ -117,7 +122,7 @@ export class Listener {
     // socket closes.
     server.on('keylog', (_line: Uint8Array, socket: TLSSocket) => socket.remoteAddress)
     server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
-      const why = tls?.explain?.(error, socket) ?? error.message
+      const why = this.#options.tls?.explain?.(error, socket) ?? error.message
       this.#report(formatRemoteEnd(socket), `TLS failed: ${why}`)
       socket.destroy()
     })
@@ -147,9 +152,8 @@ export class Listener {
   }
 
   #authorize(socket: TLSSocket, connectionLimit: ConnectionLimit): void {
-    const { checkCaller } = this.#options.tls ?? {}
-    if (checkCaller === undefined) return this.#detectProtocol(socket, connectionLimit)
-    checkCaller(socket).then(
+    socket.on('error', () => {})
+    authorizeCaller(this.#options.tls, socket).then(
       () => this.#detectProtocol(socket, connectionLimit),
       (error: Error) => {
         this.#report(formatRemoteEnd(socket), error.message)
@@ -190,24 +194,34 @@ export class Listener {
     connection.onPayload((payload) => {
       const hello = decodeHello(payload)
       replied = true
-      if (this.#reply(connection, hello, remote)) connectionLimit.markIdentified(socket)
+      const caller = { id: hello.from, remote, checkHost: this.#hostCheck(socket) }
+      if (this.#reply(connection, hello, caller)) connectionLimit.markIdentified(socket)
     })
   }
 
+  #hostCheck(socket: Socket): Caller['checkHost'] {
+    if (!(socket instanceof TLSSocket && socket.authorized)) return null
+    const check = this.#options.tls?.checkServerIdentity ?? checkServerIdentity
+    const certificate = socket.getPeerCertificate(true)
+    return (host) => check(host, certificate)
+  }
+
   /** Replies to the handshake. Returns whether the connection is accepted. */
-  #reply(connection: Connection, hello: Hello, remote: string): boolean {
+  #reply(connection: Connection, hello: Hello, caller: Caller): boolean {
     const { id, cluster, maxMessageBytes } = this.#options
-    const refused = findRejection(hello, cluster, id)
+    const mismatch = findRejection(hello, cluster, id)
+    const handlers = mismatch === null ? this.#observers.admit(caller) : new Error(mismatch)
+    const refused = handlers instanceof Error ? handlers.message : null
     const version = agreedVersion(hello)
-    const offersBulk = this.#offersBulk()
+    const offersBulk = this.#observers.offersBulk()
     connection.write(MAGIC, encodeWelcome({ cluster, id, version, refused, offersBulk }))
-    if (refused !== null) {
-      this.#report(remote, refused)
-      this.#closeAfterReply(connection, refused)
+    if (handlers instanceof Error) {
+      this.#report(caller.remote, handlers.message)
+      this.#closeAfterReply(connection, handlers.message)
       return false
     }
     connection.established(maxMessageBytes)
-    this.#onCall(hello, connection)
+    this.#onCall(hello, connection, handlers)
     return true
   }
 

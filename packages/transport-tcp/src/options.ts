@@ -23,12 +23,19 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly rejectUnauthorized?: boolean
   /** The name expected in a peer's certificate. Defaults to the host in the peer's address. */
   readonly servername?: string
+  /** Replaces Node's host name check, for outbound connections and for `verifyCallerHost`. */
   readonly checkServerIdentity?: (host: string, certificate: PeerCertificate) => Error | undefined
   /**
-   * Authorizes an inbound connection after the TLS handshake. If the promise rejects, the
-   * connection is closed. By default, all connections are accepted.
+   * Requires the certificate of an inbound connection to be valid for the address of the node that
+   * the caller claims to be. Defaults to true, unless `whenCalling` has its own certificate or
+   * `rejectUnauthorized` is false.
    */
-  readonly checkCaller?: (socket: TLSSocket) => Promise<void>
+  readonly verifyCallerHost?: boolean
+  /**
+   * Authorizes an inbound connection after the TLS handshake. The connection is closed if the
+   * function throws, or if its promise rejects or resolves to false. Default: no additional check.
+   */
+  readonly checkCaller?: (socket: TLSSocket) => Promise<void> | Promise<boolean>
   /** Formats a TLS handshake error for logging. Defaults to Node's error message. */
   readonly explain?: (error: Error, caller: TLSSocket) => string
   /** Overrides for outbound connections, such as a client certificate. Default: none. */
@@ -73,7 +80,6 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 export function resolveOptions(options: TcpTransportOptions): Resolved {
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })
-  checkOptional(shared.tls ?? {}, { checkCaller: 'function', explain: 'function' })
   const { onHttp = null } = options
   const numbers = resolveNumbers(options, OWN_NUMBERS)
   return { ...shared, ...numbers, onHttp, incarnation: crypto.randomUUID() }

@@ -1,6 +1,7 @@
 /** Receives a snapshot, applying backpressure to the sender if the consumer is slow. */
-import type { InstallSnapshot, NodeId, OpenSnapshot, TransportHandlers } from '@coracle/raft-core'
+import type { InstallSnapshot, NodeId, OpenSnapshot } from '@coracle/raft-core'
 import { decodeMessage } from '@coracle/raft-core/codec'
+import type { CallerHandlers } from '@coracle/raft-core/transport'
 import type { Connection } from './connection.ts'
 import { ProtocolError } from './frame.ts'
 import { decodeSnapshotFrame, encodeResult, encodeHeld } from './snapshot-frames.ts'
@@ -11,7 +12,7 @@ const CLOSE_TIMEOUT_MS = 5_000
 export interface Receiving {
   readonly from: NodeId
   readonly to: NodeId
-  readonly handlers: TransportHandlers
+  readonly handlers: CallerHandlers
   readonly maxBufferBytes: number
 }
 
@@ -31,7 +32,7 @@ export function receiveSnapshot(connection: Connection, receiving: Receiving): v
 
 function serve(
   connection: Connection,
-  handlers: TransportHandlers,
+  handlers: CallerHandlers,
   message: InstallSnapshot,
   chunks: ChunkQueue,
 ): void {

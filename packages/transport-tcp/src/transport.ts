@@ -16,8 +16,7 @@ export type TcpTransport = NetworkTransport<TlsMaterial>
 export function tcpTransport(options: TcpTransportOptions): TcpTransport & Closable {
   const resolved = resolveOptions(options)
   return peerTransport<TlsMaterial>(resolved, {
-    createInbound: (handlers, onChange, onGreeting, offersBulk = () => false) =>
-      new Inbound(resolved, handlers, { onChange, onGreeting, offersBulk }),
+    createInbound: (observers) => new Inbound(resolved, observers),
     createLink: ({ id, address }, reports) => new Link(id, address, resolved, reports),
     sendSnapshot: (transfer) => sendSnapshot(resolved, transfer),
     checkTls: (tls) => createSecureContext({ ...tls, ...tls.whenCalling }),

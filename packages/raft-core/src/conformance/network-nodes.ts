@@ -46,6 +46,11 @@ export interface NetworkTransportConformance {
   readonly isThere: (path: string) => boolean
   /** Whether the transport supports `onDown`. Default false. */
   readonly reportsDown?: boolean
+  /**
+   * Enables the tests for caller verification: the host name in a caller's certificate, every way
+   * for `checkCaller` to reject, and the options that `renewTls` must keep. Default false.
+   */
+  readonly verifiesCallers?: boolean
   /** Generates a key and a self-signed certificate for the given name and IPv4 address. */
   readonly certify: (name: string, ip: string) => Certified
   /**

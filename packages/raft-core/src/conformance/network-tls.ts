@@ -1,5 +1,6 @@
 /** The TLS tests for network transports. */
 import { check, checkEqual, joined, seededBytes } from './check.ts'
+import { callerVerificationTests, OTHER_HOST } from './network-callers.ts'
 import {
   ANY_PORT,
   type Certified,
@@ -10,7 +11,10 @@ import {
 import { eventually, settled } from './transport-cluster.ts'
 import { collect, each, neverAborted, snapshotMessage } from './transport-streams.ts'
 
-type Suite = Pick<NetworkTransportConformance, 'certify' | 'vacantPath'>
+type Suite = Pick<
+  NetworkTransportConformance,
+  'certify' | 'vacantAddress' | 'vacantPath' | 'verifiesCallers'
+>
 
 /** TLS options for the test nodes. All nodes trust the same set of certificates. */
 interface Identities {
@@ -28,12 +32,13 @@ export function tlsTests(test: NetworkTest, suite: Suite): void {
   callerTests(test, identities)
   renewalTests(test, identities, suite)
   mixedTests(test, identities, suite)
+  if (suite.verifiesCallers === true) callerVerificationTests(test, { ...suite, tls: identities })
 }
 
 function identify({ certify }: Suite): Identities {
   const a = certify('a', '127.0.0.1')
   const b = certify('b', '127.0.0.1')
-  const elsewhere = certify('b elsewhere', '10.9.8.7')
+  const elsewhere = certify('b elsewhere', OTHER_HOST)
   const ca = trusting(a, b, elsewhere)
   const untrusted = certify('untrusted', '127.0.0.1')
   return {

@@ -4,6 +4,7 @@
  */
 export { type Address, formatAddress, formatPlace, parseAddress, type Place } from './address.ts'
 export { isBulkMessage } from './bulk.ts'
+export type { Caller, CallerHandlers } from './caller-verifier.ts'
 export { ConnectionLimit, type InboundSocket } from './connection-limit.ts'
 export { type PeerReports, Reconnector } from './reconnector.ts'
 export type { TransportEvent } from './event.ts'
@@ -16,6 +17,7 @@ export {
 } from './options.ts'
 export { applyPartialChains } from './partial-chains.ts'
 export {
+  type InboundObservers,
   peerTransport,
   type SnapshotTransfer,
   type Wire,
@@ -23,4 +25,5 @@ export {
   type WireLink,
 } from './peer-transport.ts'
 export { type Listening, placeToCall, type Security } from './places.ts'
+export { authorizeCaller } from './tls-options.ts'
 export { Calling } from '../deprecated.ts'

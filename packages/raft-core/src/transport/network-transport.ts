@@ -8,9 +8,10 @@ export interface NetworkTransport<Tls extends object> extends Transport {
    */
   address(): string
   /**
-   * Replaces the certificate and trusted CAs for new connections. Existing connections are
-   * unaffected. Throws a TypeError if the transport was created without TLS. If a key or
-   * certificate is invalid, throws Node's error and keeps the current settings.
+   * Replaces the given TLS options, such as the certificate, for new connections. Options that are
+   * omitted or undefined keep their values. Existing connections are unaffected. Throws a TypeError
+   * if the transport was created without TLS. If a key or certificate is invalid, throws Node's
+   * error and keeps the current settings.
    */
   renewTls(tls: Tls): void
 }

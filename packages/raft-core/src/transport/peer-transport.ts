@@ -2,12 +2,15 @@
 import { checkMethods, checkObject } from '../checks.ts'
 import type { Closable } from '../contracts/closable.ts'
 import type { OpenSnapshot, TransportHandlers } from '../contracts/transport.ts'
+import { systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
+import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verifier.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
+import { checkTlsTypes, mergeTls, type PeerTls } from './tls-options.ts'
 
 /**
  * Each peer uses three connections: one for control messages, one for log entries and proposals
@@ -22,20 +25,8 @@ const CONNECTIONS_PER_PEER = 3
  * @internal
  */
 export interface Wire<Tls extends object> {
-  /**
-   * Creates the listeners for inbound connections.
-   *
-   * - `onChange` is called when a peer's connection opens or closes.
-   * - `onGreeting` receives the peer's incarnation id, if the handshake includes one. It is called
-   *   before the connection is reported as open.
-   * - `offersBulk` returns whether peers should open a separate connection for bulk messages.
-   */
-  createInbound(
-    handlers: TransportHandlers,
-    onChange: (peer: NodeId) => void,
-    onGreeting?: (peer: NodeId, incarnation: string) => void,
-    offersBulk?: () => boolean,
-  ): WireInbound<Tls>
+  /** Creates the listeners for inbound connections. */
+  createInbound(observers: InboundObservers): WireInbound<Tls>
   /**
    * Creates the outbound link to a peer. The link must not connect until `Reconnector.open` is
    * called.
@@ -44,6 +35,25 @@ export interface Wire<Tls extends object> {
   sendSnapshot(transfer: SnapshotTransfer): Promise<void>
   /** Throws if a key or a certificate is invalid. */
   checkTls(tls: Tls): void
+}
+
+/**
+ * The callbacks for a node's inbound connections.
+ *
+ * @internal
+ */
+export interface InboundObservers {
+  /** Returns the handlers for a caller's traffic, or an Error if its handshake must be rejected. */
+  readonly admit: (caller: Caller) => CallerHandlers | Error
+  /** Called when a peer's connection opens or closes. */
+  readonly onChange: (peer: NodeId) => void
+  /**
+   * Receives the peer's incarnation id, if the handshake includes one. Called before the connection
+   * is reported as open.
+   */
+  readonly onGreeting: (peer: NodeId, incarnation: string) => void
+  /** Returns whether peers should open a separate connection for bulk messages. */
+  readonly offersBulk: () => boolean
 }
 
 /**
@@ -97,16 +107,17 @@ export interface SnapshotTransfer {
  *
  * @internal
  */
-export function peerTransport<Tls extends object>(
+export function peerTransport<Tls extends PeerTls>(
   options: ResolvedNetworkOptions<Tls>,
   wire: Wire<Tls>,
 ): NetworkTransport<Tls> & Closable {
   return new PeerTransport(options, wire)
 }
 
-class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
+class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   readonly #options: ResolvedNetworkOptions<Tls>
   readonly #wire: Wire<Tls>
+  readonly #callers: CallerVerifier
   readonly #links = new Map<NodeId, WireLink>()
   /** Peers with a snapshot transfer in progress. */
   readonly #sending = new Set<NodeId>()
@@ -118,6 +129,10 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
   constructor(options: ResolvedNetworkOptions<Tls>, wire: Wire<Tls>) {
     this.#options = options
     this.#wire = wire
+    checkTlsTypes(options.tls ?? {})
+    const isConnected = (peer: NodeId): boolean =>
+      this.#links.get(peer)?.reconnector.isConnected ?? false
+    this.#callers = new CallerVerifier({ options, isConnected, clock: systemEnvironment() })
   }
 
   async start(handlers: TransportHandlers): Promise<void> {
@@ -125,14 +140,14 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
     signal.throwIfAborted()
     if (this.#inbound !== null) throw new TypeError('a transport can be started only once')
     checkMethods('handlers', handlers, ['onMessage', 'onSnapshot', 'onUnreachable'])
-    const inbound = this.#wire.createInbound(
-      handlers,
-      (peer) => this.#links.get(peer)?.reconnector.hurry(),
-      (peer, incarnation) => this.#links.get(peer)?.reconnector.greeted(incarnation),
-      () =>
+    const inbound = this.#wire.createInbound({
+      admit: (caller) => this.#callers.admit(caller, handlers),
+      onChange: (peer) => this.#links.get(peer)?.reconnector.hurry(),
+      onGreeting: (peer, incarnation) => this.#links.get(peer)?.reconnector.greeted(incarnation),
+      offersBulk: () =>
         handlers.acceptsReordering === true &&
         this.#options.maxConnections >= CONNECTIONS_PER_PEER * this.#links.size,
-    )
+    })
     this.#inbound = inbound
     this.#handlers = handlers
     await inbound.listen()
@@ -147,10 +162,12 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
     return this.#inbound.address()
   }
 
-  renewTls(tls: Tls): void {
+  renewTls(renewal: Tls): void {
     if (this.#options.tls === null)
       throw new TypeError('cannot renew the certificate of a transport without TLS')
-    checkObject('tls', tls)
+    checkObject('tls', renewal)
+    checkTlsTypes(renewal)
+    const tls = mergeTls(this.#options.tls, renewal)
     // Validate first, so that an invalid certificate has no effect.
     this.#wire.checkTls(tls)
     this.#inbound?.setSecureContext(tls)
@@ -159,6 +176,7 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
 
   setPeers(peers: readonly Peer[]): void {
     if (this.#stopped.signal.aborted) return
+    this.#callers.setPeers(peers)
     const wanted = new Map(peers.map(({ id, address }) => [id, address]))
     wanted.delete(this.#options.id)
     for (const [id, link] of this.#links) {
@@ -170,6 +188,7 @@ class PeerTransport<Tls extends object> implements NetworkTransport<Tls> {
   }
 
   send(message: Message): void {
+    this.#callers.noteSent(message)
     this.#links.get(message.to)?.send(message)
   }
 

@@ -63,6 +63,7 @@ export class Reconnector {
   readonly #addresses: AddressRotation
   readonly #backoff: Backoff
   #isClosed = false
+  #isConnected = false
   #stopWaiting: (() => void) | null = null
   #why: string | null = null
   #refused: string | null = null
@@ -78,6 +79,11 @@ export class Reconnector {
     this.#environment = parts.environment ?? systemEnvironment()
     this.#addresses = new AddressRotation(parts.address)
     this.#backoff = new Backoff(parts.options)
+  }
+
+  /** @internal */
+  get isConnected(): boolean {
+    return this.#isConnected
   }
 
   /** Connects now, and keeps reconnecting until {@link close}. */
@@ -114,6 +120,7 @@ export class Reconnector {
 
   /** Reports a successful connection attempt. */
   connected(): void {
+    this.#isConnected = true
     this.#backoff.reset()
     this.#downDetector.reset()
     this.#why = null
@@ -156,6 +163,7 @@ export class Reconnector {
    * backoff.
    */
   ended(why: string): void {
+    this.#isConnected = false
     this.lost()
     if (this.#isClosed) return
     const now = this.#environment.now()

@@ -55,6 +55,8 @@ export function peerSecurity(
     whenCalling: { ...calling, rejectUnauthorized: config.selfSigned === null },
     ...(config.serverName === null ? {} : { servername: config.serverName }),
     checkServerIdentity: (host, certificate) => checkPeer(host, certificate, certificates),
+    // As in etcd, `checkCaller` compares the certificate with the source address instead.
+    verifyCallerHost: false,
     explain: (error, socket) => whyFailed(error, socket, { ...config, shown: undefined }),
     async checkCaller(socket) {
       const rejection =

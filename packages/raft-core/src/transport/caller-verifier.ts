@@ -1,0 +1,172 @@
+import type { TransportHandlers } from '../contracts/transport.ts'
+import type { Environment } from '../environment.ts'
+import type { Message } from '../messages.ts'
+import type { NodeId, Peer } from '../types.ts'
+import type { ResolvedNetworkOptions } from './options.ts'
+import { placeToCall } from './places.ts'
+import { type PeerTls, verifiesCallerHost } from './tls-options.ts'
+
+/** The maximum number of non-members to track. It is well above any realistic cluster size. */
+const MAX_NON_MEMBERS = 256
+
+/** Requests that a node sends only to the nodes in its membership. */
+const MEMBER_REQUESTS = new Set<Message['type']>(['heartbeat', 'pre-vote', 'request-vote'])
+
+/**
+ * The remote end of an inbound connection.
+ *
+ * @internal
+ */
+export interface Caller {
+  /** The node id that the caller claims. */
+  readonly id: NodeId
+  readonly remote: string
+  /**
+   * Checks the caller's certificate against a host name, as `checkServerIdentity` does. Null if the
+   * connection has no trusted certificate, which the TLS options must have allowed.
+   */
+  readonly checkHost: ((host: string) => Error | undefined) | null
+}
+
+/**
+ * The handlers for the traffic of one inbound connection.
+ *
+ * @internal
+ */
+export type CallerHandlers = Pick<TransportHandlers, 'onMessage' | 'onSnapshot'>
+
+interface Parts {
+  readonly options: ResolvedNetworkOptions<PeerTls>
+  /** Returns whether the outbound connection to the peer is established. */
+  readonly isConnected: (peer: NodeId) => boolean
+  readonly clock: Pick<Environment, 'now'>
+}
+
+/**
+ * Verifies that a caller's certificate is valid for the address of the node that it claims to be.
+ *
+ * A member that moved, or that joined while this node was down, can only announce its address. Any
+ * holder of a trusted certificate could do the same, so an announcement counts only if this node
+ * may need it: the member is unreachable at its known address, or an unknown caller may be the
+ * leader that this node lacks.
+ */
+export class CallerVerifier {
+  readonly #parts: Parts
+  /** Replaced on every change, which invalidates the cached result of each connection. */
+  #addresses: ReadonlyMap<NodeId, string> = new Map()
+  /**
+   * Unknown callers whose pre-vote was delivered, so that the node can report a removal or a
+   * cluster mismatch to them. The node then lists their addresses, which must not make them
+   * trusted.
+   */
+  readonly #nonMembers = new Set<NodeId>()
+  #lastHeartbeatMs = -Infinity
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  setPeers(peers: readonly Peer[]): void {
+    this.#addresses = new Map(peers.map(({ id, address }) => [id, address]))
+  }
+
+  noteSent({ type, to }: Message): void {
+    if (MEMBER_REQUESTS.has(type)) this.#nonMembers.delete(to)
+  }
+
+  /**
+   * Returns the handlers for a caller's connection, or an Error if the handshake must be rejected.
+   * The handlers drop traffic for as long as the caller is not verified. They leave the connection
+   * open, because the next message or `setPeers` call may supply the caller's address.
+   */
+  admit({ id, remote, checkHost }: Caller, handlers: CallerHandlers): CallerHandlers | Error {
+    const { options, isConnected } = this.#parts
+    const { tls, trace } = options
+    if (tls === null || !verifiesCallerHost(tls)) return handlers
+    const isValid = (address: string): boolean =>
+      checkHost === null || address.split(',').some((each) => this.#matches(each, tls, checkHost))
+    let known = this.#addressOf(id)
+    const mismatch = (): Error =>
+      new Error(
+        known === undefined
+          ? `unknown node: ${id} is not a peer, and its certificate is not valid for any peer`
+          : `wrong certificate: the peer claims to be ${id}, but its certificate is not valid for ${known}`,
+      )
+    // Reject at once if possible, because a new connection replaces the member's own connection.
+    if (known !== undefined && isConnected(id) && !isValid(known)) return mismatch()
+
+    let verifiedFor: object | null = null
+    const accepts = (message: Message): boolean => {
+      if (verifiedFor !== this.#addresses) {
+        // Keep the last address, because a joining node replays memberships without its leader.
+        known = this.#addressOf(id) ?? known
+        if (!(known === undefined ? this.#matchesAnyMember(isValid) : isValid(known))) {
+          if (!('address' in message && isValid(message.address))) return false
+          return known === undefined ? this.#acceptsUnknown(message) : !isConnected(id)
+        }
+        verifiedFor = this.#addresses
+      }
+      if (message.type === 'heartbeat' || message.type === 'heartbeat-reply')
+        this.#lastHeartbeatMs = this.#parts.clock.now()
+      return true
+    }
+    let isReported = false
+    const reject = (): Error => {
+      const error = mismatch()
+      if (!isReported) trace({ type: 'connection-refused', remote, why: error.message })
+      isReported = true
+      return error
+    }
+    return {
+      onMessage(message) {
+        if (accepts(message)) handlers.onMessage(message)
+        else reject()
+      },
+      onSnapshot: (message, open) =>
+        accepts(message) ? handlers.onSnapshot(message, open) : Promise.reject(reject()),
+    }
+  }
+
+  #addressOf(id: NodeId): string | undefined {
+    return this.#nonMembers.has(id) ? undefined : this.#addresses.get(id)
+  }
+
+  #members(): (readonly [id: NodeId, address: string])[] {
+    return [...this.#addresses].filter(([id]) => !this.#nonMembers.has(id))
+  }
+
+  /**
+   * Returns whether a certificate could be a member's, as with a shared or wildcard certificate. A
+   * joining node without `contacts` has no address to compare with.
+   */
+  #matchesAnyMember(isValid: (address: string) => boolean): boolean {
+    return this.#addresses.size === 0 || this.#members().some(([, address]) => isValid(address))
+  }
+
+  /** Decides on a message in which an unknown caller announces an address that it can prove. */
+  #acceptsUnknown({ type, from }: Message): boolean {
+    const { options, clock } = this.#parts
+    const isSoleMember = this.#members().every(([id]) => id === options.id)
+    if (!isSoleMember && clock.now() - this.#lastHeartbeatMs >= options.handshakeTimeoutMs) {
+      this.#nonMembers.delete(from)
+      return true
+    }
+    // A pre-vote changes neither the term nor the log.
+    if (type !== 'pre-vote') return false
+    if (this.#nonMembers.size < MAX_NON_MEMBERS) this.#nonMembers.add(from)
+    return this.#nonMembers.has(from)
+  }
+
+  /** Applies the identity check of an outbound connection to the address. */
+  #matches(address: string, tls: PeerTls, checkHost: NonNullable<Caller['checkHost']>): boolean {
+    try {
+      const place = placeToCall(address, this.#parts.options)
+      // During a migration, a member's plaintext address need not be in its certificate yet.
+      if (!place.secure) return true
+      return !checkHost(tls.servername || ('path' in place ? 'localhost' : place.host))
+    } catch {
+      // The address is invalid, or the application's `checkServerIdentity` threw.
+      return false
+    }
+  }
+}

@@ -1,0 +1,77 @@
+/** Rules for the TLS options that the network transports share. */
+import { checkOptional } from '../checks.ts'
+
+/** The options that hold a key and its certificate. `pfx` is an alternative to `key` and `cert`. */
+interface KeyPair {
+  readonly key?: unknown
+  readonly cert?: unknown
+  readonly pfx?: unknown
+}
+
+/**
+ * The subset of a transport's TLS options that the shared code uses.
+ *
+ * @internal
+ */
+export interface PeerTls extends KeyPair {
+  readonly requestCert?: boolean
+  readonly rejectUnauthorized?: boolean
+  readonly servername?: string
+  readonly verifyCallerHost?: boolean
+  readonly checkCaller?: unknown
+  readonly checkServerIdentity?: unknown
+  readonly explain?: unknown
+  readonly whenCalling?: KeyPair & { readonly rejectUnauthorized?: boolean }
+}
+
+/** Throws a TypeError that names the invalid option. */
+export function checkTlsTypes(tls: PeerTls): void {
+  checkOptional(tls, { checkCaller: 'function', explain: 'function', verifyCallerHost: 'boolean' })
+}
+
+/** Applies a renewal. Options that are omitted or undefined keep their values. */
+export function mergeTls<Tls extends PeerTls>(current: Tls, renewal: Tls): Tls {
+  const merged = overlay(current, renewal)
+  if (!current.whenCalling || !renewal.whenCalling) return merged
+  return { ...merged, whenCalling: overlay(current.whenCalling, renewal.whenCalling) }
+}
+
+function overlay<Options extends KeyPair>(current: Options, renewal: Options): Options {
+  // Node accepts both forms of a key pair together, and could then keep using the old certificate.
+  const replaced = renewal.pfx ? ['key', 'cert'] : renewal.cert ? ['pfx'] : []
+  return Object.fromEntries([
+    ...Object.entries(current).filter(([name]) => !replaced.includes(name)),
+    ...Object.entries(renewal).filter(([, value]) => value !== undefined),
+  ]) as Options
+}
+
+/**
+ * Returns whether a caller's certificate must be valid for its address. By default, this is
+ * required only if outbound connections already require it of the same certificate. A separate
+ * client certificate often names no host.
+ */
+export function verifiesCallerHost(tls: PeerTls): boolean {
+  const { cert, pfx, rejectUnauthorized } = tls.whenCalling ?? {}
+  const isVerified = tls.rejectUnauthorized !== false && rejectUnauthorized !== false
+  return tls.verifyCallerHost ?? (isVerified && !cert && !pfx)
+}
+
+/**
+ * Runs `checkCaller`, if there is one. Rejects with an Error if the caller is not authorized.
+ *
+ * @internal
+ */
+export async function authorizeCaller<Socket>(
+  tls: { readonly checkCaller?: (socket: Socket) => unknown } | null,
+  socket: Socket,
+): Promise<void> {
+  let result: unknown
+  try {
+    result = await tls?.checkCaller?.(socket)
+  } catch (error) {
+    result = error instanceof Error ? error : new Error(String(error))
+  }
+  // A returned error counts too, because that is how `checkServerIdentity` rejects a peer.
+  if (result instanceof Error) throw result
+  if (result === false) throw new Error('checkCaller returned false')
+}
