@@ -1,28 +1,34 @@
 /**
- * A fake cluster that runs the real lease service in virtual time. Instead of using Raft, all
- * members share one log, and the test chooses the leader.
+ * A fake cluster that runs lease expiry in virtual time. Instead of using Raft, all members share
+ * one log, and the test chooses the leader.
  */
-import { kvStateMachine, type KvResult, type KvStateMachine } from '@coracle/kv-state-machine'
+import { type Environment, type NodeStatus, RaftError } from '@coracle/raft-core'
 import {
-  bootstrapMembership,
-  type Environment,
-  type NodeStatus,
-  RaftError,
-} from '@coracle/raft-core'
-import { decodeCommand, type KvCommand } from '@coracle/kv-state-machine'
-import { serviceContext } from '../src/services/context/context.ts'
-import { resolveOptions } from '../src/services/options/options.ts'
-import { leaseService } from '../src/services/lease/lease-service.ts'
-import type { EtcdNode } from '../src/index.ts'
-import { FakeCall } from './fake-call.ts'
+  decodeCommand,
+  type KvCommand,
+  type KvResult,
+  kvStateMachine,
+  type KvStateMachine,
+} from '../src/index.ts'
+import { type LeaseDeadlines, leaseDeadlines } from '../src/maintenance/lease-deadlines.ts'
+import {
+  type LeaseExpiry,
+  leaseExpiry,
+  type LeaseExpiryOptions,
+} from '../src/maintenance/lease-expiry.ts'
+import { apply } from './requests.ts'
 
-export interface FakeCluster extends AsyncDisposable {
+export interface FakeCluster extends Disposable {
   /** All committed commands, in order. */
   readonly log: readonly KvCommand[]
   /** The maximum number of concurrent proposals. */
   readonly mostInFlight: number
   readonly now: number
+  /** The number of running timers. */
+  readonly timers: number
   member(id: string): FakeMember
+  /** Commits a client's command immediately, even if proposals are blocked or fail. */
+  commit(command: KvCommand): KvResult
   /** Elects a member as leader in a new term. Pass null to leave the cluster without a leader. */
   elect(id: string | null): void
   /** Advances the time and runs all timers that are due. */
@@ -45,9 +51,8 @@ export interface FakeCluster extends AsyncDisposable {
 
 export interface FakeMember {
   readonly stateMachine: KvStateMachine
-  /** Calls a method of the lease service. */
-  lease(method: string, request: object): Promise<Record<string, unknown>>
-  renew(id: number): Promise<number>
+  readonly deadlines: LeaseDeadlines
+  readonly expiry: LeaseExpiry
   /** A hook that runs on every linearizable read, so that a test can delay or fail the read. */
   onRead: (() => Promise<void>) | null
   /** Whether this member is unaware of the latest leader change. */
@@ -56,8 +61,8 @@ export interface FakeMember {
 
 const STEP_MS = 10
 
-export function fakeCluster(ids: readonly string[] = ['a']): FakeCluster {
-  return new Cluster(ids)
+export function fakeCluster(ids: readonly string[], electionTimeoutMs: number): FakeCluster {
+  return new Cluster(ids, electionTimeoutMs)
 }
 
 type Beat = { readonly intervalMs: number; next: number; readonly beat: () => void }
@@ -73,8 +78,10 @@ class Cluster implements FakeCluster {
   inFlight = 0
   readonly #members = new Map<string, Member>()
   readonly beats = new Set<Beat>()
+  readonly electionTimeoutMs: number
 
-  constructor(ids: readonly string[]) {
+  constructor(ids: readonly string[], electionTimeoutMs: number) {
+    this.electionTimeoutMs = electionTimeoutMs
     for (const id of ids) this.#members.set(id, new Member(this, id, kvStateMachine()))
     this.elect(ids[0] ?? null)
   }
@@ -88,6 +95,10 @@ class Cluster implements FakeCluster {
       this.beats.add(entry)
       return () => this.beats.delete(entry)
     },
+  }
+
+  get timers(): number {
+    return this.beats.size
   }
 
   member(id: string): Member {
@@ -130,11 +141,17 @@ class Cluster implements FakeCluster {
     await settle()
   }
 
+  commit(command: KvCommand): KvResult {
+    this.log.push(command)
+    // All members have the same result for a command.
+    return [...this.#members.values()].map((member) => apply(member.stateMachine, command))[0]!
+  }
+
   /**
-   * Applies a command on all members. If the leader changes while the proposal is blocked, it is
-   * applied only if the caller has not cancelled it.
+   * Commits a member's proposal. If the leader changes while the proposal is blocked, it is applied
+   * only if the caller has not cancelled it.
    */
-  async propose(data: Uint8Array, isWanted?: () => boolean): Promise<KvResult[]> {
+  async propose(data: Uint8Array, isWanted?: () => boolean): Promise<KvResult> {
     const { term } = this
     this.inFlight += 1
     this.mostInFlight = Math.max(this.mostInFlight, this.inFlight)
@@ -146,9 +163,7 @@ class Cluster implements FakeCluster {
       if (this.failure !== null) throw this.failure
       if (term !== this.term && isWanted?.() === false)
         throw new RaftError('PROPOSAL_DROPPED', 'no longer wanted')
-      this.log.push(decodeCommand(data))
-      const command = { index: this.log.length, term: this.term, data }
-      return [...this.#members.values()].map((member) => member.apply(command))
+      return this.commit(decodeCommand(data))
     } finally {
       this.inFlight -= 1
     }
@@ -170,126 +185,61 @@ class Cluster implements FakeCluster {
   }
 
   async restart(id: string, from: string): Promise<void> {
-    await this.member(id)[Symbol.asyncDispose]()
+    this.member(id)[Symbol.dispose]()
     const stateMachine = kvStateMachine()
     await stateMachine.restore(this.member(from).stateMachine.snapshot())
     this.#members.set(id, new Member(this, id, stateMachine))
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const member of this.#members.values()) await member[Symbol.asyncDispose]()
+  [Symbol.dispose](): void {
+    for (const member of this.#members.values()) member[Symbol.dispose]()
   }
 }
 
-class Member implements FakeMember, AsyncDisposable {
+class Member implements FakeMember, Disposable {
   readonly stateMachine: KvStateMachine
+  readonly deadlines: LeaseDeadlines
+  readonly expiry: LeaseExpiry
   onRead: (() => Promise<void>) | null = null
   isStale = false
   readonly #cluster: Cluster
   readonly #id: string
-  readonly #context
-  readonly #service
-  #seen: Pick<NodeStatus, 'role' | 'term' | 'leader'> = { role: 'follower', term: 1, leader: null }
-  readonly #watchers = new Set<() => void>()
+  #status: Pick<NodeStatus, 'role' | 'term'> = { role: 'follower', term: 1 }
 
   constructor(cluster: Cluster, id: string, stateMachine: KvStateMachine) {
     this.#cluster = cluster
     this.#id = id
     this.stateMachine = stateMachine
     this.learn()
-    this.#context = serviceContext(
-      resolveOptions({
-        node: this.#node(),
-        stateMachine,
-        cluster: { id: 1n },
-        member: { id: BigInt(`0x${id}`) },
-        environment: cluster.environment,
-      }),
-    )
-    this.#service = leaseService(this.#context)
-  }
-
-  apply(command: { index: number; term: number; data: Uint8Array }): KvResult {
-    const [result] = this.stateMachine.apply([command])
-    if (result === undefined) throw new Error('no result')
-    return result
+    const { environment, electionTimeoutMs } = cluster
+    const options = { node: this.#node(), stateMachine, environment, electionTimeoutMs }
+    this.deadlines = leaseDeadlines(stateMachine, environment)
+    this.expiry = leaseExpiry(options, this.deadlines)
   }
 
   learn(): void {
     if (this.isStale) return
     const { term, leader } = this.#cluster
-    this.#seen = { role: leader === this.#id ? 'leader' : 'follower', term, leader }
-    for (const wake of this.#watchers) wake()
+    this.#status = { role: leader === this.#id ? 'leader' : 'follower', term }
   }
 
-  #node(): EtcdNode {
-    const status = (): NodeStatus => ({
-      ...this.#seen,
-      id: this.#id,
-      firstIndex: 1,
-      lastIndex: 1,
-      commitIndex: 1,
-      appliedIndex: 1,
-      durableIndex: 3,
-      snapshotIndex: 0,
-      membership: bootstrapMembership([{ id: this.#id, address: '' }]),
-      membershipIndex: 1,
-      removed: false,
-      peers: [],
-    })
-    const watchers = this.#watchers
+  #node(): LeaseExpiryOptions['node'] {
     return {
       propose: async (data, options) => {
-        // All members have the same result for a command.
-        const [result] = await this.#cluster.propose(data, options?.isWanted)
-        if (result === undefined) throw new Error('no result')
+        const result = await this.#cluster.propose(data, options?.isWanted)
         return { index: 1, term: 1, result }
       },
       read: async () => {
         await this.onRead?.()
         return 1
       },
-      status,
-      changeMembership: () =>
-        Promise.reject(new Error('the fake does not support membership changes')),
-      transferLeadership: () =>
-        Promise.reject(new Error('the fake does not support leadership transfer')),
-      async *watch({ signal } = {}) {
-        for (;;) {
-          yield status()
-          if (signal?.aborted === true) return
-          await new Promise<void>((resolve) => {
-            watchers.add(resolve)
-            signal?.addEventListener('abort', () => resolve())
-          })
-        }
-      },
+      status: () => this.#status as NodeStatus,
     }
   }
 
-  async lease(name: string, request: object): Promise<Record<string, unknown>> {
-    const method = this.#service.methods[name]
-    if (method?.kind !== 'unary') throw new Error(`${name} is not unary`)
-    const asked = { ID: 0, TTL: 0, keys: false, ...request } as never
-    return (await method.handle(asked, { cancelled: false } as never)) as Record<string, unknown>
-  }
-
-  /** Sends one keep-alive request on a new stream. */
-  async renew(id: number): Promise<number> {
-    const method = this.#service.methods['LeaseKeepAlive']
-    if (method?.kind !== 'duplex') throw new Error('no stream')
-    const call = new FakeCall<object, { readonly TTL: number }>()
-    method.handle(call, () => null)
-    call.ask({ ID: id })
-    call.endRequests()
-    await new Promise<void>((resolve) => call.onceOver(resolve))
-    if (call.ended) throw call.ended
-    return (call.take() as { readonly TTL: number }).TTL
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#service[Symbol.dispose]()
-    await this.#context[Symbol.asyncDispose]()
+  [Symbol.dispose](): void {
+    this.expiry[Symbol.dispose]()
+    this.deadlines[Symbol.dispose]()
   }
 }
 
