@@ -5,6 +5,7 @@ import {
   type KvCommand,
   MIGRATION_RECORDS,
   migrationOf,
+  type MigrationReplay,
   type MigrationTransition,
 } from '../src/index.ts'
 import { minLeaseTtl } from '../src/maintenance/lease-expiry.ts'
@@ -48,11 +49,13 @@ function checkpoints(cluster: FakeCluster): number[][] {
     .map(({ request }) => request.checkpoints.map(({ remainingTtl }) => remainingTtl))
 }
 
+function migrate(cluster: FakeCluster, command: MigrationTransition | MigrationReplay): void {
+  const entries = encodeMigrationCommand(command, 1_000)
+  cluster.member('a').stateMachine.apply(entries.map((data) => ({ index: 1, term: 1, data })))
+}
+
 function enterPhase(cluster: FakeCluster, phase: MigrationTransition['phase']): void {
-  const { stateMachine } = cluster.member('a')
-  const transition = { ...migrationOf(stateMachine), type: 'transition', phase } as const
-  const entries = encodeMigrationCommand(transition, 1_000)
-  stateMachine.apply(entries.map((data) => ({ index: 1, term: 1, data })))
+  migrate(cluster, { ...migrationOf(cluster.member('a').stateMachine), type: 'transition', phase })
 }
 
 function countOf(cluster: FakeCluster, type: KvCommand['type']): number {
@@ -243,6 +246,18 @@ describe('a leader that was paused', () => {
     await cluster.freeze(4_900)
     await cluster.pass(ELECTION_MS + CHECK_MS)
     expect(countOf(cluster, 'lease-revoke')).toBe(0)
+    expect(exists(cluster, 1)).toBe(true)
+  })
+
+  test.each([
+    ['steps down', null],
+    ['is re-elected', 'a'],
+  ])('a leader that %s during its quorum check revokes no leases', async (_, leader) => {
+    using cluster = await startCluster()
+    grant(cluster, 1, 5)
+    cluster.member('a').onRead = async () => cluster.elect(leader)
+    await cluster.pass(5_000 + CHECK_MS)
+    expect(cluster.mostInFlight).toBe(0)
     expect(exists(cluster, 1)).toBe(true)
   })
 
@@ -482,6 +497,19 @@ describe('leases during a migration', () => {
     expect(living()).toEqual([1])
     await cluster.pass(10 + CHECK_MS)
     expect(living()).toEqual([])
+  })
+
+  test('a migrated lease expires with the last TTL that was copied from the source', async () => {
+    using cluster = await startCluster(['a'])
+    enterPhase(cluster, 'following')
+    for (const ttl of [600, 5]) {
+      const granted = [{ id: 1n, ttl }]
+      migrate(cluster, { type: 'replay', granted, after: 0, revisions: [], ended: [] })
+    }
+    enterPhase(cluster, 'finished')
+    expect(exists(cluster, 1)).toBe(true)
+    await cluster.pass(5_000 + CHECK_MS)
+    expect(exists(cluster, 1)).toBe(false)
   })
 
   test('an overdue lease gets one election timeout after a migration is abandoned', async () => {
