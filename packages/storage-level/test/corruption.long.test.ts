@@ -426,8 +426,8 @@ describe('directory validation', () => {
 })
 
 describe('write failures', () => {
-  /** Creates a storage whose writes fail with a disk-full error after `break` is called. */
-  function faultyStorage(): { readonly storage: LevelStorage; break(): void } {
+  /** Creates a storage whose writes fail with a disk-full error between `break` and `repair`. */
+  function faultyStorage(): { readonly storage: LevelStorage; break(): void; repair(): void } {
     let broken = false
     const createEngine = (path: string): Engine => {
       const engine = engineAt(path)
@@ -445,16 +445,20 @@ describe('write failures', () => {
       break: () => {
         broken = true
       },
+      repair: () => {
+        broken = false
+      },
     }
   }
 
   test('a failed append causes all later writes to fail with the same error', async () => {
-    const { storage, break: breakDisk } = faultyStorage()
+    const { storage, break: breakDisk, repair } = faultyStorage()
     await storage.load()
     await storage.append(batch(1, 4, 1))
     breakDisk()
     const failed = { code: 'IO_FAILED', cause: new Error('no space left on device'), location }
     await expect(storage.append(batch(4, 6, 1))).rejects.toMatchObject(failed)
+    repair()
     await expect(storage.append(batch(4, 6, 1))).rejects.toMatchObject(failed)
     await expect(storage.compact({ index: 2, term: 1 })).rejects.toMatchObject(failed)
     expect(await storage.entries(1, 4, ALL)).toHaveLength(3)

@@ -1,10 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { AppendBatch } from '@coracle/raft-core'
 import { eventually } from '@coracle/tooling-test-support'
 import { ClassicLevel } from 'classic-level'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import type { Engine as StorageEngine } from '../src/engine.ts'
 import { CHUNK_KEYS, chunkKey, entryKeys, numberIn } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
 
@@ -116,8 +118,16 @@ test('garbage collection does not delete new entries after a reset to an earlier
   await using storage = open()
   await storage.load()
   await appendByTen(storage, 1, 3_001)
+  // Delay the collector's first scan, so that it would find the new entries if the reset did not
+  // wait for it.
+  const keys = engine.keys.bind(engine)
+  vi.spyOn(engine as StorageEngine, 'keys').mockImplementationOnce((query) => ({
+    all: () => sleep(100).then(() => keys(query).all()),
+  }))
   await storage.compact({ index: 2_900, term: 1 })
   await storage.append({ ...batch(11, 21), reset: { index: 10, term: 1 } })
+  // Defragmentation waits for the collector, whereas closing the storage would stop it.
+  await storage.defragment()
   await storage[Symbol.asyncDispose]()
   await using again = open()
   await again.load()
