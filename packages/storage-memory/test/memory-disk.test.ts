@@ -1,5 +1,5 @@
 import type { AppendBatch, Entry, Storage } from '@coracle/raft-core'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { memoryDisk, memoryStorage } from '../src/index.ts'
 
 const ALL = { maxBytes: Infinity }
@@ -25,6 +25,25 @@ describe('memoryStorage', () => {
     await storage.append(given)
     const kept = await storage.entries(1, 4, ALL)
     kept.forEach((entry, i) => expect(entry).toBe(given.entries[i]))
+  })
+
+  test('releases compacted entries once they make up half of the log', async () => {
+    // A static import would require Node's types, which this package is type-checked without.
+    const { queryObjects } = await vi.importActual<{ queryObjects: (type: object) => number }>(
+      'node:v8',
+    )
+    class CountedBytes extends Uint8Array {}
+    await using storage = memoryStorage()
+    await storage.load()
+    const appendCounted = (): Promise<void> => {
+      const counted = entries(1, 11).map((entry) => ({ ...entry, data: new CountedBytes(1) }))
+      return storage.append({ reset: null, entries: counted, hardState: null })
+    }
+    await appendCounted()
+    await storage.compact({ index: 5, term: 1 })
+    await storage.append(batch(11, 12))
+    // Runs a full garbage collection, then counts the instances.
+    expect(queryObjects(CountedBytes)).toBe(5)
   })
 
   test('rejects with STOPPED after it was disposed', async () => {
