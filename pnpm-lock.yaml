@@ -386,15 +386,27 @@ importers:
       '@coracle/linearizability':
         specifier: workspace:*
         version: link:../../packages/linearizability
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
       '@coracle/replica':
         specifier: workspace:*
         version: link:../../packages/replica
       '@coracle/server':
         specifier: workspace:*
         version: link:../kv-server
+      '@coracle/storage-level':
+        specifier: workspace:*
+        version: link:../../packages/storage-level
       '@coracle/tables':
         specifier: workspace:*
         version: link:../../packages/tables
+      '@coracle/transport-grpc':
+        specifier: workspace:*
+        version: link:../../packages/transport-grpc
+      '@coracle/transport-tcp':
+        specifier: workspace:*
+        version: link:../../packages/transport-tcp
       esbuild:
         specifier: 'catalog:'
         version: 0.27.7

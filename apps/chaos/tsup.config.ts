@@ -6,6 +6,7 @@ export default application({
   backup: 'src/archive/main.ts',
   deploy: 'src/deploy/main.ts',
   'embedded-service': 'src/embedded/service.ts',
+  'store-service': 'src/store/service.ts',
   soak: 'src/soak/main.ts',
   'soak-service': 'src/soak/service.ts',
   'soak-probe': 'src/soak/probe.ts',

@@ -1,13 +1,13 @@
 /** A cluster of real processes with on-disk storage, connected through fault-injecting proxies. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { EtcdClient } from '@coracle/etcd-client'
+import type { EtcdClient, WatchedEvent } from '@coracle/etcd-client'
+import { toSafeInteger } from '@coracle/etcd-protocol'
 import {
   builtProgram,
   coracle,
   flagsOf,
-  type Links,
   newLinks,
   planCluster,
   planMember,
@@ -19,27 +19,16 @@ import type { ThreadMode } from './embedded/product.ts'
 import { connect, Member } from './member.ts'
 import { priorityFlag } from './priorities.ts'
 import type { Report } from './report.ts'
+import { SNAPSHOT_FLAGS, type Target, teardown } from './target.ts'
+import { until } from './until.ts'
 
-export interface Cluster extends AsyncDisposable {
+export interface Cluster extends Target {
   readonly members: readonly Member[]
   readonly isEmbedded: boolean
-  readonly links: Links
-  readonly directory: string
-  /** The revision of the empty cluster. */
-  readonly firstRevision: number
   /** Returns a client for a random member, with or without TLS. */
   anyClient(): EtcdClient
-  /**
-   * Saves each member's recent log output, and prevents the logs and data directories from being
-   * deleted on disposal.
-   */
-  keep(): Promise<void>
 }
 
-/** Number of log entries retained after compaction for slow followers. */
-export const KEPT_ENTRIES = 50
-/** Low thresholds force log compaction, so that lagging members need snapshots. */
-const FLAGS = ['--snapshot-count=1000', `--snapshot-catchup-entries=${KEPT_ENTRIES}`]
 /** Start just below 2^32 to expose 32-bit revision overflows. */
 const BUMP = 2 ** 32 - 500
 
@@ -75,7 +64,7 @@ export async function startCluster(
   report: Report,
 ): Promise<Cluster> {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-chaos-'))
-  const cluster = await planCluster(directory, { size, flags: FLAGS })
+  const cluster = await planCluster(directory, { size, flags: SNAPSHOT_FLAGS })
   const listenPorts = await freePorts(size)
   const file = join(directory, 'empty.db')
   if (!embedded)
@@ -108,24 +97,58 @@ export async function startCluster(
   )
   const clients = members.flatMap(({ client, urls }) => [client, connect([urls.secure])])
   for (const member of members) member.start()
-  let isKept = false
+  const firstRevision = embedded ? 1 : 1 + BUMP
   return {
     members,
     links,
     directory,
-    firstRevision: embedded ? 1 : 1 + BUMP,
+    firstRevision,
     isEmbedded: embedded !== null,
     anyClient: () => clients[Math.floor(Math.random() * clients.length)] as EtcdClient,
-    async keep() {
-      isKept = true
-      for (const member of members)
-        await writeFile(join(directory, `${member.name}.log`), member.logText())
+    watch: (index, prefix, signal) =>
+      watchWithFailover({ members, firstRevision }, index, prefix, signal),
+    hashes: () => hashesOf(members.map(({ client }) => client)),
+    async prepareForFault() {
+      for (const { name, client } of members) {
+        const { memberId } = await until(`${name} returns its id`, () => client.status())
+        links.identify(name, memberId.toString(16))
+      }
+      // An embedded member handles signals only once its startup is complete.
+      if (embedded) for (const member of members) await member.ready()
     },
-    async [Symbol.asyncDispose]() {
-      for (const member of members) await member.kill()
-      for (const client of clients) await client.close()
-      await links[Symbol.asyncDispose]()
-      if (!isKept) await rm(directory, { recursive: true, force: true })
-    },
+    ...teardown({ members, directory }, [...clients, links]),
   }
+}
+
+/** Fails over to the next member. Every second watcher uses TLS. */
+async function* watchWithFailover(
+  { members, firstRevision }: Pick<Cluster, 'members' | 'firstRevision'>,
+  index: number,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<WatchedEvent> {
+  const inTurn = [...members.slice(index), ...members.slice(0, index)]
+  await using client = connect(
+    inTurn.map(({ urls }) => (index % 2 === 0 ? urls.plain : urls.secure)),
+  )
+  const options = {
+    startRevision: firstRevision + 1,
+    timeoutMs: Infinity,
+    waitForReady: true,
+    signal,
+  }
+  for await (const { events } of client.watchBatches({ prefix }, options)) yield* events
+}
+
+async function hashesOf(clients: readonly EtcdClient[]): Promise<readonly string[] | null> {
+  const statuses = await Promise.all(clients.map((client) => client.status()))
+  const revision = Math.min(...statuses.map((status) => status.revision))
+  const answers = await Promise.all(
+    clients.map((client) =>
+      client.raw.call('etcdserverpb.Maintenance/HashKV', { revision }, { timeoutMs: 30_000 }),
+    ),
+  )
+  // Hashes are comparable only with the same compact revision.
+  const isOne = new Set(answers.map((each) => toSafeInteger(each.compact_revision))).size === 1
+  return isOne ? answers.map(({ hash }) => `${hash} at revision ${revision}`) : null
 }

@@ -5,22 +5,37 @@ import { setTimeout } from 'node:timers/promises'
 import type { Members } from '@coracle/etcd-client'
 import { builtProgram } from '@coracle/tooling-processes'
 import { save } from './backups.ts'
-import { type Cluster, KEPT_ENTRIES, withSingleMember } from './cluster.ts'
+import { type Cluster, withSingleMember } from './cluster.ts'
 import type { History } from './load/history.ts'
 import { expectEqual, list } from './load/listing.ts'
 import type { Member } from './member.ts'
 import { type Random, randomFrom } from './random.ts'
 import type { Report } from './report.ts'
+import type { SupervisedMember } from './supervised-member.ts'
+import { KEPT_ENTRIES, type Target } from './target.ts'
 import { until } from './until.ts'
 
-export interface FaultContext {
-  readonly cluster: Cluster
-  readonly history: History
+export interface FaultContext<Kind extends Target = Target> {
+  readonly cluster: Kind
   readonly random: Random
   readonly report: Report
 }
 
-type Faults = Readonly<Record<string, (context: FaultContext) => Promise<void>>>
+export interface ServerContext extends FaultContext<Cluster> {
+  readonly history: History
+}
+
+export type Fault<Context> = (context: Context) => Promise<void>
+type Faults<Context = FaultContext> = Readonly<Record<string, Fault<Context>>>
+
+/** Weighted combinations of fault types to inject concurrently. */
+export type Combinations<Context> = readonly (readonly [
+  weight: number,
+  ...together: Faults<Context>[],
+])[]
+
+type Pair = [SupervisedMember, SupervisedMember]
+type OneAndOthers = [SupervisedMember, ...SupervisedMember[]]
 
 const PROCESS_FAULTS: Faults = {
   'one killed': (context) => killSome(context, 1),
@@ -40,37 +55,42 @@ const NETWORK_FAULTS: Faults = {
   'slow links': slowAll,
 }
 
-/** Faults that require all other members to be healthy. */
-const EXCLUSIVE_FAULTS: Faults = {
-  'one replaced': replaceOne,
-  'restored elsewhere': restoreElsewhere,
-  'partition until the log is gone': leaveBehind,
+/** Combines the shared faults with `exclusive` faults, which require all other members to be healthy. */
+export function combinationsWith<Context extends FaultContext>(
+  exclusive: Faults<Context>,
+): Combinations<Context> {
+  return [
+    [2, { ...exclusive, 'partition until the log is gone': leaveBehind }],
+    [3, NETWORK_FAULTS],
+    [4, PROCESS_FAULTS],
+    [2, NETWORK_FAULTS, PROCESS_FAULTS],
+  ]
 }
 
-/** Weighted combinations of fault types to inject concurrently. */
-const COMBINATIONS: readonly (readonly [weight: number, ...together: Faults[]])[] = [
-  [2, EXCLUSIVE_FAULTS],
-  [3, NETWORK_FAULTS],
-  [4, PROCESS_FAULTS],
-  [2, NETWORK_FAULTS, PROCESS_FAULTS],
-]
+export const SERVER_COMBINATIONS: Combinations<ServerContext> = combinationsWith({
+  'one replaced': replaceOne,
+  'restored elsewhere': restoreElsewhere,
+})
 
 const EMBEDDED_FAULTS: Faults = {
   'main threads blocked': (context) => markSome(context, 'blocked'),
   'disks full': (context) => markSome(context, 'full'),
 }
 
-const EMBEDDED_COMBINATIONS: typeof COMBINATIONS = [
-  ...COMBINATIONS,
+export const EMBEDDED_COMBINATIONS: Combinations<ServerContext> = [
+  ...SERVER_COMBINATIONS,
   [3, EMBEDDED_FAULTS],
   [1, EMBEDDED_FAULTS, NETWORK_FAULTS],
   [1, { 'leader blocked until it is replaced': hangLeader }],
 ]
 
 /** Injects one fault or two concurrent faults. `only` filters faults by name substring. */
-export async function injectFaults(context: FaultContext, only: string): Promise<void> {
+export async function injectFaults<Context extends FaultContext>(
+  context: Context,
+  combinations: Combinations<Context>,
+  only: string,
+): Promise<void> {
   const { random, report } = context
-  const combinations = context.cluster.isEmbedded ? EMBEDDED_COMBINATIONS : COMBINATIONS
   const lines = combinations
     .map(([weight, ...together]) => ({
       weight,
@@ -117,7 +137,10 @@ async function pauseSome({ cluster, random, report }: FaultContext, count: numbe
 }
 
 /** Creates the file that triggers a fault in an embedded member, until the result is disposed. */
-async function mark({ plan }: Member, fault: 'blocked' | 'full'): Promise<AsyncDisposable> {
+async function mark(
+  { plan }: SupervisedMember,
+  fault: 'blocked' | 'full',
+): Promise<AsyncDisposable> {
   const file = `${plan.dataDir}.${fault}`
   await writeFile(file, '')
   return { [Symbol.asyncDispose]: () => rm(file) }
@@ -138,7 +161,7 @@ async function markSome(
   )
 }
 
-async function hangLeader({ cluster, report }: FaultContext): Promise<void> {
+async function hangLeader({ cluster, report }: ServerContext): Promise<void> {
   const findLeader = (members: readonly Member[]): Promise<Member> =>
     until(`one of ${namesOf(members)} leads`, async () => {
       const statuses = await Promise.all(members.map(({ client }) => client.status()))
@@ -170,12 +193,16 @@ export async function upgrade(member: Member, { report }: FaultContext): Promise
 }
 
 async function isolate({ cluster, random, report }: FaultContext): Promise<void> {
-  const [victim, ...others] = random.shuffled(cluster.members) as [Member, ...Member[]]
+  const [victim, ...others] = random.shuffled(cluster.members) as OneAndOthers
   report.log(`${victim.name} isolated`)
   await healLater(cutOff(cluster, victim, others), random, report)
 }
 
-function cutOff({ links }: Cluster, victim: Member, others: readonly Member[]): (() => void)[] {
+function cutOff(
+  { links }: Target,
+  victim: SupervisedMember,
+  others: readonly SupervisedMember[],
+): (() => void)[] {
   return others.flatMap(({ name }) => [links.cut(victim.name, name), links.cut(name, victim.name)])
 }
 
@@ -186,19 +213,18 @@ function cutOff({ links }: Cluster, victim: Member, others: readonly Member[]): 
 const SILENCE_MS = 5_000
 
 /**
- * Isolates a member while the others defragment and compact their logs. This forces a snapshot
+ * Isolates a member while the others compact their logs. This forces a snapshot
  * transfer regardless of load.
  */
 export async function leaveBehind({ cluster, random, report }: FaultContext): Promise<void> {
-  const [victim, ...others] = random.shuffled(cluster.members) as [Member, ...Member[]]
+  const [victim, ...others] = random.shuffled(cluster.members) as OneAndOthers
   report.log(`${victim.name} isolated until the others have compacted their logs`)
   const ways = cutOff(cluster, victim, others)
   await setTimeout(SILENCE_MS)
-  const options = { timeoutMs: 30_000 }
-  for (const { name, client } of others)
-    await until(`${name} has compacted its log`, async () => {
-      await Promise.all(Array.from({ length: KEPT_ENTRIES }, () => client.put('ahead', '')))
-      await client.defragment(options)
+  for (const member of others)
+    await until(`${member.name} has compacted its log`, async () => {
+      await Promise.all(Array.from({ length: KEPT_ENTRIES }, () => member.client.put('ahead', '')))
+      await member.compactLog(30_000)
       return true
     })
   for (const heal of ways) heal()
@@ -206,14 +232,14 @@ export async function leaveBehind({ cluster, random, report }: FaultContext): Pr
 }
 
 async function cutBetweenTwo({ cluster, random, report }: FaultContext): Promise<void> {
-  const [one, two] = random.shuffled(cluster.members) as [Member, Member]
+  const [one, two] = random.shuffled(cluster.members) as Pair
   report.log(`network partition: ${one.name} and ${two.name}`)
   const { links } = cluster
   await healLater([links.cut(one.name, two.name), links.cut(two.name, one.name)], random, report)
 }
 
 async function cutOneWay({ cluster, random, report }: FaultContext): Promise<void> {
-  const [from, to] = random.shuffled(cluster.members) as [Member, Member]
+  const [from, to] = random.shuffled(cluster.members) as Pair
   report.log(`network partition: ${from.name} to ${to.name}`)
   await healLater([cluster.links.cut(from.name, to.name)], random, report)
 }
@@ -236,15 +262,19 @@ async function healLater(
   report.log('network healed')
 }
 
+export async function loseDisk(member: SupervisedMember, report: Report): Promise<void> {
+  report.log(`${member.name} lost its disk`)
+  await member.kill()
+  await rm(member.plan.dataDir, { recursive: true })
+}
+
 /** Disk loss: the member is removed, and a new one replaces it. */
-async function replaceOne({ cluster, random, report }: FaultContext): Promise<void> {
+async function replaceOne({ cluster, random, report }: ServerContext): Promise<void> {
   const member = random.pick(cluster.members)
   const others = cluster.members.filter((each) => each !== member)
   const { client, name, peerUrl } = member
   const { memberId } = await until(`${name} returns its id`, () => client.status())
-  report.log(`${name} lost its disk`)
-  await member.kill()
-  await rm(member.plan.dataDir, { recursive: true })
+  await loseDisk(member, report)
   const elsewhere = (): Members => random.pick(others).client.members
   if (cluster.isEmbedded) {
     // The cluster replaces the old member automatically.
@@ -274,7 +304,7 @@ export async function restoreElsewhere({
   history,
   random,
   report,
-}: FaultContext): Promise<void> {
+}: ServerContext): Promise<void> {
   using _ = history.pin()
   const { name, client } = random.pick(cluster.members)
   const backup = { program: builtProgram('main'), file: join(cluster.directory, 'backup.db') }
@@ -292,6 +322,6 @@ export async function restoreElsewhere({
   report.count('snapshots restored completely')
 }
 
-function namesOf(members: readonly Member[]): string {
+function namesOf(members: readonly SupervisedMember[]): string {
   return members.map(({ name }) => name).join(' and ')
 }

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import { THREAD_MODES } from './embedded/product.ts'
 import { run, type RunOptions } from './run.ts'
 import { newReport, type Report, Violation } from './report.ts'
+import { TRANSPORTS } from './store/cluster.ts'
 
 const USAGE = `Runs a multi-process cluster under load while killing, pausing, partitioning and replacing members.
 Checks linearizability, the integrity of values up to 1.5 MB, leases, locks, watches and backups.
@@ -19,6 +20,8 @@ Exits with code 1 if an invariant is violated.
   --priorities          assign different leader priorities, including 0
   --embedded MODE       run embedded members, with Raft in the main or worker thread, or mixed;
                         also blocks main threads, fills disks and restores the cluster
+  --store TRANSPORT     run startKvStore members on LevelDB, over tcp or grpc;
+                        checks linearizability, watches and leases
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
   --other FILE          run a different server version on the first member
   --upgrade-from FILE   start on an earlier release and perform a rolling upgrade`
@@ -71,6 +74,7 @@ function parse(): RunOptions | null {
       only: { type: 'string', default: '' },
       priorities: { type: 'boolean', default: false },
       embedded: { type: 'string' },
+      store: { type: 'string' },
       other: { type: 'string' },
       'upgrade-from': { type: 'string' },
       help: { type: 'boolean', default: false },
@@ -83,8 +87,17 @@ function parse(): RunOptions | null {
     throw new RangeError(
       '--embedded must be main, worker or mixed, without --other or --upgrade-from',
     )
+  const store = TRANSPORTS.find((name) => name === values.store) ?? null
+  if (
+    values.store !== undefined &&
+    (store === null || embedded || values.priorities || other || earlier)
+  )
+    throw new RangeError(
+      '--store must be tcp or grpc, without --embedded, --priorities, --other or --upgrade-from',
+    )
   return {
     embedded,
+    store,
     seconds: 60 * numberIn('minutes', values.minutes, (value) => value > 0),
     seed: numberIn('seed', values.seed, (value) => Number.isSafeInteger(value) && value >= 0),
     size: numberIn('members', values.members, (value) => value === 3 || value === 5),

@@ -1,17 +1,15 @@
-/** A member process that reports unexpected exits as violations. */
+/** A member that serves the etcd API: a server or an embedded member. */
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import {
-  type Child,
   type ClusterPlan,
   coracle,
-  describeExit,
-  type Exit,
   type MemberPlan,
-  Member as PlainMember,
   type StartOptions,
 } from '@coracle/tooling-processes'
 import { embeddedService, type ThreadMode } from './embedded/product.ts'
+import { REQUEST_TIMEOUT_MS } from './kv-client.ts'
 import type { Report } from './report.ts'
+import { SupervisedMember } from './supervised-member.ts'
 
 export interface MemberOptions {
   readonly cluster: ClusterPlan
@@ -24,31 +22,22 @@ export interface MemberOptions {
   readonly embedded: ThreadMode | null
 }
 
-const STOP_TIMEOUT_MS = 60_000
-/** This log message is counted to show whether the load triggered snapshot transfers. */
-const TRANSFERRED = 'installed snapshot from leader'
-
 /** Creates a client with a short timeout that accepts the members' self-signed certificates. */
 export function connect(endpoints: readonly string[]): EtcdClient {
   const tls = { rejectUnauthorized: false }
-  return etcdClient({ endpoints, tls, timeoutMs: 3_000, waitForReady: false })
+  return etcdClient({ endpoints, tls, timeoutMs: REQUEST_TIMEOUT_MS, waitForReady: false })
 }
 
-export class Member extends PlainMember {
-  readonly name: string = this.plan.name
+export class Member extends SupervisedMember {
   /** Plaintext and TLS client URLs. Both are plaintext for an embedded member, which has no TLS. */
   readonly urls: Readonly<Record<'plain' | 'secure', string>>
-  /** A client connected only to this member. */
   readonly client: EtcdClient = connect([this.url])
   readonly #ownFlags: readonly string[]
-  readonly #report: Report
   readonly #embedded: ThreadMode | null
   #isInWorker: boolean
-  /** The process that is expected to be running, or null after a deliberate stop. */
-  #mustRun: Child | null = null
 
   constructor({ cluster, plan, program, flags, listenPort, report, embedded }: MemberOptions) {
-    super(coracle(program), cluster, plan)
+    super(coracle(program), cluster, plan, report)
     this.urls = { plain: this.url, secure: embedded ? this.url : `https://${this.address}` }
     this.#embedded = embedded
     this.#isInWorker =
@@ -59,57 +48,20 @@ export class Member extends PlainMember {
       '--auto-tls',
       ...flags,
     ]
-    this.#report = report
   }
 
   override start({ flags = [] }: Pick<StartOptions, 'flags'> = {}): this {
     if (this.#embedded) this.product = embeddedService(this.#isInWorker)
     if (this.#embedded === 'mixed') this.#isInWorker = !this.#isInWorker
-    super.start({
-      flags: [...this.#ownFlags, ...flags],
-      onLine: ({ msg, fields: { type } }) => {
-        if (type === 'shortage' || type === 'main-thread-blocked')
-          this.#report.count(`${type} events`)
-        if (msg === TRANSFERRED) this.#report.count('snapshots installed from a leader')
-      },
-    })
-    // This promise never rejects.
-    this.#expectToRun(this.process).catch(() => {})
-    return this
+    return super.start({ flags: [...this.#ownFlags, ...flags] })
+  }
+
+  async compactLog(timeoutMs: number): Promise<void> {
+    await this.client.defragment({ timeoutMs })
   }
 
   /** Switches to the current server version on the next start. */
   upgrade(): void {
     this.product = coracle()
-  }
-
-  override kill(): Promise<void> {
-    this.#mustRun = null
-    return super.kill()
-  }
-
-  override async stop(): Promise<Exit> {
-    this.#mustRun = null
-    const { process } = this
-    const insist = setTimeout(() => {
-      const details = `${this.name} still runs ${STOP_TIMEOUT_MS / 1000} s after SIGTERM`
-      this.#report.violation('graceful shutdown', details)
-      process.kill('SIGKILL')
-    }, STOP_TIMEOUT_MS)
-    const exit = await super.stop()
-    clearTimeout(insist)
-    if (exit.code !== 0)
-      this.#report.violation(
-        'graceful shutdown',
-        `${this.name} received SIGTERM: ${describeExit(exit)}`,
-      )
-    return exit
-  }
-
-  async #expectToRun(process: Child): Promise<void> {
-    this.#mustRun = process
-    const exit = await process.exited
-    if (this.#mustRun === process)
-      this.#report.violation('no unexpected exit', `${this.name} exited: ${describeExit(exit)}`)
   }
 }

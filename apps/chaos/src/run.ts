@@ -1,13 +1,17 @@
 /** Injects a sequence of faults under constant load, checking the cluster after each fault. */
 import { setTimeout } from 'node:timers/promises'
-import { toSafeInteger } from '@coracle/etcd-protocol'
 import { type ClusterOptions, startCluster } from './cluster.ts'
 import { restoreCluster } from './restore-cluster.ts'
 import {
+  type Combinations,
+  EMBEDDED_COMBINATIONS,
+  type Fault,
   type FaultContext,
   injectFaults,
   leaveBehind,
   restoreElsewhere,
+  SERVER_COMBINATIONS,
+  type ServerContext,
   upgrade,
 } from './faults.ts'
 import { expectBurstsEverywhere } from './load/bursts.ts'
@@ -24,9 +28,13 @@ import { expectPreferredLeader } from './priorities.ts'
 import { randomFrom } from './random.ts'
 import { type Report, Violation } from './report.ts'
 import { expectGivenBack, type Resources, resourcesOf } from './resources.ts'
+import { startStoreCluster, type TransportName } from './store/cluster.ts'
+import { replaceInOneChange, STORE_COMBINATIONS } from './store/faults.ts'
 import { finishes, until, WaitTimeout } from './until.ts'
 
 export interface RunOptions extends ClusterOptions {
+  /** Runs `startKvStore` members on this transport instead of servers. */
+  readonly store: TransportName | null
   readonly seconds: number
   readonly seed: number
   /** Substring filter for fault names. An empty string selects all faults. */
@@ -35,25 +43,43 @@ export interface RunOptions extends ClusterOptions {
   readonly interruption: AbortSignal
 }
 
+/** The parts of a run that depend on the kind of cluster. */
+interface Scenario<Context> {
+  readonly combinations: Combinations<Context>
+  /** Faults that follow the random ones, so that even a short run includes them. */
+  readonly finalFaults: readonly Fault<Context>[]
+  /** The steps of a rolling upgrade. */
+  readonly upgrades?: readonly Fault<Context>[]
+  /** Starts workloads in addition to registers, watchers and leases. */
+  readonly workloads?: (checker: WatchChecker, signal: AbortSignal) => readonly Promise<void>[]
+}
+
 /** Runs until the time limit or the first violation, which is recorded in `report`. */
 export async function run(options: RunOptions, report: Report): Promise<void> {
-  await using cluster = await startCluster(options, report)
-  const history = new History(cluster.firstRevision)
-  const context = { cluster, history, report, random: randomFrom(options.seed) }
+  const { store, size, seed } = options
+  const random = randomFrom(seed)
+  if (store === null) {
+    await using cluster = await startCluster(options, report)
+    const context = { cluster, history: new History(cluster.firstRevision), report, random }
+    await supervise(context, () => testServers(context, options))
+  } else {
+    await using cluster = await startStoreCluster(store, size, report)
+    const context = { cluster, report, random }
+    await supervise(context, () =>
+      loadUnderFaults(context, options, {
+        combinations: STORE_COMBINATIONS,
+        finalFaults: [leaveBehind, replaceInOneChange],
+      }),
+    )
+  }
+}
+
+/** Runs `test` once the cluster serves, and keeps the data and logs after a violation. */
+async function supervise(context: FaultContext, test: () => Promise<void>): Promise<void> {
+  const { cluster, report } = context
   try {
     await settle(context)
-    const levels = new Map<Member, Resources>()
-    for (const member of cluster.members)
-      levels.set(member, await until('resources are measured', () => resourcesOf(member)))
-    await loadUnderFaults(context, options)
-    await expectCatchUpEverywhere(context)
-    await expectBurstsEverywhere(cluster, report)
-    await restoreElsewhere(context)
-    await expectGivenBack(cluster, levels, report)
-    if (options.hasPriorities) await expectPreferredLeader(cluster.members[0] as Member, report)
-    // This comes last, because restarts hide leaks.
-    if (cluster.isEmbedded)
-      await restoreCluster(cluster.members, context.random.pick(cluster.members), report)
+    await test()
   } catch (error) {
     fail(report, error)
   }
@@ -62,8 +88,39 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
   report.log(`data and logs of the members are kept in ${cluster.directory}`)
 }
 
-async function loadUnderFaults(context: FaultContext, options: RunOptions): Promise<void> {
-  const { cluster, history, report } = context
+async function testServers(context: ServerContext, options: RunOptions): Promise<void> {
+  const { cluster, history, random, report } = context
+  const levels = new Map<Member, Resources>()
+  for (const member of cluster.members)
+    levels.set(member, await until('resources are measured', () => resourcesOf(member)))
+  const outdated = options.earlierProgram === null ? [] : random.shuffled(cluster.members)
+  await loadUnderFaults(context, options, {
+    combinations: cluster.isEmbedded ? EMBEDDED_COMBINATIONS : SERVER_COMBINATIONS,
+    finalFaults: [leaveBehind],
+    upgrades: outdated.map((member) => () => upgrade(member, context)),
+    workloads: (checker, signal) => [
+      rewriteObjects(cluster, report, signal),
+      catchUpRepeatedly(cluster, history, report, signal),
+      history.compactUntil(cluster, checker, report, signal),
+      contendForLock(cluster, report, signal),
+    ],
+  })
+  await expectCatchUpEverywhere(context)
+  await expectBurstsEverywhere(cluster, report)
+  await restoreElsewhere(context)
+  await expectGivenBack(cluster, levels, report)
+  if (options.hasPriorities) await expectPreferredLeader(cluster.members[0] as Member, report)
+  // This comes last, because restarts hide leaks.
+  if (cluster.isEmbedded)
+    await restoreCluster(cluster.members, random.pick(cluster.members), report)
+}
+
+async function loadUnderFaults<Context extends FaultContext>(
+  context: Context,
+  options: RunOptions,
+  { combinations, finalFaults, upgrades = [], workloads = () => [] }: Scenario<Context>,
+): Promise<void> {
+  const { cluster, report } = context
   const load = new AbortController()
   const signal = AbortSignal.any([load.signal, report.signal])
   const checker = newWatchChecker(report)
@@ -71,10 +128,7 @@ async function loadUnderFaults(context: FaultContext, options: RunOptions): Prom
   const work = Promise.all([
     useRegisters(cluster, checker, report, signal),
     watchRegisters(cluster, checker, signal),
-    rewriteObjects(cluster, report, signal),
-    catchUpRepeatedly(cluster, history, report, signal),
-    history.compactUntil(cluster, checker, report, signal),
-    contendForLock(cluster, report, signal),
+    ...workloads(checker, signal),
     leases.done,
   ]).catch((error: unknown) => fail(report, error))
   const expectRecovery = async (): Promise<void> => {
@@ -87,20 +141,20 @@ async function loadUnderFaults(context: FaultContext, options: RunOptions): Prom
   const injectFor = async (seconds: number): Promise<void> => {
     const endsAt = performance.now() + seconds * 1_000
     while (performance.now() < endsAt && !options.interruption.aborted) {
-      await injectFaults(context, options.only)
+      await injectFaults(context, combinations, options.only)
       await expectRecovery()
     }
-    // Ensure that even a short run includes a snapshot transfer.
-    await leaveBehind(context)
-    await expectRecovery()
+    for (const fault of finalFaults) {
+      await fault(context)
+      await expectRecovery()
+    }
   }
-  const outdated = options.earlierProgram === null ? [] : context.random.shuffled(cluster.members)
   // Divide the time evenly between the stages of the rolling upgrade.
-  const share = options.seconds / (outdated.length + 1)
+  const share = options.seconds / (upgrades.length + 1)
   await injectFor(share)
-  for (const member of outdated) {
+  for (const upgradeOne of upgrades) {
     if (options.interruption.aborted) break
-    await upgrade(member, context)
+    await upgradeOne(context)
     await expectRecovery()
     await injectFor(share)
   }
@@ -127,31 +181,14 @@ async function settle({ cluster, report }: FaultContext): Promise<void> {
       }),
     ),
   )
-  for (const { name, client } of cluster.members) {
-    const { memberId } = await until(`${name} returns its id`, () => client.status())
-    cluster.links.identify(name, memberId.toString(16))
-  }
-  // An embedded member handles signals only once its startup is complete.
-  if (cluster.isEmbedded) for (const member of cluster.members) await member.ready()
+  await cluster.prepareForFault?.()
   report.log('all members serve')
   await setTimeout(500)
 }
 
 /** Checks that all members have the same data at the same revision. */
 async function expectSame({ cluster, report }: FaultContext): Promise<void> {
-  const clients = cluster.members.map(({ client }) => client)
-  const hashes = await until('all members return their hash', async () => {
-    const statuses = await Promise.all(clients.map((client) => client.status()))
-    const revision = Math.min(...statuses.map((status) => status.revision))
-    const answers = await Promise.all(
-      clients.map((client) =>
-        client.raw.call('etcdserverpb.Maintenance/HashKV', { revision }, { timeoutMs: 30_000 }),
-      ),
-    )
-    // Hashes are comparable only with the same compact revision.
-    const isOne = new Set(answers.map((each) => toSafeInteger(each.compact_revision))).size === 1
-    return isOne && answers.map(({ hash }) => `${hash} at revision ${revision}`)
-  })
+  const hashes = await until('all members return their hash', () => cluster.hashes())
   if (new Set(hashes).size === 1) report.count('consistency checks of all members')
   else report.violation('members are consistent', `their hashes are ${hashes.join(', ')}`)
 }
@@ -173,7 +210,7 @@ async function expectWatchersCurrent(
  * Checks historical watches on an idle cluster with new connections, so that other traffic cannot
  * mask a stall.
  */
-async function expectCatchUpEverywhere({ cluster, history, report }: FaultContext): Promise<void> {
+async function expectCatchUpEverywhere({ cluster, history, report }: ServerContext): Promise<void> {
   for (const url of cluster.members.flatMap(({ urls }) => Object.values(urls)))
     for (const { prefix } of KINDS) {
       await using client = connect([url])

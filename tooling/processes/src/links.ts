@@ -22,6 +22,8 @@ export interface Links extends AsyncDisposable {
   forward(to: string, port: number, target: number): Promise<void>
   /** Registers a member's ID, so that the proxies can recognize connections from that member. */
   identify(name: string, id: string): void
+  /** Registers the member that opened a connection, for handshakes without a readable ID. */
+  identifyConnection(name: string, localPort: number, remotePort: number): void
   /** Blocks traffic from one member to another. Returns a function that heals the partition. */
   cut(from: string, to: string): () => void
   /** Adds latency from one member to another. The returned function removes it. */
@@ -33,6 +35,8 @@ const LOOPBACK = '127.0.0.1'
 export function newLinks(): Links {
   const flows = new Map<string, Flow>()
   const names = new Map<string, string>()
+  /** Member names by the two ports of a connection. */
+  const callers = new Map<string, string>()
   const servers: Server[] = []
   const sockets = new Set<Socket>()
 
@@ -65,13 +69,14 @@ export function newLinks(): Links {
         for (const each of both) each.destroy()
       })
     }
+    const ports = `${caller.remotePort} ${caller.localPort}`
     let handshake = Buffer.alloc(0)
     let from: string | null = null
     const senderOf = (chunk: Buffer = Buffer.alloc(0)): string => {
       // A member may connect before its ID is registered. Keep the handshake bytes so that the
       // lookup can be retried later.
       if (handshake.length < 512) handshake = Buffer.concat([handshake, chunk])
-      if (from === null || from === 'unknown') from = senderIn(handshake, to)
+      if (from === null || from === 'unknown') from = callers.get(ports) ?? senderIn(handshake, to)
       return from
     }
     const there = pass(caller, listener, (chunk) => flowOf(senderOf(chunk), to))
@@ -93,6 +98,9 @@ export function newLinks(): Links {
     },
     identify(name, id) {
       names.set(id, name)
+    },
+    identifyConnection(name, localPort, remotePort) {
+      callers.set(`${localPort} ${remotePort}`, name)
     },
     cut(from, to) {
       const flow = flowOf(from, to)

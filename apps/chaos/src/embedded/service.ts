@@ -5,19 +5,15 @@
  */
 import { existsSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
-import { parseArgs } from 'node:util'
 import { startEmbedded } from '@coracle/embedded'
+import { addresses, exitWithParent, fail, flags, log, logSnapshots } from '../service-support.ts'
 
 const POLL_MS = 20
 
-const { values: flags } = parseArgs({ strict: false })
-const addresses = (flag: string): string[] => String(flags[flag]).match(/[\d.]+:\d+/g) ?? []
-const log = (msg: string, fields?: object): void =>
-  console.error(JSON.stringify({ at: new Date(), ...fields, msg }))
 const location = String(flags['data-dir'])
 
 process.env['DISK_IS_FULL'] = `${location}.full`
-process.once('disconnect', () => process.exit(1)).channel?.unref()
+exitWithParent()
 const never = new Int32Array(new SharedArrayBuffer(4))
 setInterval(() => {
   while (existsSync(`${location}.blocked`)) Atomics.wait(never, 0, 0, POLL_MS)
@@ -37,9 +33,7 @@ const { member } = await startEmbedded({
   keepEntries: Number(flags['snapshot-catchup-entries']),
   autoCompaction: null,
   log: ({ message, level, type }) => log(message, { level, type }),
-  trace({ type }) {
-    if (type === 'snapshot-installed') log('installed snapshot from leader')
-  },
+  trace: logSnapshots,
 })
 process.once('SIGTERM', () => {
   member.close().catch(fail)
@@ -54,9 +48,4 @@ if (failure !== null) fail(failure)
 async function backUp(): Promise<void> {
   await writeFile(`${location}.partial`, member.backup())
   await rename(`${location}.partial`, `${location}.backup`)
-}
-
-function fail(error: unknown): void {
-  console.error(error)
-  process.exit(1)
 }

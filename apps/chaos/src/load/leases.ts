@@ -4,8 +4,8 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
-import type { Cluster } from '../cluster.ts'
 import type { Report } from '../report.ts'
+import type { Target } from '../target.ts'
 import { backOff } from './back-off.ts'
 
 const CLIENTS = 4
@@ -39,7 +39,7 @@ interface Leased {
   expiresBy: number
 }
 
-export function keepLeases(cluster: Cluster, report: Report, signal: AbortSignal): Leases {
+export function keepLeases(cluster: Target, report: Report, signal: AbortSignal): Leases {
   const left = new Set<Leased>()
   let made = 0
 

@@ -4,7 +4,7 @@
  * usage.
  */
 import { setTimeout } from 'node:timers/promises'
-import { ClientError, type EtcdClient } from '@coracle/etcd-client'
+import { ClientError } from '@coracle/etcd-client'
 import {
   checkLinearizability,
   keyValue,
@@ -12,8 +12,9 @@ import {
   type KeyValueOutput,
   type Operation,
 } from '@coracle/linearizability'
-import type { Cluster } from '../cluster.ts'
+import type { KvClient } from '../kv-client.ts'
 import type { Report } from '../report.ts'
+import type { Target } from '../target.ts'
 import type { WatchChecker } from './watch-checker.ts'
 
 interface Register {
@@ -37,7 +38,7 @@ const MAX_UNKNOWN = 8
 
 /** Runs the workload until the signal aborts, then checks the remaining operation histories. */
 export async function useRegisters(
-  cluster: Cluster,
+  cluster: Target,
   checker: WatchChecker,
   report: Report,
   signal: AbortSignal,
@@ -84,7 +85,7 @@ function chooseInput({ key, seen }: Register, newValue: () => string): KeyValueI
 
 interface Call {
   readonly register: Register
-  readonly member: EtcdClient
+  readonly member: KvClient
   readonly input: KeyValueInput
   readonly client: number
   readonly checker: WatchChecker
@@ -128,7 +129,7 @@ interface Outcome {
   readonly wrote: { readonly revision: number; readonly value: string } | null
 }
 
-async function carryOut(member: EtcdClient, input: KeyValueInput): Promise<Outcome> {
+async function carryOut(member: KvClient, input: KeyValueInput): Promise<Outcome> {
   const { key } = input
   switch (input.type) {
     case 'get':

@@ -1,0 +1,116 @@
+import { deserialize, serialize } from 'node:v8'
+import { ClientError, Code } from '@coracle/etcd-client'
+import type { KvPair, KvTxn, KvTxnOutcome } from '@coracle/kv-state-machine'
+import { type KvClient, REQUEST_TIMEOUT_MS, type WatchEvent } from '../kv-client.ts'
+import { backOff } from '../load/back-off.ts'
+import type { Failure, Operations, Reply } from './operations.ts'
+
+type Result<Name extends keyof Operations> = Awaited<ReturnType<Operations[Name]>>
+
+/** The documentation guarantees that a write had no effect after these errors. */
+const NOT_APPLIED: ReadonlySet<Failure['code']> = new Set([
+  'NOT_LEADER',
+  'PROPOSAL_DROPPED',
+  'LEASE_NOT_FOUND',
+])
+
+/** A client for the front end of one store member. It never retries a request. */
+export class StoreClient implements KvClient {
+  readonly leases: KvClient['leases'] = {
+    grant: (ttlSeconds) => this.call('grant', [ttlSeconds]),
+    renew: (id) => this.call('renew', [id]),
+  }
+  readonly #url: string
+
+  constructor(url: string) {
+    this.#url = url
+  }
+
+  async call<Name extends keyof Operations>(
+    name: Name,
+    args: Parameters<Operations[Name]>,
+    timeoutMs: number = REQUEST_TIMEOUT_MS,
+  ): Promise<Result<Name>> {
+    const body = await this.#post(name, args, AbortSignal.timeout(timeoutMs))
+      .then((response) => response.arrayBuffer())
+      .catch(throwNetworkError)
+    const reply = deserialize(Buffer.from(body)) as Reply<Result<Name>>
+    if ('result' in reply) return reply.result
+    const { code, message } = reply
+    throw new ClientError(
+      { code: code === 'LEASE_NOT_FOUND' ? Code.NOT_FOUND : Code.UNAVAILABLE, message },
+      { outcome: NOT_APPLIED.has(code) ? 'not-applied' : 'unknown' },
+    )
+  }
+
+  get(key: string): Promise<KvPair | null> {
+    return this.call('get', [key]).catch((error: unknown) => throwWith('not-applied', error))
+  }
+
+  async put(
+    ...[key, value, { previous = false, lease } = {}]: Parameters<KvClient['put']>
+  ): ReturnType<KvClient['put']> {
+    const { revision } = await this.call('put', [key, value, lease])
+    return { revision, previous: previous ? await this.#valueBefore(key, revision) : null }
+  }
+
+  async delete(key: string): ReturnType<KvClient['delete']> {
+    const { deleted, revision } = await this.call('delete', [key])
+    const previous = deleted === 0 ? null : await this.#valueBefore(key, revision)
+    return { previous: previous === null ? [] : [previous] }
+  }
+
+  txn(txn: KvTxn): Promise<KvTxnOutcome> {
+    return this.call('txn', [txn])
+  }
+
+  /** Resumes on the same member after a restart, so that every member's events are checked. */
+  async *watch(prefix: string, revision: number, signal: AbortSignal): AsyncGenerator<WatchEvent> {
+    let next = revision
+    while (!signal.aborted)
+      try {
+        for await (const line of this.#lines('watch', [prefix, next], signal)) {
+          const event = JSON.parse(line) as WatchEvent
+          next = event.pair.modRevision + 1
+          yield event
+        }
+      } catch (error) {
+        await backOff(error)
+      }
+  }
+
+  /** `KvStore` writes do not return the previous value, so this reads it from the history. */
+  #valueBefore(key: string, revision: number): Promise<KvPair | null> {
+    return this.call('get', [key, revision - 1]).catch((error: unknown) =>
+      throwWith('unknown', error),
+    )
+  }
+
+  async *#lines(name: string, args: unknown, signal: AbortSignal): AsyncGenerator<string> {
+    try {
+      const { body } = await this.#post(name, args, signal)
+      let partial = ''
+      for await (const chunk of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+        const lines = `${partial}${chunk}`.split('\n')
+        partial = lines.pop() ?? ''
+        yield* lines
+      }
+    } catch (error) {
+      throwNetworkError(error)
+    }
+  }
+
+  #post(name: string, args: unknown, signal: AbortSignal): Promise<Response> {
+    return fetch(`${this.#url}/${name}`, { method: 'POST', body: serialize(args), signal })
+  }
+}
+
+function throwNetworkError(error: unknown): never {
+  const { message, cause } = error as Error & { readonly cause?: NodeJS.ErrnoException }
+  const outcome = cause?.code === 'ECONNREFUSED' ? 'not-applied' : 'unknown'
+  throw new ClientError({ code: Code.UNAVAILABLE, message }, { outcome, cause })
+}
+
+function throwWith(outcome: ClientError['outcome'], error: unknown): never {
+  throw error instanceof ClientError ? new ClientError(error, { outcome }) : error
+}

@@ -1,0 +1,69 @@
+import { fileURLToPath } from 'node:url'
+import type { Peer } from '@coracle/raft-core'
+import type { ClusterPlan, Links, MemberPlan } from '@coracle/tooling-processes'
+import type { Report } from '../report.ts'
+import { SupervisedMember } from '../supervised-member.ts'
+import { StoreClient } from './client.ts'
+
+export interface StoreMemberOptions {
+  readonly cluster: ClusterPlan
+  readonly plan: MemberPlan
+  /** The peer listener port behind the proxy. */
+  readonly listenPort: number
+  readonly links: Links
+  readonly report: Report
+}
+
+/** A process that runs `service.ts`. Its name and ports outlive a replacement, but its ID does not. */
+export class StoreMember extends SupervisedMember {
+  readonly client: StoreClient = new StoreClient(this.url)
+  readonly #options: StoreMemberOptions
+  #peer: Peer = peerOf(this.plan)
+  /** The initial members, or the contacts of a replacement. */
+  #peers: readonly Peer[]
+  #replacements = 0
+
+  constructor(options: StoreMemberOptions) {
+    const { cluster, plan, report } = options
+    // The path is relative to the build directory.
+    const command = [process.execPath, fileURLToPath(new URL('store-service.js', import.meta.url))]
+    super({ name: 'store', command, isDetached: true }, cluster, plan, report)
+    this.#options = options
+    this.#peers = cluster.members.map(peerOf)
+  }
+
+  get peer(): Peer {
+    return this.#peer
+  }
+
+  override start(): this {
+    const { listenPort, links } = this.#options
+    return super.start({
+      flags: [
+        `--id=${this.#peer.id}`,
+        `--peers=${JSON.stringify(this.#peers)}`,
+        `--listen-peer-urls=http://127.0.0.1:${listenPort}`,
+      ],
+      onLine: ({ fields: { localPort, remotePort } }) => {
+        if (typeof localPort === 'number' && typeof remotePort === 'number')
+          links.identifyConnection(this.name, localPort, remotePort)
+      },
+    })
+  }
+
+  /** Starts a joining node with a new ID, because the ID of a removed node cannot be reused. */
+  startReplacement(contacts: readonly Peer[]): void {
+    this.#replacements += 1
+    this.#peer = { ...this.#peer, id: `${this.name}-${this.#replacements}` }
+    this.#peers = contacts
+    this.start()
+  }
+
+  async compactLog(timeoutMs: number): Promise<void> {
+    await this.client.call('snapshot', [], timeoutMs)
+  }
+}
+
+function peerOf({ name, peerPort }: MemberPlan): Peer {
+  return { id: name, address: `127.0.0.1:${peerPort}` }
+}

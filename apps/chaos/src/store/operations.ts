@@ -1,0 +1,43 @@
+/** The requests that a store member serves. Each calls only the public `KvStore` API. */
+import type { KvLease, KvPair, KvStore, KvTxn, KvTxnOutcome } from '@coracle/kv-state-machine'
+import type { Membership, Peer, RaftErrorCode } from '@coracle/raft-core'
+
+export interface Operations {
+  get(key: string, revision?: number): Promise<KvPair | null>
+  list(revision: number): Promise<readonly KvPair[]>
+  put(key: string, value: string, lease?: bigint): ReturnType<KvStore['put']>
+  delete(key: string): ReturnType<KvStore['delete']>
+  txn(txn: KvTxn): Promise<KvTxnOutcome>
+  grant(ttlSeconds: number): Promise<KvLease>
+  renew(lease: bigint): Promise<number>
+  snapshot(): Promise<unknown>
+  membership(): Promise<Membership>
+  addMember(peer: Peer): Promise<Membership>
+  removeMember(id: string): Promise<Membership>
+  replaceMember(old: string, replacement: Peer): Promise<Membership>
+}
+
+export interface Failure {
+  readonly code: RaftErrorCode | 'LEASE_NOT_FOUND'
+  readonly message: string
+}
+
+export type Reply<Result> = { readonly result: Result } | Failure
+
+export function operationsOf(kv: KvStore, signal: AbortSignal): Operations {
+  const { node, leases } = kv
+  return {
+    get: (key, revision) => kv.get(key, { revision, signal }),
+    list: async (revision) => (await kv.range({ prefix: '' }, { revision, signal })).pairs,
+    put: (key, value, lease) => kv.put(key, value, { lease, signal }),
+    delete: (key) => kv.delete(key, { signal }),
+    txn: (txn) => kv.txn(txn, { signal }),
+    grant: (ttlSeconds) => leases.grant(ttlSeconds, { signal }),
+    renew: (lease) => leases.renew(lease, { signal }),
+    snapshot: () => node.snapshot({ signal }),
+    membership: async () => node.status().membership,
+    addMember: (peer) => node.addMember(peer, { signal }),
+    removeMember: (id) => node.changeMembership([{ type: 'remove', id }], { signal }),
+    replaceMember: (old, replacement) => node.replaceMember({ old, replacement }, { signal }),
+  }
+}
