@@ -39,6 +39,30 @@ test('a one-way partition blocks traffic in one direction until the partition he
   server.close()
 })
 
+test('a partition blocks a registered connection whose handshake contains no ID', async () => {
+  await using links = newLinks()
+  const received: string[] = []
+  const server = createServer((socket) => {
+    socket.on('data', (chunk) => received.push(chunk.toString())).pipe(socket)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const [port = 0] = await freePorts(1)
+  await links.forward('b', port, (server.address() as AddressInfo).port)
+  const socket = connect(port, '127.0.0.1')
+  await once(socket, 'connect')
+  links.identifyConnection('a', socket.localPort!, port)
+
+  const heal = links.cut('a', 'b')
+  const answer = answerTo(socket, 'blocked')
+  const other = connect(port, '127.0.0.1')
+  await answerTo(other, 'from another member')
+  expect(received).toEqual(['from another member'])
+  heal()
+  expect(await answer).toBe('blocked')
+  for (const each of [socket, other]) each.destroy()
+  server.close()
+})
+
 async function answerTo(socket: Socket, text: string): Promise<string> {
   socket.write(text)
   const [chunk] = (await once(socket, 'data')) as [Buffer]
