@@ -29,26 +29,19 @@ const ECDSA_WITH_SHA256 = new AlgorithmIdentifier({ algorithm: '1.2.840.10045.4.
 
 /**
  * Generates a P-256 private key and a self-signed certificate for the given common names and IP
- * address.
+ * address. With `issuer`, the certificate names that CA instead of itself, so only a partial chain
+ * can trust it.
  */
-export function certify(name: string | readonly string[], ip: string): Certified {
+export function certify(name: string | readonly string[], ip: string, issuer?: string): Certified {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const subject = new Name(
-    [name].flat().map((utf8String) => {
-      const value = new AttributeValue({ utf8String })
-      return new RelativeDistinguishedName([
-        new AttributeTypeAndValue({ type: COMMON_NAME, value }),
-      ])
-    }),
-  )
   const altName = new SubjectAlternativeName([new GeneralName({ iPAddress: ip })])
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,
     serialNumber: Uint8Array.of(1).buffer,
     signature: ECDSA_WITH_SHA256,
-    issuer: subject,
+    issuer: toName(issuer ?? name),
     validity: new Validity({ notBefore: new Date('2020-01-01'), notAfter: new Date('2099-12-31') }),
-    subject,
+    subject: toName(name),
     subjectPublicKeyInfo: AsnConvert.parse(
       publicKey.export({ type: 'spki', format: 'der' }),
       SubjectPublicKeyInfo,
@@ -72,4 +65,15 @@ export function certify(name: string | readonly string[], ip: string): Certified
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     cert: ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n'),
   }
+}
+
+function toName(commonNames: string | readonly string[]): Name {
+  return new Name(
+    [commonNames].flat().map((utf8String) => {
+      const value = new AttributeValue({ utf8String })
+      return new RelativeDistinguishedName([
+        new AttributeTypeAndValue({ type: COMMON_NAME, value }),
+      ])
+    }),
+  )
 }

@@ -1,16 +1,22 @@
+import type { OpenSnapshot } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
 import { until } from '@coracle/tooling-test-support'
 import { Metadata, Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js'
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
 import { connect } from 'node:net'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FRAME_HEADER_BYTES, encodeFrame } from '../src/frame.ts'
 import { welcomeMetadata } from '../src/handshake.ts'
 import { type Bytes, SERVICE } from '../src/service.ts'
 import { call, framed, hello, refusals, startNode, expectReachable } from './nodes.ts'
 
 const PURPOSES = ['messages', 'snapshot'] as const
+const meta = {
+  position: { term: 1, index: 1 },
+  membership: { voters: [], outgoing: [], learners: [], peers: [], removed: [] },
+  membershipIndex: 1,
+}
 
 describe.each(PURPOSES)('invalid %s calls', (purpose) => {
   const laterVersion = hello()
@@ -165,11 +171,6 @@ describe('malformed input', () => {
 
   test('fails the snapshot stream if invalid frames follow install-snapshot', async () => {
     const node = await startNode('b')
-    const meta = {
-      position: { term: 1, index: 1 },
-      membership: { voters: [], outgoing: [], learners: [], peers: [], removed: [] },
-      membershipIndex: 1,
-    }
     const message = { type: 'install-snapshot', from: 'x', to: 'b', term: 1, meta } as const
     const opening = encodeFrame(encodeMessage(message, { reserveBytes: FRAME_HEADER_BYTES }))
     const start = framed(new Uint8Array([3, 0, 0, 0, 0, 0, 0, 0, 0]))
@@ -191,6 +192,32 @@ describe('malformed input', () => {
     })
     const noise = await call(node, 'snapshot', hello(), [opening, framed(new Uint8Array([3]))])
     expect(noise).toMatchObject({ code: status.ABORTED })
+  })
+})
+
+describe('sending a snapshot', () => {
+  const message = { type: 'install-snapshot', from: 'a', to: 'b', term: 1, meta } as const
+  const { signal } = new AbortController()
+
+  test('fails if another node responds at the address', async () => {
+    const address = await serve((stream) => {
+      stream.sendMetadata(welcomeMetadata('test', 'c'))
+      stream.once('data', () => stream.end())
+    })
+    const a = await startNode('a')
+    a.transport.setPeers([{ id: 'b', address }])
+    const sent = a.transport.sendSnapshot(message, vi.fn<OpenSnapshot>(), { signal })
+    await expect(sent).rejects.toThrow('the peer is c, not b')
+  })
+
+  test('is not retried at another address once the peer was reached', async () => {
+    const endpoint = { host: '127.0.0.1', port: 0 }
+    const b = await startNode('b', { listen: [endpoint, endpoint] })
+    const a = await startNode('a')
+    a.transport.setPeers([{ id: 'b', address: b.address }])
+    const open = vi.fn<OpenSnapshot>().mockRejectedValue(new Error('unreadable'))
+    await expect(a.transport.sendSnapshot(message, open, { signal })).rejects.toThrow('unreadable')
+    expect(open).toHaveBeenCalledOnce()
   })
 })
 
@@ -241,8 +268,7 @@ test('limits the send queue to maxQueuedBytes when the peer stops reading', asyn
 /** Starts a mock gRPC server, and returns its address. */
 async function serve(take: (call: ServerDuplexStream<Bytes, Bytes>) => void): Promise<string> {
   const server = new Server()
-  const Messages = (stream: ServerDuplexStream<Bytes, Bytes>): void => take(stream)
-  server.addService(SERVICE, { Messages, Snapshot: () => {} })
+  server.addService(SERVICE, { Messages: take, Snapshot: take })
   onTestFinished(() => server.forceShutdown())
   const port = await new Promise<number>((resolve) =>
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_error, bound) =>

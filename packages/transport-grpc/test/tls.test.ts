@@ -128,3 +128,20 @@ test('renewTls rejects a checkCaller that is not a function', async () => {
   const { transport } = await startNode('b', { tls })
   expect(() => transport.renewTls({ checkCaller: true as never })).toThrow(/checkCaller/)
 })
+
+test('renewTls rejects a client certificate with the wrong key', async () => {
+  const { transport } = await startNode('b', { tls })
+  const whenCalling = { ...identity, key: certify('other', '127.0.0.1').key }
+  expect(() => transport.renewTls({ whenCalling })).toThrow(/mismatch/)
+})
+
+test('allowPartialTrustChain still applies to callers after renewTls', async () => {
+  const leaf = certify('b', '127.0.0.1', 'an untrusted CA')
+  const partial = { ...leaf, ca: leaf.cert, allowPartialTrustChain: true }
+  const node = await startNode('b', { tls: partial })
+  node.transport.renewTls(leaf)
+  const caller = await startNode('a', { tls: partial })
+  caller.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => caller.events.length > 0)
+  expect(caller.events[0]).toMatchObject({ type: 'peer-connected' })
+})

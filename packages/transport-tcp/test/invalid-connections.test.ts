@@ -1,3 +1,4 @@
+import { encodeMessage } from '@coracle/raft-core/codec'
 import { until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
@@ -5,6 +6,7 @@ import { createServer, type Socket } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { KEEPALIVE, MAGIC } from '../src/frame.ts'
 import { encodeWelcome } from '../src/handshake.ts'
+import { CHUNK, encodeEnd, encodeStart } from '../src/snapshot-frames.ts'
 import { call, framed, hello, refusals, startNode, expectReachable } from './nodes.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)
@@ -148,6 +150,21 @@ describe('handshake reply validation', () => {
     })
   })
 
+  test('closes the control connection if the bulk connection fails', async () => {
+    const sockets: Socket[] = []
+    const welcome = { id: 'b', cluster: 'test', version: 1, refused: null, offersBulk: true }
+    const address = await serve((socket) => {
+      if (sockets.push(socket) > 1) return void socket.destroy()
+      socket.resume()
+      socket.write(MAGIC)
+      socket.write(encodeWelcome(welcome))
+    })
+    const a = await startNode('a', { keepaliveMs: 3_600_000 })
+    a.transport.setPeers([{ id: 'b', address }])
+    await until(() => sockets[0]?.destroyed === true)
+    expect(a.events[0]).toMatchObject({ why: expect.stringContaining('the bulk connection') })
+  })
+
   test('rejects a reply from an HTTP server', async () => {
     const address = await serve((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'))
     const a = await startNode('a')
@@ -284,6 +301,25 @@ describe('a connection', () => {
     await first.closed
     expect(refusals(node)).toEqual([])
   })
+})
+
+test('rejects a snapshot that is shorter than its end frame states', async () => {
+  const meta = {
+    position: { term: 1, index: 1 },
+    membership: { voters: [], outgoing: [], learners: [], peers: [], removed: [] },
+    membershipIndex: 1,
+  }
+  const message = { type: 'install-snapshot', from: 'x', to: 'b', term: 1, meta } as const
+  const node = await startNode('b')
+  const { socket, closed } = call(node.port)
+  socket.resume()
+  socket.write(hello({ purpose: 'snapshot' }))
+  socket.write(framed(encodeMessage(message)))
+  socket.write(encodeStart(0))
+  socket.write(framed(Uint8Array.of(CHUNK, 7, 7)))
+  socket.end(encodeEnd(9))
+  await closed
+  expect(refusals(node)).toEqual(['incomplete snapshot: received 2 of 9 bytes'])
 })
 
 describe('the send queue for a peer that does not read', () => {

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import { get } from 'node:https'
-import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls'
+import type { DetailedPeerCertificate, PeerCertificate, TLSSocket } from 'node:tls'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { certify } from '@coracle/tooling-test-support/certificates'
@@ -115,4 +115,31 @@ test('with requestCert: false, a caller needs no certificate', async () => {
 test('renewTls rejects a checkCaller that is not a function', async () => {
   const { transport } = await startNode('b', { tls })
   expect(() => transport.renewTls({ checkCaller: true as never })).toThrow(/checkCaller/)
+})
+
+test('renewTls rejects a client certificate with the wrong key', async () => {
+  const { transport } = await startNode('b', { tls })
+  const whenCalling = { ...identity, key: certify('other', '127.0.0.1').key }
+  expect(() => transport.renewTls({ whenCalling })).toThrow(/mismatch/)
+})
+
+test('allowPartialTrustChain still applies to callers after renewTls', async () => {
+  const leaf = certify('b', '127.0.0.1', 'an untrusted CA')
+  const partial = { ...leaf, ca: leaf.cert, allowPartialTrustChain: true }
+  const node = await startNode('b', { tls: partial })
+  node.transport.renewTls(leaf)
+  const caller = await startNode('a', { tls: partial })
+  caller.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => caller.events.length > 0)
+  expect(caller.events[0]).toMatchObject({ type: 'peer-connected' })
+})
+
+test('survives a socket error while checkCaller is pending', async () => {
+  const sockets: TLSSocket[] = []
+  const checkCaller = (socket: TLSSocket) => new Promise<void>(() => sockets.push(socket))
+  const node = await startNode('b', { tls: { ...tls, checkCaller } })
+  const caller = await startNode('a', { tls })
+  caller.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => sockets.length > 0)
+  expect(() => sockets[0]!.emit('error', new Error('read ECONNRESET'))).not.toThrow()
 })
