@@ -152,7 +152,6 @@ export class Listener {
   }
 
   #authorize(socket: TLSSocket, connectionLimit: ConnectionLimit): void {
-    socket.on('error', () => {})
     authorizeCaller(this.#options.tls, socket).then(
       () => this.#detectProtocol(socket, connectionLimit),
       (error: Error) => {

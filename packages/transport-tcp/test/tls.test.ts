@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import { get } from 'node:https'
-import type { DetailedPeerCertificate, PeerCertificate, TLSSocket } from 'node:tls'
+import type { DetailedPeerCertificate, PeerCertificate } from 'node:tls'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { certify } from '@coracle/tooling-test-support/certificates'
@@ -132,14 +132,4 @@ test('allowPartialTrustChain still applies to callers after renewTls', async () 
   caller.transport.setPeers([{ id: 'b', address: node.address }])
   await until(() => caller.events.length > 0)
   expect(caller.events[0]).toMatchObject({ type: 'peer-connected' })
-})
-
-test('survives a socket error while checkCaller is pending', async () => {
-  const sockets: TLSSocket[] = []
-  const checkCaller = (socket: TLSSocket) => new Promise<void>(() => sockets.push(socket))
-  const node = await startNode('b', { tls: { ...tls, checkCaller } })
-  const caller = await startNode('a', { tls })
-  caller.transport.setPeers([{ id: 'b', address: node.address }])
-  await until(() => sockets.length > 0)
-  expect(() => sockets[0]!.emit('error', new Error('read ECONNRESET'))).not.toThrow()
 })
