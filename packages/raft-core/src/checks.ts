@@ -4,6 +4,7 @@
  *
  * @packageDocumentation
  */
+export { describeUnknownOption, warnUnknownOptions } from './warnings.ts'
 
 /**
  * Creates a TypeError for an argument of the wrong type, such as `id must be a string, not number`.

@@ -4,8 +4,22 @@
  *
  * @packageDocumentation
  */
-export { type RaftNode, type StartedNode, startNode, type StartOptions } from './node/node.ts'
-export type { Applied, ProposeOptions, ReadOptions, Waiting } from './node/requests.ts'
+export {
+  type RaftNode,
+  START_OPTIONS,
+  type StartedNode,
+  startNode,
+  type StartOptions,
+} from './node/node.ts'
+export { awaitReplay } from './node/await-replay.ts'
+export { checkStateOwner, mayBeSameCluster } from './node/owner.ts'
+export type {
+  Applied,
+  MembershipChangeOptions,
+  ProposeOptions,
+  ReadOptions,
+  Waiting,
+} from './node/requests.ts'
 export type { Replacement } from './node/add-member.ts'
 export type { NodeStatus, PeerProgress, SnapshotProgress } from './node/status.ts'
 export { recoverCluster, type Recovery, type RecoveryOptions } from './node/recover-cluster.ts'
@@ -18,7 +32,7 @@ export type { PeerStatus } from './protocol/progress.ts'
 export type { Closable } from './contracts/closable.ts'
 export type { Command, StateMachine } from './contracts/state-machine.ts'
 export { beginSnapshot, type BegunSnapshot } from './contracts/begin-snapshot.ts'
-export type { DurableStateMachine } from './contracts/durable-state-machine.ts'
+export type { DurableSnapshotMeta, DurableStateMachine } from './contracts/durable-state-machine.ts'
 export { checkStateFileName, type StateFiles } from './contracts/state-files.ts'
 export {
   memoryStateDisk,

@@ -25,6 +25,14 @@ interface WithClusterId {
   readonly clusterId?: ClusterId
 }
 
+interface WithPendingClusterId extends WithClusterId {
+  /**
+   * Replaces `clusterId` until the leader has committed its id. Receivers compare it with their own
+   * id, but never adopt it. Older releases omit this field.
+   */
+  readonly pendingClusterId?: ClusterId
+}
+
 /**
  * Leaders and candidates include their address in messages, so that a receiver with an outdated
  * membership can still reply.
@@ -119,7 +127,8 @@ export interface RequestVoteReply extends Header<'request-vote-reply'> {
 }
 
 /** Sent by the leader to replicate entries (Fig. 2). */
-export interface AppendEntries extends Header<'append-entries'>, WithClusterId, WithReceipts {
+export interface AppendEntries
+  extends Header<'append-entries'>, WithPendingClusterId, WithReceipts {
   /**
    * The term and index of the entry that precedes `entries` (prevLogTerm and prevLogIndex in the
    * paper).
@@ -159,7 +168,8 @@ export interface Commit extends Header<'commit'> {
 }
 
 /** Resets the followers' election timers, announces the commit index, and confirms leadership. */
-export interface Heartbeat extends Header<'heartbeat'>, WithAddress, WithReceipts {
+export interface Heartbeat
+  extends Header<'heartbeat'>, WithAddress, WithPendingClusterId, WithReceipts {
   /** The leader's commit index, capped at the follower's last acknowledged entry. */
   readonly commitIndex: LogIndex
   readonly round: number
@@ -252,7 +262,7 @@ export interface Removed extends Header<'removed'> {
   readonly membership: Membership
 }
 
-/** Reports a cluster id mismatch to a leader or candidate. */
+/** Reports the sender's cluster id to a node that has a different id, or may be bootstrapping. */
 export interface OtherCluster extends Header<'other-cluster'> {
   readonly clusterId: ClusterId
 }

@@ -1,5 +1,5 @@
 /** Defines and validates the node options. */
-import { checkObject } from './checks.ts'
+import { checkObject, describeUnknownOption } from './checks.ts'
 
 /**
  * Protocol options. They should be the same on all nodes, but a mismatch does not affect safety.
@@ -214,6 +214,8 @@ const DEFAULTS: NodeOptions = {
 type Name = keyof NodeOptions
 type Value = NodeOptions[Name]
 
+export const NODE_OPTIONS = Object.keys(DEFAULTS) as readonly Name[]
+
 const BOOLEANS: readonly Name[] = ['preVote', 'checkQuorum']
 const MAY_BE_ZERO: readonly Name[] = [
   'initialElectionTickAdvance',
@@ -257,7 +259,7 @@ export function resolveOptions(options: Partial<NodeOptions>): NodeOptions {
  */
 export function changeOptions(current: NodeOptions, changes: Partial<LiveOptions>): NodeOptions {
   const unknown = Object.keys(changes).find((name) => !(name in DEFAULTS))
-  if (unknown !== undefined) throw new RangeError(`unknown option ${unknown}`)
+  if (unknown !== undefined) throw new RangeError(describeUnknownOption(unknown, NODE_OPTIONS))
   const next = complete(changes, current)
   const fixed: readonly Name[] = current.reads === 'lease' ? [...FIXED, ...FIXED_BY_LEASES] : FIXED
   for (const name of fixed)
@@ -268,7 +270,7 @@ export function changeOptions(current: NodeOptions, changes: Partial<LiveOptions
 
 function complete(options: Partial<NodeOptions>, base: NodeOptions): NodeOptions {
   const resolved: Partial<Record<Name, Value>> = { ...base }
-  for (const name of Object.keys(DEFAULTS) as Name[]) {
+  for (const name of NODE_OPTIONS) {
     const value = options[name]
     if (value !== undefined) resolved[name] = value
   }

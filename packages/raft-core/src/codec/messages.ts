@@ -38,7 +38,7 @@ import {
 } from './records.ts'
 
 /** The message format version used for encoding. All versions since 1 can be decoded. */
-export const MESSAGE_VERSION = 8
+export const MESSAGE_VERSION = 9
 
 /** The array index is the type code on the wire, so new types must be appended. */
 const MESSAGE_TYPES = [
@@ -221,6 +221,8 @@ const RECEIPTS_SINCE = 6
 const COPIES_SINCE = 7
 /** The message format version that added leader priorities. */
 const PRIORITIES_SINCE = 8
+/** The message format version that added uncommitted cluster ids. */
+const PENDING_IDS_SINCE = 9
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
@@ -245,12 +247,23 @@ function readPriority(reader: Reader, version: number): WithPriority {
   return priority === DEFAULT_PRIORITY ? {} : { priority }
 }
 
-type Tail = Pick<Heartbeat, 'clusterId' | 'receipts'>
+type Tail = Pick<Heartbeat, 'clusterId' | 'pendingClusterId' | 'receipts'>
 
 /** Writes the trailing fields shared by heartbeats and AppendEntries. */
 function writeTail(writer: Writer, message: Tail): void {
-  const { receipts } = message
   writeClusterId(writer, message)
+  writeReceipts(writer, message)
+  writer.boolean(message.pendingClusterId !== undefined)
+  if (message.pendingClusterId !== undefined) writer.u64(message.pendingClusterId)
+}
+
+function readTail(reader: Reader, version: number): Tail {
+  const tail = readReceipts(reader, version, readClusterId(reader, version))
+  if (version < PENDING_IDS_SINCE || !reader.boolean()) return tail
+  return { ...tail, pendingClusterId: reader.u64() }
+}
+
+function writeReceipts(writer: Writer, { receipts }: Tail): void {
   writer.boolean(receipts !== undefined)
   if (receipts === undefined) return
   writer.u64(receipts.completeFrom)
@@ -264,8 +277,7 @@ function writeTail(writer: Writer, message: Tail): void {
   writer.boolean(receipts.recognizesCopies === true)
 }
 
-function readTail(reader: Reader, version: number): Tail {
-  const cluster = readClusterId(reader, version)
+function readReceipts(reader: Reader, version: number, cluster: Tail): Tail {
   if (version < RECEIPTS_SINCE || !reader.boolean()) return cluster
   const completeFrom = reader.u64()
   const batches: Receipt[] = []

@@ -26,6 +26,7 @@ const OPTIONAL_FIELDS: Record<OptionalField<Message>, true> = {
   clusterId: true,
   copy: true,
   incremental: true,
+  pendingClusterId: true,
   priority: true,
   receipts: true,
   recognizesCopies: true,
@@ -99,7 +100,7 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
     recognizesCopies: true,
   }
   const candidate = { ...head, lastLog: position, address, clusterId }
-  const leader = { ...head, commitIndex, round, clusterId, receipts }
+  const leader = { ...head, commitIndex, round, clusterId, pendingClusterId: large(11), receipts }
   return {
     'pre-vote': { type: 'pre-vote', ...candidate, priority },
     'pre-vote-reply': { type: 'pre-vote-reply', ...head, granted: true },
@@ -158,6 +159,7 @@ const NEVER_ZERO = new Set([
   'incremental',
   'membership',
   'number',
+  'pendingClusterId',
   'position',
   'recognizesCopies',
 ])

@@ -1,6 +1,15 @@
-import type { SnapshotMeta } from '../types.ts'
+import type { ClusterId, SnapshotMeta } from '../types.ts'
 import type { StateMachine } from './state-machine.ts'
 import type { StoredSnapshot } from './storage.ts'
+
+/** The metadata of a snapshot that is stored outside the Raft storage. */
+export interface DurableSnapshotMeta extends SnapshotMeta {
+  /**
+   * The cluster that the state belongs to, if known. Store it and return it from `loadSnapshot`, so
+   * that the node can reject the state of another cluster.
+   */
+  readonly clusterId?: ClusterId
+}
 
 /**
  * A state machine that keeps its state on disk and stores its own snapshots (§7). The node treats
@@ -20,12 +29,15 @@ import type { StoredSnapshot } from './storage.ts'
  * from its input stream. When the node stops, `signal` is aborted and long-running calls should
  * reject promptly. Dispose the node first, then the state machine.
  */
-export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine<Result>, 'apply'> {
+export interface DurableStateMachine<Result = unknown> extends Pick<
+  StateMachine<Result>,
+  'apply' | 'attach'
+> {
   /**
    * Loads the latest snapshot and returns its metadata. If there is none, starts with an empty
-   * state and returns null. Called once, before any other method.
+   * state and returns null. Called once, before any other method except `attach`.
    */
-  loadSnapshot(options: { readonly signal: AbortSignal }): Promise<SnapshotMeta | null>
+  loadSnapshot(options: { readonly signal: AbortSignal }): Promise<DurableSnapshotMeta | null>
 
   /**
    * Saves the current state as the latest snapshot, with `meta` as its metadata. This method must
@@ -36,7 +48,7 @@ export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine
    * number of bytes written. The higher the cost, the longer the node waits before the next
    * snapshot.
    */
-  persist(meta: SnapshotMeta, options: { readonly signal: AbortSignal }): Promise<number>
+  persist(meta: DurableSnapshotMeta, options: { readonly signal: AbortSignal }): Promise<number>
 
   /**
    * Opens the latest snapshot for transfer to another node, or returns null if there is no
@@ -74,7 +86,7 @@ export interface DurableStateMachine<Result = unknown> extends Pick<StateMachine
    * format. Such snapshots come from the storage on first start, and from members that are not yet
    * upgraded.
    */
-  writeSnapshot(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void>
+  writeSnapshot(meta: DurableSnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void>
 
   /** Replaces the current state with the snapshot stored by `writeSnapshot`. */
   adopt(options: { readonly signal: AbortSignal }): Promise<void>

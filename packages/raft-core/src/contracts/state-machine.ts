@@ -19,6 +19,13 @@ export interface StateMachine<Result = unknown> {
   readonly durableIndex: LogIndex
 
   /**
+   * Called once by `startNode`, before it changes anything. Throw to reject an instance that another
+   * node has used, whose commands would be applied twice. If startup fails later, the node calls
+   * the returned function, and has applied no command.
+   */
+  attach?(): () => void
+
+  /**
    * Applies committed commands in order and returns one result for each, in the same order. The
    * result must not depend on how commands are grouped into calls.
    */

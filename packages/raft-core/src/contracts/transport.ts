@@ -12,6 +12,9 @@ import type { NodeId, Peer } from '../types.ts'
  * dispose the transport. After disposal, no messages are delivered and `send` is a no-op.
  */
 export interface Transport extends AsyncDisposable {
+  /** The node that this transport was created for. If set, `startNode` compares it with `id`. */
+  readonly nodeId?: NodeId
+
   /**
    * Starts listening and delivers incoming messages to `handlers`. Called once. Resolves when peers
    * can reach this node. Rejects if listening fails, for example because the address is in use.

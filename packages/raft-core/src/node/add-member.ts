@@ -38,22 +38,9 @@ export async function addMember(
   access: NodeContext,
   waiting: Waiting,
 ): Promise<Membership> {
-  const { id, address } = peer
-  const { role, leader, membership, membershipIndex, commitIndex } = access.raft
-  if (role !== 'leader')
-    throw new RaftError('NOT_LEADER', 'only the leader can add a member', { leader })
-  const existing = membership.peers.find((member) => member.id === id)
-  if (existing !== undefined && existing.address !== address)
-    throw new RaftError(
-      'MEMBERSHIP_CHANGE_REFUSED',
-      `${id} is already a member at ${existing.address}: move it, or use another id`,
-    )
-  // Check for a pending membership change even if the node is already a voter, because its
-  // promotion may not be committed yet.
-  if (membershipIndex > commitIndex || membership.outgoing.length > 0)
-    throw new RaftError('MEMBERSHIP_CHANGE_PENDING', 'another membership change is in progress', {
-      leader,
-    })
+  const { id } = peer
+  const { membership } = access.raft
+  checkNewMember(peer, access.raft)
   if (membership.voters.includes(id)) return membership
   return changeAfterCatchUp(peer, () => [{ type: 'promote-learner', id }], access, waiting)
 }
@@ -69,15 +56,43 @@ export async function replaceMember(
 ): Promise<Membership> {
   const { id } = replacement
   const { raft } = access
-  if (isMember(raft, id) && !isMember(raft, old)) return raft.membership
-  if (!isMember(raft, old))
-    throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', `${old} is not a member`)
-  const plan = ({ voters, learners }: Membership): readonly MembershipChange[] => {
-    const promotion: readonly MembershipChange[] =
-      voters.includes(old) && learners.includes(id) ? [{ type: 'promote-learner', id }] : []
-    return [...promotion, { type: 'remove', id: old }]
-  }
+  const { membership } = raft
+  const wasRemoved = membership.removed.some((peer) => peer.id === old)
+  if (id === old) refuse(`${old} cannot replace itself: start the new node with a new id`)
+  if (wasRemoved && membership.voters.includes(id)) return membership
+  checkNewMember(replacement, raft)
+  // The membership does not record whether a removed member was a voter.
+  if (wasRemoved) refuse(`${old} was already removed: call addMember to make ${id} a voter`)
+  if (!isMember(raft, old)) refuse(`${old} is not a member`)
+  if (membership.voters.includes(id))
+    refuse(`${id} is already a voter: replace ${old} with a new node, or remove it`)
+  const isVoter = membership.voters.includes(old)
+  // Another caller may complete a step while the new member catches up.
+  const plan = ({ learners }: Membership): readonly MembershipChange[] => [
+    ...(isVoter && learners.includes(id) ? [{ type: 'promote-learner', id } as const] : []),
+    ...(isMember(raft, old) ? [{ type: 'remove', id: old } as const] : []),
+  ]
   return changeAfterCatchUp(replacement, plan, access, waiting)
+}
+
+/** Throws unless this node can start to add `peer`, which may already be a member. */
+function checkNewMember({ id, address }: Peer, raft: Raft): void {
+  const { role, leader, membership, membershipIndex, commitIndex } = raft
+  if (role !== 'leader')
+    throw new RaftError('NOT_LEADER', 'only the leader can add a member', { leader })
+  const existing = membership.peers.find((member) => member.id === id)
+  if (existing !== undefined && existing.address !== address)
+    refuse(`${id} is already a member at ${existing.address}: move it, or use another id`)
+  // Check for a pending membership change even if the node is already a voter, because its
+  // promotion may not be committed yet.
+  if (membershipIndex > commitIndex || membership.outgoing.length > 0)
+    throw new RaftError('MEMBERSHIP_CHANGE_PENDING', 'another membership change is in progress', {
+      leader,
+    })
+}
+
+function refuse(why: string): never {
+  throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', why)
 }
 
 /**
@@ -96,6 +111,7 @@ async function changeAfterCatchUp(
   for (;;) {
     await scheduler.waitFor(poll, signal)
     const changes = plan(raft.membership)
+    if (changes.length === 0) return raft.membership
     try {
       return await change(changes)
     } catch (error) {
@@ -142,6 +158,6 @@ function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () =>
   }
 }
 
-function isMember(raft: Raft, id: NodeId): boolean {
+export function isMember(raft: Raft, id: NodeId): boolean {
   return raft.membership.peers.some((peer) => peer.id === id)
 }

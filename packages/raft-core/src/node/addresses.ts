@@ -9,10 +9,16 @@ import type { NodeId, Peer } from '../types.ts'
  */
 const MAX_LEARNED = 64
 
-/** A member's fallback address, and the tick of the last address switch. */
+/** Limits the growth of the time for which each address is tried, as a multiple of `minTicks`. */
+const MAX_BACKOFF = 8
+
+/** A member's fallback address. */
 interface Alternative {
   readonly address: string
+  /** The tick of the last address switch. */
   readonly since: number
+  /** The number of switches since the last connection. */
+  readonly switches: number
 }
 
 /** Messages that contain the address of their sender. */
@@ -30,6 +36,9 @@ export function hasAddress(message: Message): message is AddressMessage {
  *
  * The address in a message can differ from the address in the membership, and either may be
  * outdated. The node then alternates between the two whenever delivery fails.
+ *
+ * If several members have moved, none of their messages arrive. The node therefore also tries the
+ * addresses in its options, until it has connected to the member.
  */
 export class Addresses {
   readonly #transport: Transport
@@ -39,9 +48,33 @@ export class Addresses {
   /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
 
+  /** Addresses from the options that differ from the membership and may still be correct. */
+  readonly #configured = new Map<NodeId, string>()
+
   constructor(transport: Transport, contacts: readonly Peer[]) {
     this.#transport = transport
     this.#known = contacts
+  }
+
+  /** Sets the stored addresses, with the `configured` addresses as fallbacks. */
+  start(peers: readonly Peer[], configured: readonly Peer[]): void {
+    this.follow(peers)
+    for (const { id, address } of new Map(configured.map((peer) => [peer.id, peer])).values()) {
+      if (address === '' || address === (this.#knownAddressOf(id) ?? address)) continue
+      this.#configured.set(id, address)
+      this.#setAlternative(id, address)
+    }
+  }
+
+  /** Records that the current address of a member works. */
+  connected(id: NodeId): void {
+    const alternative = this.#alternatives.get(id)
+    if (alternative === undefined) return
+    this.#alternatives.set(id, { ...alternative, switches: 0 })
+    const configured = this.#configured.get(id)
+    if (configured === undefined) return
+    this.#alternatives.delete(id)
+    if (configured !== this.#addressOf(id)) this.#configured.delete(id)
   }
 
   /**
@@ -53,6 +86,7 @@ export class Addresses {
       if (address !== this.#knownAddressOf(id)) {
         this.#learned.delete(id)
         this.#alternatives.delete(id)
+        this.#configured.delete(id)
       }
     if (peers.length > 0) this.#known = peers
     this.#announce()
@@ -62,23 +96,27 @@ export class Addresses {
    * Records the sender's advertised address. The address takes effect immediately if the sender is
    * the leader or has no known address. Otherwise, it is kept as a fallback.
    */
-  learn({ from, address }: AddressMessage, { leader, membership }: Raft): void {
+  learn({ from, address }: AddressMessage, { leader, membership, foreignNodes }: Raft): void {
     const isLeader = leader === from
     // Ignore addresses advertised by removed nodes.
     if (!isLeader && membership.removed.some(({ id }) => id === from)) return
     const known = this.#addressOf(from)
     if (address === '' || address === known) return
-    if (known !== undefined && !isLeader) {
-      if (this.#alternatives.get(from)?.address !== address)
-        this.#alternatives.set(from, { address, since: Number.NEGATIVE_INFINITY })
-      return
-    }
-    this.#use(from, address)
+    // Another cluster may use the same ids, and must not redirect a member's messages.
+    if (foreignNodes.has(from) && this.#knownAddressOf(from) !== undefined) return
+    // A member without the `address` option advertises its stored address, even if it has moved.
+    const mayBeStale = this.#configured.has(from) && address === this.#knownAddressOf(from)
+    if (known === undefined || (isLeader && !mayBeStale)) this.#use(from, address)
+    else if (this.#alternatives.get(from)?.address !== address) this.#setAlternative(from, address)
+  }
+
+  #setAlternative(id: NodeId, address: string): void {
+    this.#alternatives.set(id, { address, since: Number.NEGATIVE_INFINITY, switches: 0 })
   }
 
   /**
    * Switches to a member's fallback address after a delivery failure. Each address is tried for at
-   * least `minTicks`, to allow time to connect.
+   * least `minTicks`, and for longer in later rounds, to allow time to connect over a slow link.
    */
   switchAddress(
     id: NodeId,
@@ -86,9 +124,10 @@ export class Addresses {
   ): void {
     const alternative = this.#alternatives.get(id)
     const address = this.#addressOf(id)
-    if (alternative === undefined || address === undefined || now - alternative.since < minTicks)
-      return
-    this.#alternatives.set(id, { address, since: now })
+    if (alternative === undefined || address === undefined) return
+    const { since, switches } = alternative
+    if (now - since < minTicks * Math.min(1 + Math.floor(switches / 4), MAX_BACKOFF)) return
+    this.#alternatives.set(id, { address, since: now, switches: switches + 1 })
     this.#use(id, alternative.address)
   }
 

@@ -12,7 +12,7 @@ import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
 import type { Transport } from '../contracts/transport.ts'
 import { type Environment, systemEnvironment } from '../environment.ts'
-import { type LiveOptions, type NodeOptions, resolveOptions } from '../options.ts'
+import { type LiveOptions, NODE_OPTIONS, type NodeOptions, resolveOptions } from '../options.ts'
 import { CheckedRaft, Raft } from '../protocol/index.ts'
 import type { Trace } from '../trace.ts'
 import type {
@@ -24,6 +24,7 @@ import type {
   SnapshotMeta,
   Term,
 } from '../types.ts'
+import { emitWarning, type Warn, warnUnknownOptions } from '../warnings.ts'
 import {
   changesFrom,
   checkMembership,
@@ -35,9 +36,16 @@ import {
   peersFrom,
   textFrom,
 } from './arguments.ts'
+import { findMembershipMistake } from './initial-membership.ts'
 import { checkOwner } from './owner.ts'
 import type { Replacement } from './add-member.ts'
-import type { Applied, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
+import type {
+  Applied,
+  MembershipChangeOptions,
+  ProposeOptions,
+  ReadOptions,
+  Waiting,
+} from './requests.ts'
 import { restoreState } from './restore-state.ts'
 import { RunLoop } from './run-loop.ts'
 import { copyMembership, type NodeStatus } from './status.ts'
@@ -107,6 +115,8 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
    * (§6). Resolves with the new membership once it is committed and joint consensus is complete.
    * The leader must have committed an entry in its current term; call `read` to wait for that. If
    * `expectedIndex` is set, the change is rejected unless it matches the current `membershipIndex`.
+   * Unless `force` is set, removing or demoting a voter is rejected if a majority of the remaining
+   * voters does not respond within two election timeouts.
    *
    * Rejects with `NOT_LEADER`, `MEMBERSHIP_CHANGE_PENDING` or `MEMBERSHIP_CHANGE_REFUSED` if the
    * change did not take effect. After `OUTCOME_UNKNOWN` (the leader changed or
@@ -115,14 +125,14 @@ export interface RaftNode<Result = unknown> extends AsyncDisposable {
    */
   changeMembership(
     changes: readonly MembershipChange[],
-    options?: Waiting & { readonly expectedIndex?: LogIndex },
+    options?: MembershipChangeOptions,
   ): Promise<Membership>
 
   /**
    * Replaces a member with a new node whose storage is empty. Adds the node as a learner, waits for
    * it to catch up, then promotes it and removes the old member in one joint change, so the voter
    * count never drops. Must be called on the leader. If the call fails, completed steps are kept
-   * and a retry resumes from there.
+   * and a retry resumes from there. The replacement must not be `old` or an existing voter.
    *
    * Rejects with the same errors as `changeMembership`, and with `OUTCOME_UNKNOWN` if the new
    * member is unresponsive for `requestTimeoutTicks`.
@@ -173,10 +183,14 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
   readonly stateMachine: StateMachine<Result> | DurableStateMachine<Result>
   /**
    * The initial membership of a new cluster, which must be identical on all nodes. Used only if the
-   * storage is empty. Omit this option when joining a running cluster.
+   * storage is empty, and no reachable node in the list belongs to an existing cluster. Omit this
+   * option when joining a running cluster.
    */
   readonly membership?: Membership
-  /** Existing members to connect to when joining a running cluster. */
+  /**
+   * Existing members to connect to when joining a running cluster. After a restart, these addresses
+   * are tried for members that cannot be reached at their stored addresses.
+   */
   readonly contacts?: readonly Peer[]
   /**
    * This node's advertised address, in the transport's format. If it differs from the address in
@@ -187,6 +201,11 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
   /** Source of time, randomness and scheduling. Defaults to the system environment. */
   readonly environment?: Environment
   readonly trace?: Trace
+  /**
+   * Receives warnings about likely mistakes, such as an unknown option, an ignored `membership` or
+   * a peer from another cluster. Must not throw. Default: `process.emitWarning`.
+   */
+  readonly onWarning?: (message: string) => void
   /**
    * Checks protocol invariants after every input. A violation stops the node, and `stopped`
    * resolves with the {@link InvariantError}. Intended for tests, because it adds overhead to every
@@ -200,9 +219,9 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
   readonly copyCommands?: boolean
   /**
    * Whether a leader transfers leadership before closing, so that the cluster does not wait for an
-   * election timeout. The transfer takes at most `electionTicks`. Default true. With a custom
-   * `environment` the default is false, because `close` would hang if the custom clock did not
-   * advance.
+   * election timeout. The transfer takes at most `electionTicks`. Any node then also persists its
+   * commit index. Default true. With a custom `environment` the default is false, because `close`
+   * would hang if the custom clock did not advance.
    */
   readonly handOver?: boolean
   /**
@@ -214,6 +233,26 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
   readonly maySendProposals?: ((term: Term) => boolean) | undefined
 }
 
+/** @internal */
+export const START_OPTIONS: readonly (keyof StartOptions<unknown>)[] = [
+  'id',
+  'storage',
+  'transport',
+  'stateMachine',
+  'membership',
+  'contacts',
+  'address',
+  'environment',
+  'trace',
+  'onWarning',
+  'checkInvariants',
+  'copyCommands',
+  'handOver',
+  'maySendProposals',
+  'signal',
+  ...NODE_OPTIONS,
+]
+
 /**
  * Starts a cluster member from the state in its storage. Resolves once the node accepts peer
  * connections, possibly before a leader is elected. The signal aborts startup, which may involve
@@ -223,10 +262,11 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
  *
  * Rejects if the storage is unreadable or inconsistent, if the transport fails to start, or with:
  *
- * - `WRONG_STORAGE` if the storage belongs to another node or is an incomplete copy.
+ * - `WRONG_STORAGE` if the storage belongs to another node or is an incomplete copy, or if a
+ *   durable state machine does not belong to the storage.
  * - `STATE_MISSING` if neither the storage nor a durable state machine has the required snapshot.
- * - A TypeError if a component is missing or incomplete.
- * - A RangeError if an option is invalid.
+ * - A TypeError if a component is missing or incomplete, or the state machine was used before.
+ * - A RangeError if an option is invalid, or the transport was created for another id.
  *
  * @example
  * await using node = await startNode({
@@ -239,7 +279,23 @@ export interface StartOptions<Result> extends Partial<NodeOptions>, Waiting {
  * const { result } = await node.propose(increment)
  */
 export async function startNode<Result>(parts: StartOptions<Result>): Promise<StartedNode<Result>> {
+  checkWaiting(parts)
+  const warn = typeof parts.onWarning === 'function' ? parts.onWarning : emitWarning
+  warnUnknownOptions('startNode', parts, START_OPTIONS, warn)
   checkParts(parts)
+  const detach = parts.stateMachine.attach?.()
+  try {
+    return nodeOf(await startLoop(parts, warn), parts)
+  } catch (error) {
+    detach?.()
+    throw error
+  }
+}
+
+async function startLoop<Result>(
+  parts: StartOptions<Result>,
+  warn: Warn,
+): Promise<RunLoop<Result>> {
   const contacts = peersFrom('contacts', parts.contacts ?? [])
   const { id, storage, transport, stateMachine } = parts
   const options = resolveOptions(parts)
@@ -251,11 +307,14 @@ export async function startNode<Result>(parts: StartOptions<Result>): Promise<St
   const restored = await restoreState({ storage, stored: loaded, stateMachine, signal })
   const { snapshot, appliedIndex, interval } = restored
   signal.throwIfAborted()
+  const stored = { ...loaded, snapshot }
+  const mistake = findMembershipMistake(parts, stored)
+  if (mistake !== null) warn(mistake)
   const Protocol = parts.checkInvariants === true ? CheckedRaft : Raft
   const raft = new Protocol({
     id,
     options,
-    stored: { ...loaded, snapshot },
+    stored,
     bootstrap: parts.membership ?? null,
     appliedIndex,
     random: () => environment.random(),
@@ -263,6 +322,7 @@ export async function startNode<Result>(parts: StartOptions<Result>): Promise<St
     address: parts.address ?? null,
     trace,
   })
+  checkTransportId(transport, raft)
   const loop = new RunLoop({
     raft,
     storage,
@@ -273,14 +333,22 @@ export async function startNode<Result>(parts: StartOptions<Result>): Promise<St
     trace,
     newest: { meta: snapshot, interval },
     contacts,
+    warn,
     maySendProposals: parts.maySendProposals,
   })
-  await loop.start()
-  return nodeOf(loop, parts)
+  await loop.start([...(parts.membership?.peers ?? []), ...contacts])
+  return loop
+}
+
+/** Peers reject a transport with the wrong id. Only a node without peers can work with one. */
+function checkTransportId({ nodeId }: Transport, { id, membership }: Raft): void {
+  if (nodeId === undefined || nodeId === id || membership.peers.length === 1) return
+  throw new RangeError(
+    `the transport was created with the id ${nodeId}, but the node's id is ${id}`,
+  )
 }
 
 function checkParts<Result>(parts: StartOptions<Result>): void {
-  checkWaiting(parts)
   const { id, storage, transport, stateMachine, membership, address, environment } = parts
   idFrom('id', id)
   checkStorage(storage)
@@ -291,6 +359,7 @@ function checkParts<Result>(parts: StartOptions<Result>): void {
   textFrom('address', address ?? '')
   checkOptional(parts, {
     trace: 'function',
+    onWarning: 'function',
     checkInvariants: 'boolean',
     copyCommands: 'boolean',
     handOver: 'boolean',
@@ -344,6 +413,7 @@ function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): Sta
     changeMembership: (changes, options = {}) =>
       request(options, async () => {
         checkInteger('expectedIndex', options.expectedIndex ?? 0)
+        checkOptional(options, { force: 'boolean' })
         return copyMembership(await operations.changeMembership(changesFrom(changes), options))
       }),
     addMember: (peer, options = {}) =>

@@ -1,9 +1,12 @@
 import { RaftError } from '../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../options.ts'
+import type { MembershipRefusal } from '../protocol/membership-change.ts'
 import type { Raft } from '../protocol/raft.ts'
-import type { LogIndex, Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
+import type { Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
 import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
-import type { Waiting } from './requests.ts'
+import { changeIfQuorumRemains } from './quorum-check.ts'
+import type { MembershipChangeOptions, Waiting } from './requests.ts'
+import { unlessAborted } from './snapshots/snapshot-stream.ts'
 import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
 
@@ -111,9 +114,9 @@ export class Operations {
 
   changeMembership(
     changes: readonly MembershipChange[],
-    waiting: Waiting & { readonly expectedIndex?: LogIndex },
+    options: MembershipChangeOptions,
   ): Promise<Membership> {
-    return this.count(() => this.#changeMembership(changes, waiting))
+    return this.count(() => this.#changeMembership(changes, options))
   }
 
   addMember(peer: Peer, waiting: Waiting): Promise<Membership> {
@@ -130,23 +133,37 @@ export class Operations {
       scheduler: this.#scheduler,
       ticker: this.#ticker,
       options: this.#options,
-      change: (changes: readonly MembershipChange[]) => this.#changeMembership(changes, waiting),
+      // These changes never reduce the number of working voters, so they need no quorum check.
+      change: (changes) => this.#changeMembership(changes, { ...waiting, force: true }),
     }
   }
 
   async #changeMembership(
     changes: readonly MembershipChange[],
-    { signal, expectedIndex }: Waiting & { readonly expectedIndex?: LogIndex },
+    { signal, expectedIndex, force, isWanted }: MembershipChangeOptions,
   ): Promise<Membership> {
     signal?.throwIfAborted()
     const { deadline } = this.#ticker
-    const term = await this.#scheduler.submit(() => {
+    const shrinks = changes.some(({ type }) => type === 'remove' || type === 'demote-voter')
+    const change = (): Term => {
+      if (isWanted?.() === false) throw new RaftError('PROPOSAL_DROPPED', 'the caller has given up')
       const outcome = this.#raft.changeMembership(changes, expectedIndex ?? null)
-      if ('refused' in outcome)
-        throw new RaftError(REFUSALS[outcome.refused], outcome.why, { leader: this.#raft.leader })
+      if ('refused' in outcome) throw this.#refusal(outcome)
       return this.#raft.term
-    })
+    }
+    const plan = (): Membership => {
+      const next = this.#raft.planMembership(changes, expectedIndex ?? null)
+      if ('refused' in next) throw this.#refusal(next)
+      return next
+    }
+    const term = await (shrinks && force !== true
+      ? unlessAborted(changeIfQuorumRemains({ plan, change }, this.#access({})), signal)
+      : this.#scheduler.submit(change))
     return this.#scheduler.waitFor(() => this.#membershipOf(term, deadline), signal)
+  }
+
+  #refusal({ refused, why }: MembershipRefusal): RaftError {
+    return new RaftError(REFUSALS[refused], why, { leader: this.#raft.leader })
   }
 
   /**

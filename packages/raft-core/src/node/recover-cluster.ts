@@ -15,7 +15,7 @@ import {
   type Position,
 } from '../types.ts'
 import { checkStorage, idFrom, peersFrom } from './arguments.ts'
-import { checkOwner } from './owner.ts'
+import { checkOwner, checkStateOwner } from './owner.ts'
 import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
 
 /**
@@ -75,7 +75,8 @@ export interface Recovery {
  *
  * - `RECOVERY_REFUSED` if the storage never belonged to a member, `members` reuses an id, or there
  *   are possibly uncommitted entries and `commitUncertain` is not set. Nothing is changed.
- * - `WRONG_STORAGE` if the storage belongs to another member or is an incomplete copy.
+ * - `WRONG_STORAGE` if the storage belongs to another member or is an incomplete copy, or if
+ *   `stateMachine` does not belong to it.
  * - `STATE_MISSING` if the log requires a snapshot held by a durable `stateMachine`.
  * - A storage error if the storage is in use or corrupted.
  *
@@ -98,6 +99,7 @@ export async function recoverCluster(
   checkOwner(stored, options.id)
   const { signal } = new AbortController()
   const own = (await options.stateMachine?.loadSnapshot({ signal })) ?? null
+  checkStateOwner(stored, own)
   const snapshot = newerOf(own, stored.snapshot)
   if (options.stateMachine) checkDurableSnapshot(stored, snapshot)
   else checkStoredSnapshot(stored)

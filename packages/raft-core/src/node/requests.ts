@@ -29,3 +29,20 @@ export interface Applied<Result> {
   readonly term: Term
   readonly result: Result
 }
+
+/** The options of `changeMembership`. */
+export interface MembershipChangeOptions extends Waiting {
+  /** Rejects the change unless this value equals the current `membershipIndex`. */
+  readonly expectedIndex?: LogIndex
+  /**
+   * Removes or demotes a voter even if a majority of the remaining voters does not respond. The
+   * cluster is then unavailable until such a majority is running. Default false.
+   */
+  readonly force?: boolean
+  /**
+   * Called just before the change is appended. If it returns false, the change is dropped.
+   *
+   * @internal
+   */
+  readonly isWanted?: () => boolean
+}

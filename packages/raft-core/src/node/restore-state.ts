@@ -4,6 +4,8 @@ import type { Storage } from '../contracts/storage.ts'
 import type { Stored } from '../contracts/storage.ts'
 import { assert, RaftError } from '../errors.ts'
 import { bootstrapMembership, type LogIndex, ORIGIN, type SnapshotMeta } from '../types.ts'
+import { checkStateOwner } from './owner.ts'
+import { withClusterId } from './snapshots/durable-state.ts'
 import { restoreSnapshot } from './snapshots/memory-state.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
@@ -91,12 +93,14 @@ async function openDurable(parts: Dependencies<DurableStateMachine>): Promise<Sn
   const { storage, stateMachine, signal } = parts
   const { snapshot } = parts.stored
   const own = await stateMachine.loadSnapshot({ signal })
+  checkStateOwner(parts.stored, own)
   if (indexOf(snapshot) === 0) return own
   const newest = newerOf(own, snapshot)
   if (newest === snapshot) {
     const source = await storage.readSnapshot()
     assert(source !== null, 'the snapshot returned by load is readable')
-    await stateMachine.writeSnapshot(source.meta, untilAborted(source.chunks, signal))
+    const meta = withClusterId(source.meta, parts.stored.owner?.cluster ?? null)
+    await stateMachine.writeSnapshot(meta, untilAborted(source.chunks, signal))
     await stateMachine.adopt({ signal })
   }
   await storage.writeSnapshot(NO_SNAPSHOT, nothing())

@@ -6,11 +6,14 @@ import type { Transport } from '../contracts/transport.ts'
 import type { Environment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
+import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import type { Effects, FetchWork, Raft } from '../protocol/raft.ts'
 import type { Trace } from '../trace.ts'
 import type { LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
+import type { Warn } from '../warnings.ts'
 import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
+import { ConflictWarnings } from './conflict-warnings.ts'
 import { validateConsistency } from './consistency.ts'
 import { Forwarding } from './forwarding.ts'
 import { handOver } from './hand-over.ts'
@@ -42,6 +45,7 @@ export interface RunLoopDependencies<Result> {
    */
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
+  readonly warn: Warn
   readonly maySendProposals: ((term: Term) => boolean) | undefined
 }
 
@@ -74,6 +78,9 @@ export class RunLoop<Result> {
   readonly #applier: Applier<Result>
   readonly #snapshots: Snapshots
   readonly #watchers: Watchers
+  readonly #conflicts: ConflictWarnings
+  /** The commit index that was persisted before this node started. Reads never precede it. */
+  readonly #commitIndexAtStart: LogIndex
 
   /** The term and leader at the end of the previous iteration. */
   #known: { readonly term: Term; readonly leader: NodeId | null }
@@ -113,9 +120,12 @@ export class RunLoop<Result> {
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }
     this.#snapshots = new Snapshots({ ...parts, ...shared })
     this.#watchers = new Watchers(raft)
+    this.#conflicts = new ConflictWarnings(raft, options, parts.warn)
+    this.#commitIndexAtStart = raft.applicableIndex
   }
 
-  async start(): Promise<void> {
+  /** `configured` lists the addresses to try if the stored addresses do not work. */
+  async start(configured: readonly Peer[]): Promise<void> {
     await this.#transport.start({
       acceptsReordering: true,
       onMessage: (message) => this.#inbox.receive(message),
@@ -126,7 +136,8 @@ export class RunLoop<Result> {
       onDown: (peer) => this.#inbox.noteDown(peer),
       onUp: (peer) => this.#inbox.noteUp(peer),
     })
-    this.#addresses.follow(this.#raft.membership.peers)
+    this.#addresses.start(this.#raft.membership.peers, configured)
+    this.#raft.probeInitialMembers()
     this.#ticker.start()
     this.#scheduler.request()
   }
@@ -141,7 +152,8 @@ export class RunLoop<Result> {
   read({ consistency = 'linearizable', signal }: ReadOptions): Promise<LogIndex> {
     const fault = validateConsistency(consistency)
     if (fault !== null) return Promise.reject(fault)
-    const index = this.#reads.indexFor(consistency, this.#environment.now())
+    const known = this.#reads.indexFor(consistency, this.#environment.now())
+    const index = known === null ? null : Math.max(known, this.#commitIndexAtStart)
     const { appliedIndex } = this.#raft
     if (index !== null && index <= appliedIndex) return Promise.resolve(appliedIndex)
     this.#scheduler.request()
@@ -183,6 +195,11 @@ export class RunLoop<Result> {
     }
     if (mayHandOver && this.#raft.successors.length > 0)
       await handOver(access).catch((error: unknown) => this.lifetime.fail(error))
+    // Save the commit index, so that the next start replays every entry that was applied.
+    if (mayHandOver)
+      await this.#scheduler
+        .submit(() => this.#raft.saveCommitIndex(this.#raft.commitIndex))
+        .catch((error: unknown) => this.lifetime.fail(error))
     this.lifetime.end(null)
     await this.lifetime.settled()
   }
@@ -206,16 +223,7 @@ export class RunLoop<Result> {
   #iterate(): void {
     this.#raft.clock(this.#environment.now())
     this.#stepMessages()
-    for (const peer of this.#inbox.takeUnreachable()) {
-      this.#raft.peerUnreachable(peer)
-      const { now } = this.#ticker
-      this.#forwarding.noteLoss(peer, now)
-      this.#addresses.switchAddress(peer, { now, minTicks: this.#options.electionTicks })
-    }
-    // Handle peer-down events after messages. Otherwise, queued messages from a crashed leader
-    // would make the leader appear alive again.
-    for (const peer of this.#inbox.takeDown()) this.#raft.peerDown(peer)
-    for (const peer of this.#inbox.takeUp()) this.#raft.peerUp(peer)
+    this.#stepPeerEvents()
     this.#scheduler.runJobs()
     this.#tick()
     this.#handleLeaderChange()
@@ -236,16 +244,43 @@ export class RunLoop<Result> {
       // with the snapshot data.
       else if (message.type !== 'install-snapshot') {
         this.#raft.step(message)
-        if (message.type === 'append-entries' || message.type === 'heartbeat')
+        const isForeign = this.#raft.foreignNodes.has(message.from)
+        if (!isForeign && (message.type === 'append-entries' || message.type === 'heartbeat'))
           this.#forwarding.readReceipts(message)
         if (hasAddress(message)) this.#addresses.learn(message, this.#raft)
       }
     }
   }
 
+  /**
+   * Must run after `#stepMessages`. Otherwise, queued messages from a crashed leader would make the
+   * leader appear alive again.
+   */
+  #stepPeerEvents(): void {
+    const { now } = this.#ticker
+    const minTicks = this.#options.electionTicks
+    // A connection confirms the current address, so it must be recorded before any switch.
+    const connected = this.#inbox.takeUp()
+    for (const peer of connected) this.#addresses.connected(peer)
+    for (const peer of this.#inbox.takeUnreachable()) {
+      this.#raft.peerUnreachable(peer)
+      this.#forwarding.noteLoss(peer, now)
+      this.#addresses.switchAddress(peer, { now, minTicks })
+    }
+    for (const peer of this.#inbox.takeDown()) {
+      this.#raft.peerDown(peer)
+      this.#addresses.switchAddress(peer, { now, minTicks })
+    }
+    for (const peer of connected) this.#raft.peerUp(peer)
+  }
+
   #tick(): void {
     if (!this.#ticker.take()) return
+    this.#raft.probeInitialMembers()
     this.#raft.tick()
+    // After a crash, only a cluster id that is known to be committed protects the log.
+    this.#raft.saveCommitIndex(CLUSTER_ID_INDEX)
+    this.#conflicts.tick()
     this.#snapshots.tick()
     const { leader } = this.#raft
     this.#proposals.expire(this.#ticker.now, leader)

@@ -1,10 +1,10 @@
 import { assert } from '../errors.ts'
 import type { AppendEntries, AppendEntriesReply } from '../messages.ts'
 import { type Entry, type NodeId, ORIGIN } from '../types.ts'
-import { ownCluster } from './cluster-id.ts'
+import { leaderCluster } from './cluster-id.ts'
 import { advanceCommitIndex, commitUpTo } from './commit.ts'
 import { ignore, send, sendWhenDurable } from './effects.ts'
-import { appendToLog, truncateLog } from './log-changes.ts'
+import { adoptFirstEntry, appendToLog, truncateLog } from './log-changes.ts'
 import { recordReply } from './peers.ts'
 import { becomeProbe, becomeReplicate, type Progress } from './progress.ts'
 import { type RaftState, reportedPriority } from './state.ts'
@@ -39,7 +39,7 @@ export function sendAppend(raft: RaftState, peer: Progress, entries: readonly En
     entries,
     commitIndex,
     round: raft.reads.round,
-    ...ownCluster(raft),
+    ...leaderCluster(raft),
   })
 }
 
@@ -85,7 +85,9 @@ function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesRe
   // The follower will be sent a snapshot instead.
   const isCompacted = start < raft.log.compacted.index
   const agreed = isCompacted ? start : raft.log.agreementBefore(start, hint.term).index
-  becomeProbe(peer, agreed + 1)
+  // A node that was added later may have written a different first entry (see `adoptFirstEntry`).
+  const needsFirst = agreed === 1 && raft.log.firstIndex === 1 && raft.memberships.currentIndex > 1
+  becomeProbe(peer, needsFirst ? 1 : agreed + 1)
 }
 
 // Follower-side handlers. The caller has already verified that the message comes from the current
@@ -101,6 +103,7 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
     // may fail only because this node has compacted that entry.
     assert(prevLog.index < log.compacted.index, LOG_CONFLICT)
   }
+  if (prevLog.index === 0) adoptFirstEntry(raft, entries)
   const fresh = skipExistingEntries(raft, entries)
   if (fresh.length > 0) {
     const from = (fresh[0] as Entry).index
@@ -109,7 +112,9 @@ export function handleAppendEntries(raft: RaftState, message: AppendEntries): vo
   }
   const match = prevLog.index + entries.length
   commitUpTo(raft, Math.min(message.commitIndex, match))
-  const index = Math.max(match, raft.commitIndex)
+  // Committed entries match the leader's, except for a first entry that this node wrote itself.
+  const index =
+    log.lastIndex === 1 && log.firstIndex === 1 ? match : Math.max(match, raft.commitIndex)
   sendAppendReply(raft, message, { accepted: true, index, hint: ORIGIN, round: message.round })
 }
 

@@ -79,6 +79,25 @@ export class CheckedRaft extends Raft {
     return this.#checked(super.changeMembership(changes, expectedIndex))
   }
 
+  override planMembership(
+    changes: readonly MembershipChange[],
+    expectedIndex: LogIndex | null,
+  ): ReturnType<Raft['planMembership']> {
+    return this.#checked(super.planMembership(changes, expectedIndex))
+  }
+
+  override pollMembers(): () => readonly NodeId[] {
+    return this.#checked(super.pollMembers())
+  }
+
+  override probeInitialMembers(): void {
+    this.#checked(super.probeInitialMembers())
+  }
+
+  override saveCommitIndex(atLeast: LogIndex): void {
+    this.#checked(super.saveCommitIndex(atLeast))
+  }
+
   override campaign(): void {
     this.#checked(super.campaign())
   }

@@ -1,5 +1,5 @@
 import { decodeClusterId, encodeClusterId } from '../codec/records.ts'
-import type { Message } from '../messages.ts'
+import type { Heartbeat, Message, PreVote } from '../messages.ts'
 import type { ClusterId, Entry, LogIndex, NodeId } from '../types.ts'
 import { ignore, send } from './effects.ts'
 import { membership, type RaftState } from './state.ts'
@@ -13,7 +13,10 @@ import { membership, type RaftState } from './state.ts'
  * all nodes agree on one id. Nodes that join later get the id from the leader. Clusters created by
  * older releases have no id, and skip the check.
  */
-const CLUSTER_ID_INDEX: LogIndex = 2
+export const CLUSTER_ID_INDEX: LogIndex = 2
+
+/** Limits the number of non-members that a node remembers as belonging to another cluster. */
+const MAX_FOREIGN_NODES = 64
 
 const NO_DATA = new Uint8Array(0)
 
@@ -54,10 +57,26 @@ export function ownCluster(raft: RaftState): { readonly clusterId?: ClusterId } 
   return clusterId === null ? {} : { clusterId }
 }
 
+/**
+ * Like `ownCluster`, but also reports an uncommitted id. Otherwise, the first leader of a new
+ * cluster could append entries to a node of another cluster.
+ */
+export function leaderCluster(raft: RaftState): Pick<Heartbeat, 'clusterId' | 'pendingClusterId'> {
+  const { clusterId, commitIndex } = raft
+  if (clusterId === null) return {}
+  return commitIndex < CLUSTER_ID_INDEX ? { pendingClusterId: clusterId } : { clusterId }
+}
+
 /** Adopts the leader's cluster id if this node does not have one yet. */
 export function learnClusterId(raft: RaftState, message: Message): void {
   const clusterId = clusterIdIn(message)
-  if (clusterId !== null && clusterIdOf(raft) === null) setClusterId(raft, clusterId)
+  if (clusterId !== null && clusterIdOf(raft) === null) saveClusterId(raft, clusterId)
+}
+
+/** Sets the cluster id, and starts a write even if nothing else has changed. */
+export function saveClusterId(raft: RaftState, clusterId: ClusterId | null): void {
+  if (raft.clusterId !== clusterId) raft.effects.hardStateChanged = true
+  setClusterId(raft, clusterId)
 }
 
 function setClusterId(raft: RaftState, clusterId: ClusterId | null): void {
@@ -66,14 +85,33 @@ function setClusterId(raft: RaftState, clusterId: ClusterId | null): void {
   raft.effects.ownerChanged = true
 }
 
-/** Whether the message is from another cluster. False if either cluster id is unknown. */
+/**
+ * Whether the message comes from another cluster, or from a node that is trying to bootstrap one.
+ * Always false until this node's own cluster is established.
+ */
 export function isForeign(raft: RaftState, message: Message): boolean {
-  const own = clusterIdOf(raft)
-  const theirs = clusterIdIn(message)
-  return own !== null && theirs !== null && own !== theirs
+  if (raft.commitIndex < CLUSTER_ID_INDEX) return false
+  const pending = 'pendingClusterId' in message ? message.pendingClusterId : undefined
+  const theirs = clusterIdIn(message) ?? pending ?? null
+  if (theirs !== null && raft.clusterId !== null) return theirs !== raft.clusterId
+  // Only an initial member can campaign or lead before the id is committed, and every node knows
+  // the initial members. Leaders of older releases are recognized only by this rule.
+  return theirs === null && precedesClusterId(message) && !isKnown(raft, message.from)
 }
 
-/** The cluster id of the sender, or null if the message has none. */
+/** Whether the message shows that its sender has not committed a cluster id. */
+function precedesClusterId(message: Message): boolean {
+  if (message.type === 'append-entries') return message.commitIndex < CLUSTER_ID_INDEX
+  const isCandidate = message.type === 'pre-vote' || message.type === 'request-vote'
+  return isCandidate && message.lastLog.index < CLUSTER_ID_INDEX
+}
+
+function isKnown(raft: RaftState, id: NodeId): boolean {
+  const { peers, removed } = membership(raft)
+  return peers.some((peer) => peer.id === id) || removed.some((peer) => peer.id === id)
+}
+
+/** The committed cluster id of the sender, or null if the message has none. */
 function clusterIdIn(message: Message): ClusterId | null {
   return 'clusterId' in message ? (message.clusterId ?? null) : null
 }
@@ -83,20 +121,33 @@ function clusterIdIn(message: Message): ClusterId | null {
  * the sender may be the node that is misconfigured.
  */
 export function rejectForeign(raft: RaftState, message: Message): void {
-  const { id, term } = raft
-  const { from } = message
-  if (message.type === 'other-cluster') return markForeign(raft, from)
+  // A member with an uncommitted id may just have lost this cluster's first election.
+  if (clusterIdIn(message) !== null || !isKnown(raft, message.from)) markForeign(raft, message.from)
+  if (message.type === 'other-cluster') return
   ignore(raft, message, 'its sender belongs to another cluster')
+  sendClusterId(raft, message.from)
+}
+
+/** Replies to the probe of a member that may be trying to bootstrap (see bootstrap.ts). */
+export function answerProbe(raft: RaftState, message: PreVote): void {
+  if (message.lastLog.index === 0 && message.clusterId === undefined)
+    sendClusterId(raft, message.from)
+}
+
+function sendClusterId(raft: RaftState, to: NodeId): void {
+  const { id: from, term } = raft
   const clusterId = clusterIdOf(raft)
-  if (clusterId !== null) send(raft, { type: 'other-cluster', from: id, to: from, term, clusterId })
+  if (clusterId !== null) send(raft, { type: 'other-cluster', from, to, term, clusterId })
 }
 
 /**
- * Marks a member as belonging to another cluster. The mark is cleared when the member sends a valid
+ * Marks a node as belonging to another cluster. The mark is cleared when the node sends a valid
  * message.
  */
 function markForeign(raft: RaftState, id: NodeId): void {
-  if (raft.foreignMembers.has(id) || !membership(raft).peers.some((peer) => peer.id === id)) return
-  raft.foreignMembers.add(id)
-  raft.trace?.({ type: 'peer-is-foreign', node: raft.id, term: raft.term, peer: id })
+  const { foreignNodes } = raft
+  if (foreignNodes.has(id)) return
+  const isMember = membership(raft).peers.some((peer) => peer.id === id)
+  if (isMember || foreignNodes.size < MAX_FOREIGN_NODES) foreignNodes.add(id)
+  if (isMember) raft.trace?.({ type: 'peer-is-foreign', node: raft.id, term: raft.term, peer: id })
 }

@@ -149,7 +149,7 @@ export function finishWrite(raft: RaftState): {
   return writing
 }
 
-function isUnsaved(raft: RaftState): boolean {
+export function isUnsaved(raft: RaftState): boolean {
   const { effects, log } = raft
   return effects.hardStateChanged || effects.reset !== null || log.unsavedFrom <= log.lastIndex
 }

@@ -1,5 +1,5 @@
 import type { Heartbeat, HeartbeatReply } from '../messages.ts'
-import { ownCluster } from './cluster-id.ts'
+import { leaderCluster } from './cluster-id.ts'
 import { adoptCommitIndex, commitIndexFor } from './commit.ts'
 import { send } from './effects.ts'
 import { extendLease, promiseMs } from './lease.ts'
@@ -26,7 +26,7 @@ function sendHeartbeat(raft: RaftState, peer: Progress): void {
     commitIndex,
     round: raft.reads.round,
     address: ownAddress(raft),
-    ...ownCluster(raft),
+    ...leaderCluster(raft),
   })
 }
 

@@ -27,8 +27,9 @@ export function requestSnapshot(raft: RaftState, peer: Progress): void {
 export function announceSnapshot(
   raft: RaftState,
   to: NodeId,
-  meta: SnapshotMeta,
+  { position, membership, membershipIndex }: SnapshotMeta,
 ): InstallSnapshot | null {
+  const meta = { position, membership, membershipIndex }
   const peer = progressOf(raft, to)
   if (raft.role !== 'leader' || peer?.state !== 'snapshot') return null
   peer.snapshotIndex = meta.position.index

@@ -38,7 +38,7 @@ export function handlePeerDown(raft: RaftState, peer: NodeId): void {
  * starts an election without waiting for its election timeout. Does nothing if this node has seen a
  * leader or a new term since startup.
  */
-export function handlePeerUp(raft: RaftState, peer: NodeId): void {
+export function campaignEarly(raft: RaftState, peer: NodeId): void {
   if ((raft.options.initialElectionTickAdvance ?? 0) === 0) return
   if (raft.term !== raft.startedInTerm) return
   if (isLeaseGranted(raft)) return

@@ -48,6 +48,25 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
 }
 
 /**
+ * Replaces this node's only entry with the leader's first entry, if they name different voters.
+ *
+ * Each node writes its own first entry, always at the same position, so the consistency check cannot
+ * compare them. They differ if a node is started with `membership` and then added to an existing
+ * cluster. While it catches up, that node would count votes in a membership that never existed.
+ */
+export function adoptFirstEntry(raft: RaftState, [first]: readonly Entry[]): void {
+  const { log, memberships, effects } = raft
+  if (first?.type !== 'membership' || log.firstIndex !== 1 || log.lastIndex !== 1) return
+  const membership = decodeMembership(first.data)
+  if (JSON.stringify(membership.voters) === JSON.stringify(memberships.current.voters)) return
+  log.truncate(1)
+  log.append(first)
+  memberships.reset(1, membership)
+  if (effects.writing !== null) effects.writing.lastIndex = 0
+  raft.trace?.({ type: 'membership-changed', node: raft.id, term: raft.term, membership })
+}
+
+/**
  * Discards the entire log when a snapshot is installed. The next entry will follow `position`. Any
  * disk write in progress is now obsolete, and will not advance the durable index.
  */

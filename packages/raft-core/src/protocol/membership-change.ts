@@ -2,8 +2,10 @@ import { encodeMembership } from '../codec/records.ts'
 import type { LogIndex, Membership, MembershipChange, NodeId } from '../types.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import { hasCommittedInTerm } from './commit.ts'
+import { broadcastHeartbeat } from './heartbeat.ts'
 import { appendToLog } from './log-changes.ts'
 import { applyChanges, leaveJoint } from './next-membership.ts'
+import type { Progress } from './progress.ts'
 import { refusesProposals } from './propose.ts'
 import { isVoter } from './quorum.ts'
 import { confirmReads } from './read-index.ts'
@@ -16,6 +18,8 @@ export type MembershipOutcome =
   | { readonly index: LogIndex }
   | { readonly refused: 'not-leader' | 'pending' | 'invalid'; readonly why: string }
 
+export type MembershipRefusal = Extract<MembershipOutcome, { readonly why: string }>
+
 /**
  * Appends a new membership, which takes effect immediately (§6). The change is rejected if another
  * change is in progress, or if this leader has not yet committed an entry in its term. Both checks
@@ -26,6 +30,16 @@ export function changeMembership(
   changes: readonly MembershipChange[],
   expectedIndex: LogIndex | null,
 ): MembershipOutcome {
+  const next = planMembership(raft, changes, expectedIndex)
+  return 'refused' in next ? next : { index: appendMembership(raft, next) }
+}
+
+/** Returns the membership that `changeMembership` would append now, or why it would refuse. */
+export function planMembership(
+  raft: RaftState,
+  changes: readonly MembershipChange[],
+  expectedIndex: LogIndex | null,
+): Membership | MembershipRefusal {
   const { memberships } = raft
   const refusal = refusesProposals(raft)
   if (refusal !== null) return { refused: 'not-leader', why: refusal }
@@ -39,8 +53,22 @@ export function changeMembership(
       why: `the membership has changed: its index is ${memberships.currentIndex}, not ${expectedIndex}`,
     }
   const next = applyChanges(membership(raft), changes, (id) => hasCaughtUp(raft, id))
-  if (typeof next === 'string') return { refused: 'invalid', why: next }
-  return { index: appendMembership(raft, next) }
+  return typeof next === 'string' ? { refused: 'invalid', why: next } : next
+}
+
+/**
+ * Finds out which members work right now. Earlier replies are not enough, because a member may have
+ * failed since then. A member with a hung disk still replies, so its log must also be advancing.
+ */
+export function pollMembers(raft: RaftState): () => readonly NodeId[] {
+  raft.reads.round += 1
+  broadcastHeartbeat(raft)
+  const { round } = raft.reads
+  const { lastIndex } = raft.log
+  const before = new Map(raft.peers.map(({ id, matchIndex }) => [id, matchIndex]))
+  const works = ({ id, ackedRound, matchIndex }: Progress): boolean =>
+    ackedRound >= round && (matchIndex >= lastIndex || matchIndex > (before.get(id) ?? 0))
+  return () => [raft.id, ...raft.peers.filter(works).map(({ id }) => id)]
 }
 
 /**

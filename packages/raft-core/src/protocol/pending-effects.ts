@@ -1,3 +1,4 @@
+import type { Stored } from '../contracts/storage.ts'
 import type { Message } from '../messages.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
 
@@ -43,14 +44,14 @@ interface Writing {
   readonly late: Message[]
 }
 
-export function createPendingEffects(ownerChanged: boolean): PendingEffects {
+export function createPendingEffects({ owner, hardState }: Stored, id: NodeId): PendingEffects {
   return {
     messages: [],
     held: [],
     writing: null,
     hardStateChanged: false,
-    ownerChanged,
-    savedCommitIndex: 0,
+    ownerChanged: owner?.node !== id,
+    savedCommitIndex: hardState.commitIndex,
     reset: null,
     fetches: [],
     fetchId: 0,

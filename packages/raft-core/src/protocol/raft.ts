@@ -3,6 +3,7 @@ import type { InstallSnapshot } from '../messages.ts'
 import type { ProtocolOptions } from '../options.ts'
 import type { Role } from '../trace.ts'
 import type {
+  ClusterId,
   Entry,
   LogIndex,
   Membership,
@@ -13,9 +14,10 @@ import type {
   Term,
 } from '../types.ts'
 import { noteLoss } from './blocked-replication.ts'
+import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
-import { type Effects, finishWrite, takeEffects } from './effects.ts'
+import { type Effects, finishWrite, isUnsaved, takeEffects } from './effects.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
 import {
   announceSnapshot,
@@ -24,13 +26,16 @@ import {
   installSnapshot,
   wantsSnapshot,
 } from './install-snapshot.ts'
-import { handlePeerDown, handlePeerUp } from './leader-down.ts'
+import { campaignEarly, handlePeerDown } from './leader-down.ts'
 import { isLeaseGranted } from './lease.ts'
 import {
   changeMembership,
   continueChange,
   hasCaughtUp,
   type MembershipOutcome,
+  type MembershipRefusal,
+  planMembership,
+  pollMembers,
 } from './membership-change.ts'
 import { becomeProbe, isResponsive, type PeerStatus, statusOf, tickProgress } from './progress.ts'
 import { propose, type ProposeOutcome } from './propose.ts'
@@ -38,7 +43,7 @@ import { isOnlyVoter } from './quorum.ts'
 import { requestRead, startReadRound } from './read-index.ts'
 import { detectRemoval, takePeersToConnect, tickRemovedSenders } from './removal.ts'
 import { handleFetched, replicate } from './replicate.ts'
-import { campaign, countOwnVote, forgetLeader, mayCampaign } from './request-vote.ts'
+import { campaign, countOwnVote, forgetLeader, mayCampaign, probe } from './request-vote.ts'
 import { restart } from './restart.ts'
 import { drawElectionTimeout, restartElectionTimer } from './roles.ts'
 import { advanceClock, noteWriteDone } from './stalled-leader.ts'
@@ -111,6 +116,14 @@ export class Raft {
     tick(this.#raft)
   }
 
+  /**
+   * Asks the other initial members whether they already belong to a cluster, in which case this node
+   * does not bootstrap. Call it at startup and on every tick. Has no effect after bootstrap.
+   */
+  probeInitialMembers(): void {
+    for (const id of silentInitialMembers(this.#raft)) probe(this.#raft, id)
+  }
+
   /** Processes an incoming message. */
   step(message: ProtocolMessage): void {
     step(this.#raft, message)
@@ -131,6 +144,7 @@ export class Raft {
    * immediately.
    */
   peerDown(id: NodeId): void {
+    this.#raft.bootstrap.awaited.delete(id)
     handlePeerDown(this.#raft, id)
   }
 
@@ -141,7 +155,9 @@ export class Raft {
   peerUp(id: NodeId): void {
     const peer = progressOf(this.#raft, id)
     if (peer?.state === 'probe') peer.probing = false
-    handlePeerUp(this.#raft, id)
+    awaitInitialMember(this.#raft, id)
+    this.probeInitialMembers()
+    campaignEarly(this.#raft, id)
   }
 
   // Methods that handle requests from the application.
@@ -178,6 +194,28 @@ export class Raft {
     return changeMembership(this.#raft, changes, expectedIndex)
   }
 
+  /**
+   * Like `changeMembership`, but only returns the resulting membership.
+   *
+   * @internal
+   */
+  planMembership(
+    changes: readonly MembershipChange[],
+    expectedIndex: LogIndex | null,
+  ): Membership | MembershipRefusal {
+    return planMembership(this.#raft, changes, expectedIndex)
+  }
+
+  /**
+   * Sends a new round of heartbeats. Returns a function that lists the nodes that have replied to
+   * them and are storing entries, including this node. Must be called on the leader.
+   *
+   * @internal
+   */
+  pollMembers(): () => readonly NodeId[] {
+    return pollMembers(this.#raft)
+  }
+
   /** Starts an election now, if this node is a voter and not the leader. */
   campaign(): void {
     campaignNow(this.#raft)
@@ -189,6 +227,18 @@ export class Raft {
    */
   forgetLeader(): boolean {
     return forgetLeader(this.#raft)
+  }
+
+  /**
+   * Persists the commit index, which is otherwise saved only together with other changes. Does
+   * nothing if `atLeast` is not committed yet, or is already covered.
+   *
+   * @internal
+   */
+  saveCommitIndex(atLeast: LogIndex): void {
+    const { effects, commitIndex } = this.#raft
+    if (effects.savedCommitIndex < atLeast && atLeast <= commitIndex)
+      effects.hardStateChanged = true
   }
 
   /** Replaces the options, which must come from `resolveOptions` or `changeOptions`. */
@@ -353,6 +403,15 @@ export class Raft {
     return this.#raft.log.stableIndex
   }
 
+  /**
+   * Whether every change so far is durable.
+   *
+   * @internal
+   */
+  get isSaved(): boolean {
+    return this.#raft.effects.writing === null && !isUnsaved(this.#raft)
+  }
+
   /** Whether a leadership transfer is in progress, during which proposals are rejected. */
   get transferring(): boolean {
     return this.#raft.transfer !== null
@@ -402,12 +461,12 @@ export class Raft {
   }
 
   get peers(): readonly PeerStatus[] {
-    const { peers, foreignMembers } = this.#raft
+    const { peers, foreignNodes } = this.#raft
     const current = membership(this.#raft)
     return peers.map((peer) =>
       statusOf(peer, current, {
         active: isRecentlyActive(this.#raft, peer),
-        foreign: foreignMembers.has(peer.id),
+        foreign: foreignNodes.has(peer.id),
       }),
     )
   }
@@ -428,7 +487,38 @@ export class Raft {
    * The members that reported a different cluster id. They reject all messages from this cluster.
    */
   get foreignMembers(): readonly NodeId[] {
-    return [...this.#raft.foreignMembers]
+    return [...this.foreignNodes].filter((id) =>
+      this.membership.peers.some((peer) => peer.id === id),
+    )
+  }
+
+  /**
+   * Like `foreignMembers`, but includes non-members that have contacted this node.
+   *
+   * @internal
+   */
+  get foreignNodes(): ReadonlySet<NodeId> {
+    return this.#raft.foreignNodes
+  }
+
+  /**
+   * The initial members that keep this node from bootstrapping, because they may belong to an
+   * existing cluster. Null if bootstrap is not blocked.
+   *
+   * @internal
+   */
+  get bootstrapBlockers(): readonly NodeId[] | null {
+    const raft = this.#raft
+    return isBootstrapBlocked(raft) ? [...raft.bootstrap.established] : null
+  }
+
+  /**
+   * The cluster id, or null. It may be uncommitted, unless a snapshot includes its entry.
+   *
+   * @internal
+   */
+  get clusterId(): ClusterId | null {
+    return this.#raft.clusterId
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Message, Removed } from '../messages.ts'
-import { type LogIndex, type Membership, type NodeId, ORIGIN, type Peer } from '../types.ts'
+import type { LogIndex, Membership, NodeId, Peer } from '../types.ts'
 import { ignore, send } from './effects.ts'
-import { otherVoters, requestPreVote } from './request-vote.ts'
+import { otherVoters, probe } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
 import { membership, progressOf, type RaftState } from './state.ts'
 
@@ -57,12 +57,11 @@ export function rejectRemoved(raft: RaftState, message: Message): void {
 
 /**
  * Lets a learner that has lost contact with the leader find out whether it was removed. Members
- * notify a removed node only in reply to a request, so the learner sends a dummy pre-vote request.
- * The request claims an empty log, so it is never granted.
+ * notify a removed node only in reply to a request, so the learner sends a probe.
  */
 export function probeForRemoval(raft: RaftState): void {
   if (raft.removedAt !== null) return
-  for (const to of otherVoters(raft)) requestPreVote(raft, to, ORIGIN)
+  for (const to of otherVoters(raft)) probe(raft, to)
 }
 
 /**

@@ -1,6 +1,7 @@
 import { assert } from '../errors.ts'
 import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from '../messages.ts'
-import type { NodeId, Position } from '../types.ts'
+import { type NodeId, ORIGIN, type Position } from '../types.ts'
+import { isBootstrapBlocked, isFirstElection, mayBootstrap } from './bootstrap.ts'
 import { ownCluster } from './cluster-id.ts'
 import { ignore, send, sendWhenDurable } from './effects.ts'
 import { isLeaseGranted } from './lease.ts'
@@ -27,8 +28,21 @@ export function mayCampaign(raft: RaftState): boolean {
 
 /** Starts an election, beginning with a pre-vote if `preVote` is enabled (§5.2; thesis 9.6). */
 export function campaign(raft: RaftState): void {
-  if (raft.options.preVote) requestPreVotes(raft)
+  if (!mayBootstrap(raft)) {
+    // Keep probing, so that other new nodes can tell that this node has no data.
+    restartElectionTimer(raft)
+    becomeFollower(raft, raft.term, null)
+    for (const to of otherVoters(raft)) probe(raft, to)
+  } else if (raft.options.preVote) requestPreVotes(raft)
   else requestVotes(raft, { transfer: false })
+}
+
+/**
+ * Prompts a peer to report that this node was removed, or that the peer belongs to an existing
+ * cluster. A probe is a pre-vote request that claims an empty log, so it is never granted.
+ */
+export function probe(raft: RaftState, to: NodeId): void {
+  requestPreVote(raft, to, ORIGIN)
 }
 
 function requestPreVotes(raft: RaftState): void {
@@ -120,6 +134,7 @@ function refusesVote(raft: RaftState, message: RequestVote): string | null {
   if (isLeaseGranted(raft) && !message.transfer) return 'a leader lease is in force'
   // The candidate's log must contain every entry that may be committed (§5.4.1).
   if (!raft.log.isUpToDate(message.lastLog)) return 'its log is behind'
+  if (isFirstElection(message) && isBootstrapBlocked(raft)) return 'a cluster already exists'
   return null
 }
 
@@ -149,6 +164,7 @@ function refusesPreVote(raft: RaftState, message: PreVote): string | null {
   if (message.term < raft.term) return 'its term is over'
   if (hasActiveLeader(raft)) return 'the leader is alive'
   if (!raft.log.isUpToDate(message.lastLog)) return 'its log is behind'
+  if (isFirstElection(message) && !mayBootstrap(raft)) return 'a cluster may already exist'
   return null
 }
 
@@ -218,6 +234,8 @@ function countPreVotes(raft: RaftState): void {
 }
 
 function tallyVotes(raft: RaftState): ReturnType<typeof tally> {
+  // This node may have learned of an existing cluster since the election began.
+  if (isBootstrapBlocked(raft)) return 'pending'
   return tally(membership(raft), (id) => raft.votes.get(id) ?? null)
 }
 

@@ -1,6 +1,7 @@
 import { decodeMembership, encodeMembership } from '../codec/records.ts'
 import { InvariantError } from '../errors.ts'
 import type { Membership } from '../types.ts'
+import { restoreBootstrap } from './bootstrap.ts'
 import { grantLease } from './lease.ts'
 import { appendToLog, resetLog } from './log-changes.ts'
 import { detectRemoval } from './removal.ts'
@@ -25,6 +26,7 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
   raft.memberships.forgetBefore(appliedIndex)
   detectRemoval(raft)
   adoptTermOfLog(raft)
+  restoreBootstrap(raft)
   const neverRan = stored.lastIndex === 0 && snapshot === null && stored.hardState.term === 0
   // Leases are not persisted, so conservatively assume that this node granted a lease just before
   // it restarted.

@@ -109,14 +109,27 @@ export interface RaftState {
    * disconnects from the sender.
    */
   readonly removedSenders: Map<NodeId, number>
-  /** Members that reported another cluster id: see cluster-id.ts. */
-  readonly foreignMembers: Set<NodeId>
+  /** Nodes that belong to another cluster, or are trying to bootstrap one: see cluster-id.ts. */
+  readonly foreignNodes: Set<NodeId>
+  readonly bootstrap: Bootstrap
   /**
    * Identifies the peer list last returned by `effects()`. Used to detect when the list changes.
    */
   connected: { readonly membership: Membership; readonly others: string }
 
   readonly effects: PendingEffects
+}
+
+/** What a new node knows about the other initial members (see bootstrap.ts). */
+export interface Bootstrap {
+  /** The members that have sent a message since they last connected. */
+  readonly replied: Set<NodeId>
+  /** The members that are connected, but have not replied. */
+  readonly awaited: Set<NodeId>
+  /** The total number of ticks for which `awaited` was not empty. */
+  waitedTicks: number
+  /** The members that have reported an existing cluster, and have not been erased since. */
+  readonly established: Set<NodeId>
 }
 
 /** Linearizable reads that are waiting for leadership confirmation (thesis 6.4). */
@@ -240,9 +253,15 @@ export function createState(init: RaftInit): RaftState {
     takeOvers: new Map(),
     removedAt: null,
     removedSenders: new Map(),
-    foreignMembers: new Set(),
+    foreignNodes: new Set(),
+    bootstrap: {
+      replied: new Set(),
+      awaited: new Set(),
+      waitedTicks: 0,
+      established: new Set(),
+    },
     connected: { membership: NO_MEMBERSHIP, others: '' },
-    effects: createPendingEffects(stored.owner?.node !== init.id),
+    effects: createPendingEffects(stored, init.id),
   }
 }
 

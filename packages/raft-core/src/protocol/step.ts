@@ -5,11 +5,12 @@ import {
   handleAppendEntriesReply,
   rejectStaleLeader,
 } from './append-entries.ts'
-import { isForeign, learnClusterId, rejectForeign } from './cluster-id.ts'
+import { checkInitialMember } from './bootstrap.ts'
+import { answerProbe, isForeign, learnClusterId, rejectForeign } from './cluster-id.ts'
 import { adoptCommitIndex } from './commit.ts'
 import { ignore } from './effects.ts'
 import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
-import { handleRankedPreVote } from './leader-down.ts'
+import { campaignEarly, handleRankedPreVote } from './leader-down.ts'
 import { grantLease } from './lease.ts'
 import { handleMoved } from './address-change.ts'
 import { noteOutdatedCandidate, recordTransferAttempt } from './priority.ts'
@@ -43,9 +44,11 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
     message: message.type,
   })
   if (message.to !== raft.id) return ignore(raft, message, 'addressed to another node')
-  if (isRemoved(raft, message.from)) return rejectRemoved(raft, message)
   if (isForeign(raft, message)) return rejectForeign(raft, message)
-  if (raft.foreignMembers.size > 0) raft.foreignMembers.delete(message.from)
+  if (isRemoved(raft, message.from)) return rejectRemoved(raft, message)
+  if (raft.foreignNodes.size > 0) raft.foreignNodes.delete(message.from)
+  if (checkInitialMember(raft, message)) campaignEarly(raft, message.from)
+  if (message.type === 'pre-vote') answerProbe(raft, message)
   if (isDisruptive(raft, message)) return ignore(raft, message, 'the leader is alive')
   if (message.term > raft.term) becomeFollower(raft, message.term, leaderOf(message))
   else if (message.term < raft.term && !isAnsweredInAnyTerm(message))

@@ -1,4 +1,5 @@
 import { stepDownIfBlocked } from './blocked-replication.ts'
+import { tickBootstrap } from './bootstrap.ts'
 import { hasActiveQuorum } from './check-quorum.ts'
 import { tickPeer } from './heartbeat.ts'
 import { tickLeaderDown } from './leader-down.ts'
@@ -20,6 +21,7 @@ export function tick(raft: RaftState): void {
   tickWrite(raft)
   tickLeaderDown(raft)
   tickTransferHistory(raft)
+  tickBootstrap(raft)
   if (raft.role === 'leader') tickLeader(raft)
   else if (raft.electionElapsed >= raft.electionTimeout) tickElection(raft)
   reportAddress(raft)

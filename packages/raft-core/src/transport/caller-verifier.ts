@@ -151,7 +151,7 @@ export class CallerVerifier {
       this.#nonMembers.delete(from)
       return true
     }
-    // A pre-vote changes neither the term nor the log.
+    // A pre-vote cannot change the log, or depose a leader that uses CheckQuorum.
     if (type !== 'pre-vote') return false
     if (this.#nonMembers.size < MAX_NON_MEMBERS) this.#nonMembers.add(from)
     return this.#nonMembers.has(from)

@@ -10,6 +10,7 @@ export { type PeerReports, Reconnector } from './reconnector.ts'
 export type { TransportEvent } from './event.ts'
 export type { NetworkTransport } from './network-transport.ts'
 export {
+  NETWORK_OPTIONS,
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
   resolveNetworkOptions,

@@ -74,6 +74,17 @@ const NUMBERS = {
   maxReconnectMs: 1_000,
 }
 
+/** @internal */
+export const NETWORK_OPTIONS: readonly (keyof NetworkTransportOptions<object>)[] = [
+  'id',
+  'cluster',
+  'listen',
+  'tls',
+  'mixed',
+  'trace',
+  ...(Object.keys(NUMBERS) as (keyof typeof NUMBERS)[]),
+]
+
 /**
  * The upper limit for numeric options. Timer delays and message lengths must fit in a signed 32-bit
  * integer.

@@ -135,6 +135,10 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     this.#callers = new CallerVerifier({ options, isConnected, clock: systemEnvironment() })
   }
 
+  get nodeId(): NodeId {
+    return this.#options.id
+  }
+
   async start(handlers: TransportHandlers): Promise<void> {
     const { signal } = this.#stopped
     signal.throwIfAborted()

@@ -1,5 +1,5 @@
 /** Rules for the TLS options that the network transports share. */
-import { checkOptional } from '../checks.ts'
+import { checkOptional, warnUnknownOptions } from '../checks.ts'
 
 /** The options that hold a key and its certificate. `pfx` is an alternative to `key` and `cert`. */
 interface KeyPair {
@@ -24,9 +24,15 @@ export interface PeerTls extends KeyPair {
   readonly whenCalling?: KeyPair & { readonly rejectUnauthorized?: boolean }
 }
 
-/** Throws a TypeError that names the invalid option. */
+/** The options whose absence silently weakens the checks. */
+const SECURITY_OPTIONS = ['checkCaller', 'checkServerIdentity', 'verifyCallerHost', 'whenCalling']
+
+/** Throws a TypeError that names the invalid option, and warns about misspelled options. */
 export function checkTlsTypes(tls: PeerTls): void {
   checkOptional(tls, { checkCaller: 'function', explain: 'function', verifyCallerHost: 'boolean' })
+  // Other names are passed to Node, whose list of options depends on its version.
+  const own = Object.entries(tls).filter(([name]) => /^(?:check|verify|when)/i.test(name))
+  warnUnknownOptions('tls', Object.fromEntries(own), SECURITY_OPTIONS)
 }
 
 /** Applies a renewal. Options that are omitted or undefined keep their values. */

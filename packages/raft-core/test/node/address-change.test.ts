@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import type { StartOptions } from '../../src/node/node.ts'
+import { bootstrapMembership } from '../../src/types.ts'
 import { text, timeoutNow } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
@@ -68,5 +70,65 @@ describe('a member that restarts at another address', () => {
     await world.tick(60)
     expect(world.at('a').node.status().membershipIndex).toBe(before)
     expect(addressIn(world, 'a', 'c')).toBe('at-c')
+  })
+})
+
+describe('several members that restart at other addresses', () => {
+  const ids = ['a', 'b', 'c']
+  const peersOf = (moved: readonly string[]) =>
+    ids.map((id) => ({ id, address: `${moved.includes(id) ? 'new' : 'at'}-${id}` }))
+
+  /** Restarts all members, elects b, and checks that each member can write. */
+  async function restartAll(
+    world: World,
+    moved: readonly string[],
+    options: (address: string) => Partial<StartOptions<string>>,
+  ): Promise<void> {
+    const peers = peersOf(moved)
+    reachAt(world, Object.fromEntries(peers.map(({ id, address }) => [id, address])))
+    for (const { id, address } of peers)
+      await world.restart(id, { ...options(address), electionTicks: id === 'b' ? 10 : 20 })
+    await world.tick(150)
+    const writes = ids.map((id) => watchOutcome(world.at(id).node.propose(text(id))))
+    await world.tick(2)
+    expect(writes.map((write) => write.state())).toEqual(['done', 'done', 'done'])
+  }
+
+  test.each([[['b', 'c']], [ids]])('recover through contacts (%j)', async (moved) => {
+    await using world = await World.of(ids)
+    const contacts = peersOf(moved)
+    await restartAll(world, moved, (address) => ({ address, contacts }))
+    for (const id of ids) expect(world.at(id).node.status().membership.peers).toEqual(contacts)
+  })
+
+  test('recover through a changed membership option', async () => {
+    await using world = await World.of(ids)
+    await restartAll(world, ids, () => ({ membership: bootstrapMembership(peersOf(ids)) }))
+  })
+
+  test('an outdated contact is not tried once the stored address has worked', async () => {
+    await using world = await World.of(ids)
+    await world.restart('b', { contacts: peersOf(ids) })
+    world.receiver('b').onUp?.('c')
+    await world.settle()
+    for (const id of ['a', 'c']) world.receiver('b').onDown?.(id)
+    await world.settle()
+    expect(world.peers.get('b')).toContainEqual({ id: 'c', address: 'at-c' })
+    expect(world.peers.get('b')).toContainEqual({ id: 'a', address: 'new-a' })
+  })
+
+  test('each address is tried for longer if neither connects in an election timeout', async () => {
+    await using world = await World.of(ids)
+    reachAt(world, { a: 'nowhere', c: 'nowhere' })
+    await world.restart('b', { contacts: peersOf(ids) })
+    await world.tick(200, ['b'])
+    const seen: unknown[] = []
+    for (let tick = 0; tick < 30; tick++) {
+      world.receiver('b').onUnreachable('a')
+      await world.tick(1, ['b'])
+      const address = world.peers.get('b')?.find(({ id }) => id === 'a')?.address
+      if (address !== seen.at(-1)) seen.push(address)
+    }
+    expect(seen.length).toBeLessThanOrEqual(2)
   })
 })

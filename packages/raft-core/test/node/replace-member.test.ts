@@ -106,6 +106,37 @@ describe('replaceMember', () => {
     await world.tick(3)
     expect(outcome.error()).toMatchObject({ code })
   })
+
+  test.each([
+    ['the old member itself', 'c', { id: 'c', address: 'at-c' }],
+    ['the old id at a new address', 'c', { id: 'c', address: 'at-d' }],
+    ['an existing voter', 'c', { id: 'b', address: 'at-b' }],
+    ['a voter, and the old id is mistyped', 'x', { id: 'b', address: 'at-b' }],
+  ])('rejects without a change if the replacement is %s', async (_, old, replacement) => {
+    await using world = await missingC()
+    world.heal()
+    const { node } = world.at('a')
+    const outcome = watchOutcome(node.replaceMember({ old, replacement }))
+    await world.tick(10)
+    expect(outcome.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
+    expect(node.status().membershipIndex).toBe(1)
+  })
+
+  test('completes if the old member is removed while the new node catches up', async () => {
+    await using world = await missingC()
+    world.isolate('c', 'd')
+    const { node } = world.at('a')
+    const first = watchOutcome(node.replaceMember({ old: 'c', replacement: d }))
+    await world.tick(2)
+    watchOutcome(node.changeMembership([{ type: 'remove', id: 'c' }]))
+    await world.tick(2)
+    const retry = watchOutcome(node.replaceMember({ old: 'c', replacement: d }))
+    await world.settle()
+    expect(retry.error()).toMatchObject({ message: expect.stringContaining('call addMember') })
+    world.isolate('c')
+    await world.tick(10)
+    expect(first.value()?.voters).toEqual(['a', 'b', 'd'])
+  })
 })
 
 test("the leader's status includes each peer's replication progress", async () => {

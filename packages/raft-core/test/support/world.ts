@@ -171,6 +171,7 @@ export interface Member {
   readonly storage: TestStorage
   readonly machine: ListMachine
   readonly events: RaftEvent[]
+  readonly warnings: string[]
 }
 
 type Options = Partial<StartOptions<string>>
@@ -224,6 +225,7 @@ export class World implements AsyncDisposable {
     const storage = new TestStorage(disk)
     const machine = (options.stateMachine as ListMachine | undefined) ?? new ListMachine()
     const events: RaftEvent[] = []
+    const warnings: string[] = []
     const node = await startNode<string>({
       id,
       storage,
@@ -232,9 +234,10 @@ export class World implements AsyncDisposable {
       environment: this.#environment(id),
       checkInvariants: true,
       trace: (event) => events.push(event),
+      onWarning: (message) => warnings.push(message),
       ...options,
     })
-    const member = { node, storage, machine, events }
+    const member = { node, storage, machine, events, warnings }
     this.members.set(id, member)
     await this.settle()
     return member

@@ -364,6 +364,8 @@ export class Host {
       environment: life.environment,
       checkInvariants: true,
       handOver: true,
+      // Faults cause warnings all the time, and the trace already shows their causes.
+      onWarning: () => {},
       trace: (event) => {
         if (!life.isAlive) return
         if (event.type === 'role-changed') this.#leads = event.role === 'leader'

@@ -53,10 +53,11 @@ export class MembershipChanger {
     cluster.trace(`${asked} receives a membership change: ${JSON.stringify(planned.changes)}`)
     if (random.chance(0.5)) for (const newcomer of planned.newcomers) cluster.start(newcomer)
     const expected = this.#drawExpected(membershipIndex)
+    const force = random.chance(0.7)
     const answer = await cluster.host(asked).request(
       'change',
       0,
-      (node) => node.changeMembership(planned.changes, expected),
+      (node) => node.changeMembership(planned.changes, { ...expected, force }),
       () => ({ index: 0, term: 0 }),
       { newcomers: planned.newcomers, expectedIndex: expected.expectedIndex ?? null },
     )

@@ -79,6 +79,8 @@ export class ScenarioDisk {
       }
     })
     this.#entries = [founding, ...commands]
+    // The forged log has no entry with a cluster id.
+    this.#owner &&= { ...this.#owner, cluster: null }
     this.#hardState = { term, votedFor: null, commitIndex: 1 }
   }
 

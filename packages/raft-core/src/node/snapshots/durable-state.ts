@@ -1,6 +1,11 @@
-import type { DurableStateMachine } from '../../contracts/durable-state-machine.ts'
+import type {
+  DurableSnapshotMeta,
+  DurableStateMachine,
+} from '../../contracts/durable-state-machine.ts'
 import type { StoredSnapshot } from '../../contracts/storage.ts'
-import type { SnapshotMeta } from '../../types.ts'
+import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
+import type { Raft } from '../../protocol/raft.ts'
+import type { ClusterId, SnapshotMeta } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { ResumableChunks } from './resumable-chunks.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
@@ -17,14 +22,30 @@ interface Receiving {
   readonly stored: Promise<void>
 }
 
+/** Adds the cluster id to a snapshot that includes it, for `checkStateOwner` at the next start. */
+export function withClusterId(
+  meta: SnapshotMeta,
+  clusterId: ClusterId | null,
+): DurableSnapshotMeta {
+  const { position, membership, membershipIndex } = meta
+  const isKnown = clusterId !== null && position.index >= CLUSTER_ID_INDEX
+  return { position, membership, membershipIndex, ...(isKnown ? { clusterId } : {}) }
+}
+
 /** Snapshot handling for a durable state machine, which stores its own snapshots. */
 export class DurableState implements StateSnapshots {
   readonly isReadingState = false
   readonly #machine: DurableStateMachine
   readonly #lifetime: Pick<Lifetime, 'signal' | 'spawn'>
+  readonly #raft: Pick<Raft, 'clusterId'>
   #receiving: Receiving | null = null
 
-  constructor(machine: DurableStateMachine, lifetime: Pick<Lifetime, 'signal' | 'spawn'>) {
+  constructor(
+    machine: DurableStateMachine,
+    lifetime: Pick<Lifetime, 'signal' | 'spawn'>,
+    raft: Pick<Raft, 'clusterId'>,
+  ) {
+    this.#raft = raft
     this.#machine = machine
     this.#lifetime = lifetime
     const { signal } = lifetime
@@ -33,7 +54,8 @@ export class DurableState implements StateSnapshots {
 
   async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
     const { signal } = this.#lifetime
-    return LOG_PER_SNAPSHOT * (await this.#machine.persist(meta, { signal }))
+    const own = withClusterId(meta, this.#raft.clusterId)
+    return LOG_PER_SNAPSHOT * (await this.#machine.persist(own, { signal }))
   }
 
   /**
@@ -57,7 +79,7 @@ export class DurableState implements StateSnapshots {
 
   #receive(meta: SnapshotMeta): Receiving {
     const chunks = new ResumableChunks()
-    const stored = this.#machine.writeSnapshot(meta, chunks)
+    const stored = this.#machine.writeSnapshot(withClusterId(meta, this.#raft.clusterId), chunks)
     this.#lifetime.spawn(
       stored.catch((error: unknown) => {
         if (!chunks.hasFailedWith(error)) throw error

@@ -127,9 +127,12 @@ export class SnapshotReceiver {
     await this.#store.idle()
     // Do not overwrite the stored snapshot while the state machine still has to restore it. The
     // state machine would load the new snapshot but continue from the old snapshot's index, and
-    // apply some entries twice.
+    // apply some entries twice. Also persist the leader's term and cluster id first, which
+    // `checkStateOwner` relies on.
     const { isWanted } = await this.#scheduler.waitFor(() =>
-      this.#restorer.isRestoring ? null : { isWanted: this.#raft.wantsSnapshot(message) },
+      this.#restorer.isRestoring || !this.#raft.isSaved
+        ? null
+        : { isWanted: this.#raft.wantsSnapshot(message) },
     )
     if (!isWanted) return null
     const failure = await this.#write(message, open)

@@ -208,7 +208,11 @@ export async function* untilAborted(
  * Waits for `work`, or rejects if the signal aborts first. Using `Promise.race` with a shared abort
  * promise would leak memory, because that promise would keep every result alive.
  */
-export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+export function unlessAborted<Value>(
+  work: Promise<Value>,
+  signal: AbortSignal | undefined,
+): Promise<Value> {
+  if (!signal) return work
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason)
     if (signal.aborted) abort()

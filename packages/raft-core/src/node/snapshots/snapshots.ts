@@ -120,6 +120,7 @@ export class Snapshots {
 
 /** Creates the snapshot adapter for a durable or in-memory state machine. */
 export function stateSnapshotsOf(parts: {
+  readonly raft: Raft
   readonly storage: Storage
   readonly stateMachine: StateMachine | DurableStateMachine
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
@@ -127,6 +128,6 @@ export function stateSnapshotsOf(parts: {
 }): StateSnapshots {
   const { storage, stateMachine, lifetime, scheduler } = parts
   return isDurable(stateMachine)
-    ? new DurableState(stateMachine, lifetime)
+    ? new DurableState(stateMachine, lifetime, parts.raft)
     : new MemoryState(storage, stateMachine, lifetime.signal, scheduler)
 }

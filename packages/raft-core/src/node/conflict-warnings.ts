@@ -1,0 +1,59 @@
+import type { NodeOptions } from '../options.ts'
+import type { Raft } from '../protocol/raft.ts'
+import type { NodeId } from '../types.ts'
+import type { Warn } from '../warnings.ts'
+
+/**
+ * How long a new node waits for a leader before it reports an existing cluster, in election
+ * timeouts. An initial member that starts late also finds one, but is contacted by its leader.
+ */
+const LEADER_TIMEOUTS = 2
+/** Limits the number of remembered nodes. Further nodes are not reported. */
+const MAX_REPORTED = 256
+
+/** Warns once about each conflict with another cluster (see protocol/bootstrap.ts). */
+export class ConflictWarnings {
+  readonly #raft: Raft
+  readonly #options: Pick<NodeOptions, 'electionTicks'>
+  readonly #warn: Warn
+  readonly #reported = new Set<NodeId>()
+  #blockedTicks = 0
+
+  constructor(raft: Raft, options: Pick<NodeOptions, 'electionTicks'>, warn: Warn) {
+    this.#raft = raft
+    this.#options = options
+    this.#warn = warn
+  }
+
+  tick(): void {
+    const { id, foreignNodes, bootstrapBlockers: blockers, leader, membership } = this.#raft
+    for (const other of foreignNodes) {
+      if (this.#reported.has(other) || this.#reported.size >= MAX_REPORTED) continue
+      this.#reported.add(other)
+      const isMember = membership.peers.some((peer) => peer.id === other)
+      this.#warn(describeForeign(id, JSON.stringify(other), isMember))
+    }
+    this.#blockedTicks = blockers === null || leader !== null ? 0 : this.#blockedTicks + 1
+    if (blockers !== null && this.#blockedTicks === LEADER_TIMEOUTS * this.#options.electionTicks)
+      this.#warn(describeBlocked(id, blockers))
+  }
+}
+
+function describeForeign(id: NodeId, other: string, isMember: boolean): string {
+  return isMember
+    ? `node ${id} rejects its member ${other}, which belongs to another cluster. Both keep their ` +
+        'own data. Check the addresses. If they are correct, decide which cluster has the data to ' +
+        'keep, and add the other nodes to it with addMember, with empty storage and new ids'
+    : `node ${id} rejects ${other}, which lists it as a member but belongs to another cluster or is ` +
+        `bootstrapping one. If ${other} should join this cluster, call addMember on the leader; ` +
+        'its storage must not have data from another cluster'
+}
+
+function describeBlocked(id: NodeId, blockers: readonly NodeId[]): string {
+  return (
+    `node ${id} does not bootstrap a new cluster, because another cluster already exists at ` +
+    `${blockers.join(' or ') || 'a node that has contacted it'}. It waits for that cluster's ` +
+    `leader: if ${id} is not a member yet, call addMember there. If that cluster is permanently ` +
+    'lost, restart the waiting nodes with empty storage'
+  )
+}

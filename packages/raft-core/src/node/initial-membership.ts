@@ -1,0 +1,66 @@
+/** Checks the `membership` option, which takes effect only at a node's first start. */
+import { decodeMembership } from '../codec/records.ts'
+import type { Stored } from '../contracts/storage.ts'
+import type { Membership, NodeId, Peer } from '../types.ts'
+
+interface Configuration {
+  readonly id: NodeId
+  readonly membership?: Membership | undefined
+  readonly contacts?: readonly Peer[] | undefined
+  readonly address?: string | undefined
+}
+
+/** Returns the memberships in a storage, oldest first, with their log indexes. */
+export function storedMemberships({
+  snapshot,
+  memberships,
+}: Stored): readonly { readonly index: number; readonly membership: Membership }[] {
+  const entries = memberships.map(({ index, data }) => ({
+    index,
+    membership: decodeMembership(data),
+  }))
+  if (snapshot === null || snapshot.position.index === 0) return entries
+  const { membershipIndex: index, membership } = snapshot
+  return [...entries, { index, membership }].sort((a, b) => a.index - b.index)
+}
+
+/** Returns a warning if the options do not do what the caller probably expects, or null. */
+export function findMembershipMistake(options: Configuration, stored: Stored): string | null {
+  const { id, membership, contacts = [] } = options
+  const history = storedMemberships(stored)
+  const current = history.at(-1)?.membership
+  if (current === undefined) {
+    if (membership ? hasId(membership.peers, id) : contacts.length > 0) return null
+    const cause = membership ? 'is not in membership' : 'has no membership, contacts or stored data'
+    return `node ${id} ${cause}, so it waits until a leader adds it with addMember`
+  }
+  if (!membership) return null
+  // A program normally keeps passing its initial membership, even after membership changes.
+  const { peers } = membership
+  const hasAddress = options.address !== undefined
+  const isIn = (list: readonly Peer[]) => (peer: Peer) =>
+    list.some((each) => each.id === peer.id && (hasAddress || each.address === peer.address))
+  const wasInEffect = history.some(
+    ({ membership: past }) => past.peers.length === peers.length && peers.every(isIn(past.peers)),
+  )
+  const everyNode = [...current.peers, ...current.removed]
+  const mayBeCompacted = (history[0]?.index ?? 0) > 1 && peers.every(isIn(everyNode))
+  if (wasInEffect || mayBeCompacted) return null
+  const hasMoved = peers.some((peer) => hasId(current.peers, peer.id) && !isIn(everyNode)(peer))
+  return (
+    `node ${id} ignores the membership option (${formatPeers(peers)}), because it applies only to ` +
+    `the first start. The stored membership is ${formatPeers(current.peers)}. ` +
+    (hasMoved
+      ? 'The listed addresses are used only if the stored ones fail. To store new addresses, set address and contacts on each node. '
+      : '') +
+    'To add or remove members, call addMember or changeMembership on the leader'
+  )
+}
+
+function hasId(peers: readonly Peer[], id: NodeId): boolean {
+  return peers.some((peer) => peer.id === id)
+}
+
+function formatPeers(peers: readonly Peer[]): string {
+  return peers.map(({ id, address }) => (address === '' ? id : `${id} at ${address}`)).join(', ')
+}

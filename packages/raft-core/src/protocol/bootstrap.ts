@@ -1,0 +1,93 @@
+import type { Message, PreVote, RequestVote } from '../messages.ts'
+import type { NodeId } from '../types.ts'
+import { CLUSTER_ID_INDEX, saveClusterId } from './cluster-id.ts'
+import { isVoter } from './quorum.ts'
+import { membership, type RaftState } from './state.ts'
+
+/**
+ * Keeps new nodes from bootstrapping a second cluster next to an existing one. For example, A has
+ * run alone, and B and C start with the membership A, B, C. B and C are a majority of that list, so
+ * they could elect a leader and serve an empty state.
+ *
+ * A new node therefore probes the other initial members, and a member of an existing cluster
+ * replies with its cluster id. From then on, the new node takes no part in a first election. It
+ * persists the id, so the rule still holds if the peer stops or the node restarts. The rule costs a
+ * correct cluster nothing: once the id is committed, no node without it can be elected (§5.4.1).
+ */
+
+/**
+ * How long a connected peer that does not reply to probes can delay bootstrap, in election
+ * timeouts. Peers that are not connected cause no delay, so a majority can bootstrap without them.
+ */
+const REPLY_TIMEOUTS = 3
+
+/** Whether this node is an initial member that has not yet received an entry from a leader. */
+function isBootstrapping(raft: RaftState): boolean {
+  return raft.log.lastIndex < CLUSTER_ID_INDEX && isVoter(membership(raft), raft.id)
+}
+
+/** Whether this node has learned of an existing cluster, and must not bootstrap another. */
+export function isBootstrapBlocked(raft: RaftState): boolean {
+  return raft.clusterId !== null && isBootstrapping(raft)
+}
+
+/** Whether this node may start a first election, or grant a pre-vote for one. */
+export function mayBootstrap(raft: RaftState): boolean {
+  if (!isBootstrapping(raft)) return true
+  const { awaited, waitedTicks } = raft.bootstrap
+  const isWaiting = awaited.size > 0 && waitedTicks < REPLY_TIMEOUTS * raft.options.electionTicks
+  return !isWaiting && !isBootstrapBlocked(raft)
+}
+
+/** Whether the candidate has no entry from any leader, so that it would bootstrap a new cluster. */
+export function isFirstElection({ lastLog }: PreVote | RequestVote): boolean {
+  return lastLog.index < CLUSTER_ID_INDEX
+}
+
+/** Lists the initial members to probe, because they have not replied yet. */
+export function silentInitialMembers(raft: RaftState): readonly NodeId[] {
+  if (!isBootstrapping(raft)) return []
+  return otherInitialMembers(raft).filter((id) => !raft.bootstrap.replied.has(id))
+}
+
+/** The storage does not record who reported an existing cluster, so assume that everyone did. */
+export function restoreBootstrap(raft: RaftState): void {
+  if (!isBootstrapBlocked(raft)) return
+  for (const id of otherInitialMembers(raft)) raft.bootstrap.established.add(id)
+}
+
+export function tickBootstrap({ bootstrap }: RaftState): void {
+  if (bootstrap.awaited.size > 0) bootstrap.waitedTicks += 1
+}
+
+/** Delays bootstrap until an initial member that has just connected replies to a probe. */
+export function awaitInitialMember(raft: RaftState, id: NodeId): void {
+  if (!isBootstrapping(raft) || !isVoter(membership(raft), id)) return
+  raft.bootstrap.replied.delete(id)
+  raft.bootstrap.awaited.add(id)
+}
+
+/**
+ * Records whether the sender of a message belongs to an existing cluster. Returns true if this node
+ * was waiting for the sender.
+ */
+export function checkInitialMember(raft: RaftState, message: Message): boolean {
+  const { from } = message
+  if (!isBootstrapping(raft) || !isVoter(membership(raft), from)) return false
+  const { replied, awaited, established } = raft.bootstrap
+  if ('clusterId' in message && message.clusterId !== undefined) {
+    established.add(from)
+    // Keep waiting for the reply to the probe.
+    if (message.type !== 'other-cluster') return false
+    saveClusterId(raft, message.clusterId)
+  } else if (message.type === 'pre-vote' && isFirstElection(message)) {
+    // If every member that had data has been erased, the operator is replacing that cluster.
+    if (established.delete(from) && established.size === 0) saveClusterId(raft, null)
+  }
+  replied.add(from)
+  return awaited.delete(from)
+}
+
+function otherInitialMembers(raft: RaftState): readonly NodeId[] {
+  return membership(raft).voters.filter((id) => id !== raft.id)
+}
