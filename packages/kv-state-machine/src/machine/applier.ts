@@ -85,19 +85,24 @@ export class Applier {
   commandInProgress: Promise<void> | null = null
   readonly #state: State
   readonly #parts: Parts
-  readonly #stopAtUnknownCommand: boolean
+  /** Undefined if the caller made no choice, in which case unknown commands are skipped. */
+  stopAtUnknownCommand: boolean | undefined
   /** Notifies the observers when the current command has been applied. */
   #notifyApplied: (succeeded: boolean) => void = () => {}
 
-  constructor(state: State, parts: Parts, options: { readonly stopAtUnknownCommand: boolean }) {
+  constructor(
+    state: State,
+    parts: Parts,
+    options: { readonly stopAtUnknownCommand: boolean | undefined },
+  ) {
     this.#state = state
     this.#parts = parts
-    this.#stopAtUnknownCommand = options.stopAtUnknownCommand
+    this.stopAtUnknownCommand = options.stopAtUnknownCommand
   }
 
   /** Applies a command synchronously, or returns a task that applies it in batches. */
   apply(command: Command): KvResult | IoTask<KvResult> {
-    if (!this.#stopAtUnknownCommand) return this.#apply(command)
+    if (this.stopAtUnknownCommand !== true) return this.#apply(command)
     return this.#apply(command, ({ message }) => {
       throw new Error(
         `log entry ${command.index} is a command of a later release (${message}). Skipping it would make this member diverge from the cluster. No data is lost: upgrade this member and restart it`,

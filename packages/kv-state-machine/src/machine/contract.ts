@@ -116,6 +116,12 @@ export interface KvStateMachine extends StateMachine<KvResult> {
    */
   watchStream(options: WatchStreamOptions): WatchStream
   /**
+   * Makes `stopAtUnknownCommand` default to true.
+   *
+   * @internal
+   */
+  stopAtUnknownCommandByDefault?(): void
+  /**
    * Returns a cooperatively scheduled interface to this state machine, in which no operation blocks
    * the event loop for more than a few milliseconds. `loop` is typically raft-core's `Environment`.
    */
@@ -171,8 +177,8 @@ export interface KvStateMachineOptions {
   readonly deferValues?: boolean
   /**
    * If true, `apply` throws on a command from a newer release, which stops the node before its
-   * state can diverge. If false (the default), the command is skipped and returns
-   * `UNKNOWN_COMMAND`.
+   * state can diverge. If false, the command is skipped and returns `UNKNOWN_COMMAND`. Default true
+   * with `startKvStore`, and false otherwise.
    *
    * Enable this option for mixed-version clusters, provided that the Raft log contains only this
    * package's commands.

@@ -20,7 +20,7 @@ import { pinnedUntilRead } from './pinned.ts'
 import type { KvMachine } from './state-machine.ts'
 
 /** The snapshot methods of a durable state machine. */
-export type Snapshots = Required<Omit<DurableStateMachine, 'apply'>>
+export type Snapshots = Required<Omit<DurableStateMachine, 'apply' | 'attach'>>
 
 /** Implements Raft snapshots on top of store checkpoints. */
 export class DurableSnapshots {

@@ -6,7 +6,12 @@ import {
   type StateFiles,
   StorageError,
 } from '@coracle/raft-core'
-import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
+import {
+  checkMethods,
+  checkObject,
+  checkOptional,
+  warnUnknownOptions,
+} from '@coracle/raft-core/checks'
 import type { KvResult } from '../commands/types.ts'
 import { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
 import { BackgroundWork } from '../engine/gc/background-work.ts'
@@ -21,10 +26,10 @@ import type { MaybePromise } from '../tasks/task.ts'
 import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
 import type { CooperativeKvStateMachine } from './cooperative-state-machine.ts'
 import { DurableSnapshots, type Snapshots } from './durable-snapshots.ts'
-import { checkInteger, KvMachine } from './state-machine.ts'
+import { checkInteger, KvMachine, MACHINE_OPTIONS } from './state-machine.ts'
 
 /** Additional operations provided by the on-disk key-value store. */
-export interface KvOnDisk extends Required<DurableStateMachine<KvResult>> {
+export interface KvOnDisk extends Required<Omit<DurableStateMachine<KvResult>, 'attach'>> {
   /**
    * Rewrites every file that contains compacted records, without blocking reads or writes. The old
    * files are deleted at the next snapshot.
@@ -79,6 +84,14 @@ export function durableKvStateMachine(
   checkMethods('files', files, ['names', 'write', 'read', 'readNow', 'remove'])
   checkObject('options', options)
   checkOptional(options, { onFault: 'function', onCorruption: 'function', throttle: 'function' })
+  warnUnknownOptions('durableKvStateMachine', options, [
+    ...MACHINE_OPTIONS,
+    'cacheBytes',
+    'fileBytes',
+    'onFault',
+    'onCorruption',
+    'throttle',
+  ])
   const { cacheBytes = 8 << 20, fileBytes = FILE_BYTES, onFault, onCorruption } = options
   checkInteger({ cacheBytes }, 0)
   checkInteger({ fileBytes }, 1)

@@ -1,5 +1,11 @@
 import type { Command } from '@coracle/raft-core'
-import { checkFunction, checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
+import {
+  checkFunction,
+  checkMethods,
+  checkObject,
+  checkOptional,
+  warnUnknownOptions,
+} from '@coracle/raft-core/checks'
 import { type Access, accessOf } from '../auth/auth-access.ts'
 import { AuthObservers } from '../auth/auth-commands.ts'
 import { AuthStore } from '../auth/auth-store.ts'
@@ -44,8 +50,22 @@ import { type WorkObserver, WorkObservers } from './work-observers.ts'
 
 /** Creates an in-memory key-value store with etcd's semantics. */
 export function kvStateMachine(options: KvStateMachineOptions = {}): KvStateMachine {
-  return new KvMachine(options)
+  const machine = new KvMachine(options)
+  warnUnknownOptions('kvStateMachine', options, MACHINE_OPTIONS)
+  return machine
 }
+
+export const MACHINE_OPTIONS: readonly (keyof KvStateMachineOptions)[] = [
+  'sweepAtOnce',
+  'sweepPerCommand',
+  'replayPerTurn',
+  'replayBatchBytes',
+  'maxHeldBytes',
+  'segmentBytes',
+  'eventLoop',
+  'deferValues',
+  'stopAtUnknownCommand',
+]
 
 /** Throws a RangeError if any option is not an integer or is below the given minimum. */
 export function checkInteger(options: Readonly<Record<string, number>>, least: number): void {
@@ -82,6 +102,7 @@ export class KvMachine implements KvStateMachine {
   /** Scheduler for background work. */
   scheduler: IoScheduler
   readonly #hasEventLoop: boolean
+  #isAttached = false
 
   constructor(options: KvStateMachineOptions, files?: Pick<Checkpoints, 'disk' | 'pins'>) {
     checkObject('options', options)
@@ -91,7 +112,7 @@ export class KvMachine implements KvStateMachine {
     const { maxHeldBytes = 256 << 20, segmentBytes = SEGMENT_BYTES } = options
     checkInteger({ sweepAtOnce, maxHeldBytes }, 0)
     checkInteger({ sweepPerCommand, replayPerTurn, replayBatchBytes, segmentBytes }, 1)
-    const { eventLoop, deferValues = false, stopAtUnknownCommand = false } = options
+    const { eventLoop, deferValues = false, stopAtUnknownCommand } = options
     if (eventLoop !== undefined) checkMethods('eventLoop', eventLoop, ['now', 'schedule'])
     this.#hasEventLoop = eventLoop !== undefined
     this.scheduler = eventLoop === undefined ? synchronous : taskScheduler(eventLoop)
@@ -121,6 +142,20 @@ export class KvMachine implements KvStateMachine {
       workObservers: this.#workObservers,
     }
     this.#applier = new Applier(this, parts, { stopAtUnknownCommand })
+  }
+
+  attach(): () => void {
+    if (this.#isAttached)
+      throw new TypeError(
+        'this state machine was already passed to a node, so its commands would be applied twice; ' +
+          'nothing was changed. Create a new state machine for each node and each restart',
+      )
+    this.#isAttached = true
+    return () => (this.#isAttached = false)
+  }
+
+  stopAtUnknownCommandByDefault(): void {
+    this.#applier.stopAtUnknownCommand ??= true
   }
 
   /** The current state. Do not read it while a command is partially applied. */
@@ -214,6 +249,7 @@ export class KvMachine implements KvStateMachine {
     )
     return {
       ...cooperativeMachine,
+      attach: () => this.attach(),
       apply: (commands) => {
         this.#beforeCommands()
         return cooperativeMachine.apply(commands)

@@ -3,8 +3,8 @@
  * past errors.
  */
 import { type StateFiles, StorageError } from '@coracle/raft-core'
-import { type Checkpoint, decodeCheckpoint } from '../engine/checkpoint/checkpoint-file.ts'
-import { checkHeader, FILE_HEADER, readBlock } from '../engine/files/blocks.ts'
+import { type Checkpoint, readCheckpointFile } from '../engine/checkpoint/checkpoint-file.ts'
+import { checkHeader } from '../engine/files/blocks.ts'
 import { Disk } from '../engine/files/disk.ts'
 import { StateDirectory } from '../engine/files/state-directory.ts'
 import { StoredFile } from '../engine/files/stored-file.ts'
@@ -123,9 +123,9 @@ export async function tryRead<Result>(
 async function readCheckpoint(file: StoredFile | null, report: Report): Promise<Checkpoint | null> {
   if (file === null) return null
   const header = await tryRead(() => checkHeader(file))
-  const block = await tryRead(() => readBlock(file, FILE_HEADER.byteLength))
-  if (header === null || block === null) report(`${file.name} is corrupted`)
-  return block === null ? null : decodeCheckpoint(block.content)
+  const checkpoint = await tryRead(() => readCheckpointFile(file))
+  if (header === null || checkpoint === null) report(`${file.name} is corrupted`)
+  return checkpoint
 }
 
 async function verifyRecords(

@@ -1,11 +1,19 @@
 import {
+  awaitReplay,
   RaftError,
   resolveOptions,
+  START_OPTIONS,
   startNode,
   systemEnvironment,
   type Waiting,
 } from '@coracle/raft-core'
-import { checkInteger, checkMethods, checkObject } from '@coracle/raft-core/checks'
+import {
+  checkInteger,
+  checkMethods,
+  checkObject,
+  checkOptional,
+  warnUnknownOptions,
+} from '@coracle/raft-core/checks'
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { CommandInit } from '../commands/inits.ts'
 import type { KvResult } from '../commands/types.ts'
@@ -57,8 +65,9 @@ type Execute = <Command extends CommandInit>(
  * Starts a Raft node with a key-value state machine, and returns a typed API for it. Lease expiry
  * and history compaction run automatically on the leader.
  *
- * Startup behaviour and errors are the same as for `startNode`. Reconfiguring the node later does
- * not change the store's `maxPendingProposals` limit or lease timing.
+ * Startup behaviour and errors are the same as for `startNode`, except that a restarted store first
+ * applies its log up to the persisted commit index. Reconfiguring the node later does not change
+ * the store's `maxPendingProposals` limit or lease timing.
  *
  * @example
  * const stateMachine = kvStateMachine()
@@ -67,13 +76,17 @@ type Execute = <Command extends CommandInit>(
  */
 export async function startKvStore(options: KvStoreOptions): Promise<KvStore> {
   checkObject('options', options)
-  const { stateMachine, autoCompaction = DEFAULT_COMPACTION, ...nodeOptions } = options
+  checkOptional(options, { onWarning: 'function' })
+  const names = [...START_OPTIONS, 'autoCompaction'] as const
+  const known = warnUnknownOptions('startKvStore', options, names, options.onWarning ?? undefined)
+  const { stateMachine, autoCompaction = DEFAULT_COMPACTION, ...nodeOptions } = known
   checkMethods('stateMachine', stateMachine, ['cooperative', 'watchStream', 'followLeases'])
   if (autoCompaction !== false) checkAutoCompaction(autoCompaction)
   const { electionTicks, tickMs, maxPendingProposals } = resolveOptions(nodeOptions)
   const environment = options.environment ?? systemEnvironment()
   // Use cooperative scheduling, or a large delete could delay heartbeats and trigger an election.
   const cooperative = stateMachine.cooperative(environment)
+  stateMachine.stopAtUnknownCommandByDefault?.()
   const node = await startNode({
     ...nodeOptions,
     stateMachine: cooperative,
@@ -82,6 +95,13 @@ export async function startKvStore(options: KvStoreOptions): Promise<KvStore> {
       Number.MAX_SAFE_INTEGER,
     ),
   })
+  try {
+    // Otherwise, a watch would report the replayed changes as new.
+    await awaitReplay(node, options.signal ? { signal: options.signal } : {})
+  } catch (error) {
+    await node.close()
+    throw error
+  }
   return createStore({
     node,
     stateMachine,

@@ -1,12 +1,14 @@
 /**
  * The checkpoint file format. A checkpoint lists the segment and index files, and stores all
- * remaining state.
+ * remaining state. An optional second block holds the cluster id. Releases that do not know that
+ * block read only the first.
  */
-import type { SnapshotMeta } from '@coracle/raft-core'
+import type { DurableSnapshotMeta } from '@coracle/raft-core'
 import { readSnapshotMeta, type Reader, writeSnapshotMeta, Writer } from '@coracle/raft-core/codec'
 import { forEach, type Task } from '../../tasks/task.ts'
 import type { KeysInfo } from '../mvcc/store.ts'
-import type { FileInfo } from '../files/stored-file.ts'
+import { block, FILE_HEADER, readBlock } from '../files/blocks.ts'
+import type { FileInfo, StoredFile } from '../files/stored-file.ts'
 
 /** A segment's metadata at the time of the checkpoint. */
 export interface SegmentInfo {
@@ -23,7 +25,7 @@ export interface SegmentInfo {
 }
 
 export interface Checkpoint {
-  readonly meta: SnapshotMeta
+  readonly meta: DurableSnapshotMeta
   readonly keys: KeysInfo
   readonly index: FileInfo
   readonly files: readonly FileInfo[]
@@ -34,7 +36,8 @@ export interface Checkpoint {
   readonly rest: Uint8Array
 }
 
-export function* encodeCheckpoint(checkpoint: Checkpoint): Task<Uint8Array> {
+/** Returns the contents of a checkpoint file. */
+export function* encodeCheckpoint(checkpoint: Checkpoint): Task<readonly Uint8Array[]> {
   const { files, segments } = checkpoint
   const writer = new Writer(256 + segments.length * 96 + checkpoint.rest.byteLength)
   writeSnapshotMeta(writer, checkpoint.meta)
@@ -50,10 +53,24 @@ export function* encodeCheckpoint(checkpoint: Checkpoint): Task<Uint8Array> {
     writeDead(writer, dead)
   })
   writer.bytes(checkpoint.rest)
-  return writer.finish()
+  const content = [FILE_HEADER, block(writer.finish())]
+  const { clusterId } = checkpoint.meta
+  if (clusterId === undefined) return content
+  const owner = new Writer(8)
+  owner.u64(clusterId)
+  return [...content, block(owner.finish())]
 }
 
-export function decodeCheckpoint(reader: Reader): Checkpoint {
+/** Reads a checkpoint file, without checking its header. */
+export async function readCheckpointFile(file: StoredFile): Promise<Checkpoint> {
+  const { content, end } = await readBlock(file, FILE_HEADER.byteLength)
+  const checkpoint = decodeCheckpoint(content)
+  if ((await file.read(end, 1)).byteLength === 0) return checkpoint
+  const clusterId = (await readBlock(file, end)).content.u64()
+  return { ...checkpoint, meta: { ...checkpoint.meta, clusterId } }
+}
+
+function decodeCheckpoint(reader: Reader): Checkpoint {
   const meta = readSnapshotMeta(reader)
   const keys = readKeysInfo(reader)
   const index = readFile(reader)

@@ -4,7 +4,7 @@ import { Mutex } from '../../tasks/mutex.ts'
 import type { Run } from '../../tasks/run.ts'
 import type { IoScheduler } from '../../tasks/scheduler.ts'
 import { forEach, mapped, type Task } from '../../tasks/task.ts'
-import { block, checkHeader, FILE_HEADER, readBlock } from '../files/blocks.ts'
+import { checkHeader } from '../files/blocks.ts'
 import type { Disk } from '../files/disk.ts'
 import { StateDirectory } from '../files/state-directory.ts'
 import type { StoredFile } from '../files/stored-file.ts'
@@ -14,7 +14,7 @@ import { assertLog } from '../log/invariants.ts'
 import { Pins, type Unpin } from '../log/pins.ts'
 import type { Segment } from '../log/segment.ts'
 import { Store } from '../mvcc/store.ts'
-import { decodeCheckpoint, encodeCheckpoint, type SegmentInfo } from './checkpoint-file.ts'
+import { encodeCheckpoint, readCheckpointFile, type SegmentInfo } from './checkpoint-file.ts'
 import { type DiskSizes, findExtent, Flusher, listSlices } from './flusher.ts'
 import { openSegments } from './open-segments.ts'
 import type { EncodableState, HasStore, StateCodec } from './state-codec.ts'
@@ -85,8 +85,7 @@ export class Checkpoints<State extends HasStore = HasStore> {
     // If this checkpoint is corrupt, fail instead of loading an older one. The Raft log may no
     // longer contain the entries needed to catch up from an older checkpoint.
     await checkHeader(file)
-    const { content } = await readBlock(file, FILE_HEADER.byteLength)
-    const { meta, rest, ...checkpoint } = decodeCheckpoint(content)
+    const { meta, rest, ...checkpoint } = await readCheckpointFile(file)
     const index = this.#directory.named(checkpoint.index)
     const files = checkpoint.files.map((info) => this.#directory.named(info))
     const state = await this.codec.decode([rest], store, run.scheduler)
@@ -129,14 +128,14 @@ export class Checkpoints<State extends HasStore = HasStore> {
     const index = await this.#directory.create('index', pages, signal)
     const rest = await encodeRest(state, scheduler)
     const checkpoint = { meta, keys, index, files, segments, rest }
-    const content = block(await scheduler.run(encodeCheckpoint(checkpoint)))
+    const content = await scheduler.run(encodeCheckpoint(checkpoint))
     assert(
       files.every((file) => !file.isRemoved && !this.#directory.obsolete.has(file)),
       'a checkpoint references no obsolete files',
     )
     // Writing this file commits the checkpoint. After a crash before this point, recovery uses the
     // previous checkpoint.
-    const file = await this.#directory.create('checkpoint', [FILE_HEADER, content], signal)
+    const file = await this.#directory.create('checkpoint', content, signal)
     this.#newest = { meta, state, index, rest, files: [file, ...files] }
     return Math.max(index.bytes + file.bytes, segments.length * COST_PER_SEGMENT)
   }
