@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import type { Closable, Storage } from '@coracle/raft-core'
-import { checkOptional } from '@coracle/raft-core/checks'
+import { checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { checkDirectoryOptions } from './arguments.ts'
 import { SYSTEM_CALLS } from './disk.ts'
 import type { OnError } from './errors.ts'
@@ -60,6 +60,14 @@ export interface FileStorage extends Storage {
  */
 export function fileStorage(options: FileStorageOptions): FileStorage & Closable {
   checkDirectoryOptions(options)
+  warnUnknownOptions('fileStorage', options, [
+    'location',
+    'fsync',
+    'createIfMissing',
+    'blocking',
+    'waitForSpace',
+    'onError',
+  ])
   checkOptional(options, { createIfMissing: 'boolean', blocking: 'boolean', onError: 'function' })
   const { location, waitForSpace } = options
   return new AnyFileStorage(resolve(location), {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import type { AsyncStorage, Closable } from '@coracle/raft-core'
-import { checkObject, checkOptional } from '@coracle/raft-core/checks'
+import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { ClassicLevel } from 'classic-level'
 import { LevelStorage } from './level-storage.ts'
 import { checkBinding } from './rocksdb-binding.ts'
@@ -50,6 +50,7 @@ export interface LevelDbStorage extends AsyncStorage {
  */
 export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Closable {
   checkObject('options', options)
+  warnUnknownOptions('levelStorage', options, ['location', 'fsync', 'createIfMissing', 'rocksdb'])
   checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean' })
   const { location } = options
   if (typeof location !== 'string' || location === '')

@@ -14,7 +14,12 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
-import { checkBytes, checkObject, checkOptional } from '@coracle/raft-core/checks'
+import {
+  checkBytes,
+  checkObject,
+  checkOptional,
+  warnUnknownOptions,
+} from '@coracle/raft-core/checks'
 
 /**
  * A simulated in-memory disk. Its data persists across storage instances, only one of which can be
@@ -54,6 +59,7 @@ export function memoryStorage(): AsyncStorage & Closable {
 /** Creates an in-memory disk for testing restarts and crashes. */
 export function memoryDisk(options: MemoryDiskOptions = {}): ClosableMemoryDisk {
   checkObject('options', options)
+  warnUnknownOptions('memoryDisk', options, ['sync'])
   checkOptional(options, { sync: 'function' })
   const content = new Content()
   let current: MemoryStorage | null = null

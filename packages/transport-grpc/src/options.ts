@@ -1,5 +1,6 @@
-import { checkOptional } from '@coracle/raft-core/checks'
+import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import {
+  NETWORK_OPTIONS,
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
   resolveNetworkOptions,
@@ -66,6 +67,8 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 
 /** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: GrpcTransportOptions): Resolved {
+  checkObject('options', options)
+  warnUnknownOptions('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'])
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })
   const { onHttp = null } = options

@@ -1,5 +1,6 @@
-import { checkOptional } from '@coracle/raft-core/checks'
+import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import {
+  NETWORK_OPTIONS,
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
   resolveNetworkOptions,
@@ -78,6 +79,12 @@ export interface Resolved extends ResolvedNetworkOptions<TlsMaterial> {
 
 /** Applies defaults. Throws a TypeError or RangeError that names the invalid option. */
 export function resolveOptions(options: TcpTransportOptions): Resolved {
+  checkObject('options', options)
+  warnUnknownOptions('tcpTransport', options, [
+    ...NETWORK_OPTIONS,
+    'onHttp',
+    'maxSnapshotBufferBytes',
+  ])
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })
   const { onHttp = null } = options
