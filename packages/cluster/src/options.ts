@@ -13,6 +13,7 @@ import {
   checkObject,
   checkOptional,
   checkString,
+  describeUnknownOption,
 } from '@coracle/raft-core/checks'
 import type { DiskSpace } from '@coracle/storage-file'
 import { resolveNumbers } from '@coracle/raft-core/transport'
@@ -271,11 +272,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
 export function checkOptionNames(options: object, known: readonly string[]): void {
   checkObject('options', options)
   const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown === undefined) return
-  const start = unknown.slice(0, 3).toLowerCase()
-  const similar = known.filter((name) => name.startsWith(start))
-  const hint = similar.length === 0 ? '' : `: did you mean ${similar.join(' or ')}?`
-  throw new TypeError(`unknown option ${unknown}${hint}`)
+  if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, known))
 }
 
 export function checkLocationOrStorage(

@@ -1,5 +1,6 @@
 import {
   bootstrapMembership,
+  checkStateOwner,
   type ClusterId,
   type DurableStateMachine,
   type Environment,
@@ -8,7 +9,6 @@ import {
   type NodeId,
   type Owner,
   type Position,
-  RaftError,
   type SnapshotMeta,
   type StateMachine,
   type Storage,
@@ -16,7 +16,6 @@ import {
   type Term,
 } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
-import { mayBeSameCluster } from '../protocol/identity.ts'
 
 type Machine<Result> = StateMachine<Result> | DurableStateMachine<Result>
 
@@ -95,8 +94,8 @@ export class MemberData {
    * contain the only copy of the membership. Returns a wrapper around the state machine whose
    * `loadSnapshot` returns the cached result.
    *
-   * Rejects with `WRONG_STORAGE` if the state machine and the storage belong to different clusters,
-   * for example if the state machine was not cleared after a restore.
+   * Rejects with `WRONG_STORAGE` if the state machine does not belong to the storage. `startNode`
+   * would do so only after this member has joined a cluster.
    */
   async loadSnapshot<Result>(
     machine: Machine<Result>,
@@ -104,16 +103,12 @@ export class MemberData {
   ): Promise<Machine<Result>> {
     if (!('persist' in machine)) return machine
     const own = await machine.loadSnapshot({ signal })
-    const stored = this.#stored.snapshot
-    if (own !== null && stored !== null && !mayBeSameCluster(own.membership, stored.membership))
-      throw new RaftError(
-        'WRONG_STORAGE',
-        'the state machine and the storage belong to different clusters; neither was modified: ' +
-          'after restoring a backup, start with an empty state machine',
-      )
+    checkStateOwner(this.#stored, own)
     if ((own?.position.index ?? 0) > (this.#snapshot?.position.index ?? 0)) this.#snapshot = own
     const snapshotBase = machine.snapshotBase?.bind(machine)
+    const attach = machine.attach?.bind(machine)
     return {
+      ...(attach === undefined ? {} : { attach }),
       loadSnapshot: async () => own,
       apply: machine.apply.bind(machine),
       persist: machine.persist.bind(machine),

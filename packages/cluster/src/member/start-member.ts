@@ -1,4 +1,4 @@
-import { type StartedNode, startNode, type Term } from '@coracle/raft-core'
+import { awaitReplay, type StartedNode, startNode, type Term } from '@coracle/raft-core'
 import { checkObject } from '@coracle/raft-core/checks'
 import { noNetwork } from '../network/in-process.ts'
 import { socketNetwork } from '../network/sockets.ts'
@@ -68,8 +68,8 @@ async function start<Result>(
     options.network ?? (isAlone ? noNetwork() : await socketNetwork(options, settings))
   const space = openSpace(options, settings, lifetime)
   const data = await openData(options, settings, lifetime, space)
-  const self = { id: await data.identify(environment), address }
   const stateMachine = await data.loadSnapshot(options.stateMachine, signal)
+  const self = { id: await data.identify(environment), address }
 
   const presence = new Presence(self, settings, data)
   let stage: { reply(request: Request): Reply | Promise<Reply> } = {
@@ -109,6 +109,8 @@ async function start<Result>(
       stateMachine,
       storage: options.wrapStorage?.(data.storage) ?? data.storage,
       transport: links.transport,
+      // The member checks its own options, and reports conflicts in terms of `founders` and `join`.
+      onWarning: () => {},
       maySendProposals: hooks?.maySendProposals,
       signal,
     }),
@@ -128,8 +130,7 @@ async function start<Result>(
   if (settings.waitForMajority || data.isEmpty) await supervisor.settle()
   else {
     lifetime.spawn(supervisor.settle())
-    const { commitIndex } = node.status()
-    while (node.status().appliedIndex < commitIndex) await lifetime.sleep(settings.node.tickMs)
+    await lifetime.wait(() => awaitReplay(node, {}))
   }
 
   const closing = new AbortController()

@@ -1,5 +1,11 @@
 /** Cluster and member identity checks. They rely on IDs, because addresses can be reused. */
-import { type Membership, type NodeId, type Peer, RaftError } from '@coracle/raft-core'
+import {
+  mayBeSameCluster,
+  type Membership,
+  type NodeId,
+  type Peer,
+  RaftError,
+} from '@coracle/raft-core'
 import { hasData, isRemoved, type MemberReply, type Replies, type Reply } from './messages.ts'
 
 /**
@@ -9,16 +15,6 @@ export function isSameCluster(a: MemberReply, b: MemberReply): boolean {
   const [ours, theirs] = [a.from?.clusterId, b.from?.clusterId]
   if (ours !== undefined && theirs !== undefined) return ours === theirs
   return mayBeSameCluster(a.membership, b.membership)
-}
-
-/**
- * Returns true if the memberships have a member ID in common, or if either is empty. Member IDs are
- * random and never reused, so different clusters never share one.
- */
-export function mayBeSameCluster(a: Membership, b: Membership): boolean {
-  const ids = new Set(everyMember(a).map(({ id }) => id))
-  const others = everyMember(b)
-  return ids.size === 0 || others.length === 0 || others.some(({ id }) => ids.has(id))
 }
 
 /**

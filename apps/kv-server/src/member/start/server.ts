@@ -100,6 +100,8 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       metrics.trace(event)
       logEvent(event)
     },
+    // The server reports conflicts in terms of its flags, from the trace and the bootstrap check.
+    onWarning: () => {},
     copyCommands: false,
     // Disable the node's automatic leadership transfer on shutdown. The server transfers leadership
     // earlier, while it is still serving clients.

@@ -19,13 +19,14 @@ export function openState(
   config: Pick<ServerConfig, 'dataDir' | 'fsync'>,
   options: Partial<FileStateFilesOptions> & DurableKvStateMachineOptions = {},
 ): MemberState {
-  const files = fileStateFiles({ location: stateLocation(config), fsync: config.fsync, ...options })
+  const { location = stateLocation(config), fsync = config.fsync, waitForSpace, ...rest } = options
+  const files = fileStateFiles({ location, fsync, waitForSpace })
   const stateMachine = durableKvStateMachine(files, {
     eventLoop: systemEnvironment(),
     deferValues: true,
     stopAtUnknownCommand: true,
     throttle: createThrottle(),
-    ...options,
+    ...rest,
   })
   return {
     stateMachine,

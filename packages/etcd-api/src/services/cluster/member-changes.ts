@@ -84,7 +84,7 @@ class Changes implements MemberChanges {
 
   remove(id: NodeId): Promise<Membership> {
     return this.#change(async (status) => {
-      await this.#checkRemove(status, id)
+      this.#checkRemove(status, id)
       return { type: 'remove', id }
     })
   }
@@ -108,7 +108,7 @@ class Changes implements MemberChanges {
 
   /** Validates and proposes a change. Revalidates if the membership changed concurrently. */
   async #change(decide: Decide): Promise<Membership> {
-    const { node, environment, limits } = this.#context.options
+    const { node, environment, limits, strictReconfigCheck } = this.#context.options
     const deadline = environment.now() + limits.requestTimeoutMs
     for (;;) {
       const status = node.status()
@@ -118,16 +118,19 @@ class Changes implements MemberChanges {
       const change = await decide(status)
       if (!this.#isWanted()) throw errors.timeout
       try {
-        const changed = node.changeMembership([change], { expectedIndex })
+        const options = { expectedIndex, force: !strictReconfigCheck, isWanted: this.#isWanted }
+        const changed = node.changeMembership([change], options)
         return await (change.type === 'add-voter'
           ? this.#persistedByOldQuorum(status, changed)
           : changed)
       } catch (error) {
         if (!(error instanceof RaftError)) throw error
+        if (error.code === 'PROPOSAL_DROPPED') throw errors.timeout
         const isUnknown = error.code === 'OUTCOME_UNKNOWN' || error.code === 'STOPPED'
         if (isUnknown) return await this.#awaitOutcome(change, error)
         const wasFirst = node.status().membershipIndex === expectedIndex
-        if (error.code === 'MEMBERSHIP_CHANGE_REFUSED' && wasFirst) throw toEtcdError(change, error)
+        if (error.code === 'MEMBERSHIP_CHANGE_REFUSED' && wasFirst)
+          throw toEtcdError(change, status, error)
         const isTemporary =
           error.code === 'MEMBERSHIP_CHANGE_PENDING' || error.code === 'MEMBERSHIP_CHANGE_REFUSED'
         if (!isTemporary || environment.now() >= deadline) throw error
@@ -198,13 +201,13 @@ class Changes implements MemberChanges {
     await this.#quorum.checkActive(next)
   }
 
-  async #checkRemove({ membership }: NodeStatus, id: NodeId): Promise<void> {
+  /** raft-core checks that the remaining voters are active. */
+  #checkRemove({ membership }: NodeStatus, id: NodeId): void {
     const { strictReconfigCheck } = this.#context.options
     const isStrict = strictReconfigCheck && !membership.learners.includes(id)
     const next = membership.voters.filter((each) => each !== id)
     if (isStrict) this.#quorum.checkStarted(next)
     checkMember(membership, id)
-    if (isStrict) await this.#quorum.checkActive(next)
   }
 
   async #checkPromote({ membership, peers, lastIndex }: NodeStatus, id: NodeId): Promise<void> {
@@ -244,11 +247,12 @@ class Changes implements MemberChanges {
 }
 
 /**
- * Converts a rejection from raft-core to an etcd error. If it rejects a promotion that passed this
- * module's checks, the learner is still too far behind.
+ * Converts raft-core's rejection of a change that passed this module's checks. For a promotion, the
+ * learner is still too far behind. For a removal, the remaining voters have no active quorum.
  */
-function toEtcdError(change: MembershipChange, error: RaftError): Error {
-  return change.type === 'promote-learner' ? errors.learnerNotReady : error
+function toEtcdError(change: MembershipChange, status: NodeStatus, error: RaftError): Error {
+  if (change.type === 'promote-learner') return errors.learnerNotReady
+  return change.type === 'remove' && status.membership.voters.length > 1 ? errors.unhealthy : error
 }
 
 function isDone(change: MembershipChange, { voters, learners, peers }: Membership): boolean {
