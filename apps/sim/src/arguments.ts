@@ -1,6 +1,15 @@
 import { parseArgs } from 'node:util'
 
-const MACHINES = ['kv', 'simple', 'replica', 'operator', 'mistakes', 'tables', 'liveness'] as const
+const MACHINES = [
+  'kv',
+  'simple',
+  'replica',
+  'operator',
+  'mistakes',
+  'tables',
+  'liveness',
+  'core',
+] as const
 export type Machine = (typeof MACHINES)[number]
 
 /** Parsed command-line arguments. */
@@ -39,6 +48,7 @@ export const USAGE = `Runs deterministic cluster simulations with fault injectio
   --machine mistakes                replicas: deploying a buggy release, followed by a fix
   --machine tables                  tables: conflicts, overload, restores and lost responses
   --machine liveness                sustained load on slow links, with one member permanently faulty
+  --machine core                    startKvStore: changed member lists, addresses and directories
   --storage memory                  use storage-memory (default: virtual disks)
   --transport memory                use transport-memory (default: a virtual network)
   --coverage                        print how often each fault and event occurred

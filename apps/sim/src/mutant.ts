@@ -18,6 +18,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 export const PATCHES: string = join(root, 'apps/sim/mutations')
 
 const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
+  C: 'core',
   L: 'liveness',
   R: 'replica',
   O: 'operator',

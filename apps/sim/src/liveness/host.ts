@@ -114,6 +114,7 @@ export class Host {
       ...options,
       id: address,
       transport: attach(address),
+      onWarning: (message) => world.record('warning', message),
       ...(founders.includes(address)
         ? { membership: bootstrapMembership(peers) }
         : { contacts: peers }),

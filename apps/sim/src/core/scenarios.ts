@@ -1,0 +1,202 @@
+/** Ordinary mistakes that users of the core packages make between two starts. */
+import { RaftError } from '@coracle/raft-core'
+import { decodeMembership } from '@coracle/raft-core/codec'
+import { memoryDisk } from '@coracle/storage-memory'
+import { ELECTION_MS } from '../operator/world.ts'
+import { type Deployment, listOf, succeeds } from './deployment.ts'
+import type { Configuration, Host } from './host.ts'
+
+export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
+  async 'the list grows'(deployment) {
+    const { world, network } = deployment
+    const { a, others, configure } = await restartWithLongerList(deployment)
+    if (world.random.chance(0.3)) {
+      // The new nodes connect, but the replies take longer than their election timeouts.
+      network.stall(a.address, world.clock.now + 2.3 * ELECTION_MS)
+      await deployment.start(others, configure, 0)
+      for (const { handlers } of others) handlers?.onUp?.(a.id)
+    } else await deployment.start(others, configure)
+    await deployment.expectWarning(a, /ignores the membership/)
+    await deployment.expectWarning(a, /rejects/)
+    for (const host of others) await deployment.expectWarning(host, /does not bootstrap/)
+    a.crash()
+    if (world.random.chance(0.5)) {
+      for (const host of others) host.crash()
+      // A node that never meets the member with the data must not be elected by the others.
+      const late = world.random.chance(0.5) ? others.with(0, deployment.create('b')) : others
+      await deployment.start(late, configure)
+      await expectNoLeader(deployment, late)
+      return await addMembers(deployment, a, late)
+    }
+    await expectNoLeader(deployment, others)
+    await addMembers(deployment, a, others)
+  },
+
+  async 'the list grows, and the first member is then erased'(deployment) {
+    const { a, others, configure } = await restartWithLongerList(deployment)
+    await deployment.start(others, configure)
+    for (const host of others) await deployment.expectWarning(host, /does not bootstrap/)
+    a.crash()
+    const kv = await deployment.create('a').start(configure())
+    await deployment.retry('a new cluster was bootstrapped', () => kv.put('key', 'new'))
+  },
+
+  async 'the list grows during a partition'(deployment) {
+    const { a, others, configure } = await restartWithLongerList(deployment)
+    await bootstrapWithout(deployment, a, others, configure)
+    await deployment.expectWarning(a, /rejects/)
+    await deployment.world.eventually('the new cluster reported the conflict', () =>
+      others.some(({ warnings }) => warnings.some((each) => each.includes('its member "a"'))),
+    )
+    await deployment.serve([a])
+  },
+
+  async 'a majority is erased'(deployment) {
+    const { a, others, configure } = await eraseMajority(deployment)
+    await deployment.start(others, configure)
+    await deployment.serve([a, ...others])
+  },
+
+  async 'a majority is erased during a partition'(deployment) {
+    const { a, others, configure } = await eraseMajority(deployment)
+    const { lastIndex } = a.kv?.node.status() ?? {}
+    await bootstrapWithout(deployment, a, others, configure)
+    await deployment.expectWarning(a, /rejects its member/)
+    if (a.kv?.node.status().lastIndex !== lastIndex)
+      deployment.world.violated('no lost write', "another cluster has changed a's log")
+  },
+
+  async 'members move'(deployment) {
+    const { world } = deployment
+    const hosts = [deployment.create('a'), ...deployment.createOthers()]
+    await deployment.bootstrap(hosts)
+    const share = world.random.pick([0.6, 1])
+    for (const host of hosts) {
+      host.crash()
+      if (world.random.chance(share)) host.address = `${host.id}:2`
+    }
+    const membership = listOf(hosts)
+    const configure = world.random.pick<(host: Host) => Configuration>([
+      ({ address }) => ({ address, contacts: membership.peers }),
+      () => ({ membership }),
+    ])
+    await deployment.start(hosts, configure, 3)
+    await deployment.serve(hosts)
+  },
+
+  async 'the state does not belong to the log'(deployment) {
+    const { world } = deployment
+    const other = deployment.create('a')
+    const configuration = { membership: listOf([other]) }
+    const kv = await other.start(configuration)
+    for (let left = world.random.whole(1, 15); left > 0; left--) await kv.put('other', `${left}`)
+    await kv.node.snapshot()
+    other.crash()
+
+    const a = deployment.create('a')
+    await deployment.bootstrap([a])
+    await a.kv?.node.snapshot()
+    await deployment.serve([a])
+    a.crash()
+    const { log, state, stateMachine } = a
+    const mistake = world.random.pick(['deleted log', 'foreign state', 'used state machine'])
+    world.record(`mistake: ${mistake}`, a.id)
+    if (mistake === 'deleted log') a.log = memoryDisk()
+    if (mistake === 'foreign state') a.state = other.state
+    const used = mistake === 'used state machine' && stateMachine !== null ? { stateMachine } : {}
+    const error: unknown = await a.start({ ...configuration, ...used }).catch((cause) => cause)
+    const isWrongStorage = error instanceof RaftError && error.code === 'WRONG_STORAGE'
+    if (!isWrongStorage && !(error instanceof TypeError))
+      world.violated('state belongs to the log', `a ${mistake} was not rejected`)
+    a.crash()
+    Object.assign(a, { log, state })
+    await a.start(configuration)
+    await deployment.serve([a])
+  },
+}
+
+/** A running member with data, and stopped hosts with empty disks that list that member. */
+interface Setup {
+  readonly a: Host
+  readonly others: readonly Host[]
+  readonly configure: () => Configuration
+}
+
+async function restartWithLongerList(deployment: Deployment): Promise<Setup> {
+  const [a, others] = [deployment.create('a'), deployment.createOthers()]
+  await deployment.bootstrap([a])
+  a.crash()
+  const membership = listOf([a, ...others])
+  await a.start({ membership })
+  return { a, others, configure: () => ({ membership }) }
+}
+
+async function eraseMajority(deployment: Deployment): Promise<Setup> {
+  const [a, erased] = [deployment.create('a'), deployment.createOthers()]
+  await deployment.bootstrap([a, ...erased])
+  await deployment.serve([a])
+  for (const host of [a, ...erased]) host.crash()
+  const membership = listOf([a, ...erased])
+  await a.start({ membership })
+  const others = erased.map(({ id }) => deployment.create(id))
+  return { a, others, configure: () => ({ membership }) }
+}
+
+/** Lets the other hosts elect a leader, and heals the partition before or after its first commit. */
+async function bootstrapWithout(
+  deployment: Deployment,
+  a: Host,
+  others: readonly Host[],
+  configure: () => Configuration,
+): Promise<void> {
+  const { world, network } = deployment
+  for (const { address } of others) network.cut(a.address, address)
+  await deployment.start(others, configure, 0)
+  for (const { kv } of others)
+    for (let left = world.random.whole(0, 40); left > 0; left--)
+      if (kv !== null) world.spawn(succeeds(kv.put('foreign', `${left}`)))
+  let leader: Host | undefined
+  await world.eventually('a new leader was elected', async () => {
+    for (let step = 0; step < 100 && leader === undefined; step++) {
+      await world.clock.sleep(0.2)
+      leader = others.find(leads)
+    }
+    return leader !== undefined
+  })
+  // Delay the commit, so that the leader resends its first entries.
+  const untilMs = world.clock.now + world.random.next() * 0.5 * ELECTION_MS
+  for (const host of others) if (host !== leader) network.stall(host.address, untilMs)
+  network.heal()
+  await world.sleepTimeouts(5)
+}
+
+async function expectNoLeader({ world }: Deployment, hosts: readonly Host[]): Promise<void> {
+  const served = await Promise.all(
+    hosts.map(({ kv }) => succeeds(kv?.get('key') ?? Promise.resolve())),
+  )
+  if (served.includes(true)) world.violated('one cluster', 'a new node serves an empty store')
+}
+
+/** Restarts the member with the data, and follows the advice of the warnings. */
+async function addMembers(deployment: Deployment, a: Host, others: readonly Host[]): Promise<void> {
+  const hosts = [a, ...others]
+  await a.start({ membership: listOf(hosts) })
+  for (const host of others) {
+    await deployment.retry(`${host.id} was added`, async () => {
+      const leader = hosts.find(leads)?.kv?.node
+      if (leader === undefined) throw new RaftError('NOT_LEADER', 'there is no leader')
+      await leader.addMember(host.peer)
+    })
+  }
+  await deployment.serve(hosts)
+  for (const host of others) {
+    host.crash()
+    const [first] = (await host.log.open().load()).memberships
+    if (first?.index === 1 && decodeMembership(first.data).voters.length > 1)
+      deployment.world.violated('log matching', `${host.id} kept its own first entry`)
+  }
+}
+
+function leads({ kv }: Host): boolean {
+  return kv?.node.status().role === 'leader'
+}

@@ -1,0 +1,16 @@
+import { World } from '../operator/world.ts'
+import type { Report } from '../report.ts'
+import { Deployment } from './deployment.ts'
+import { SCENARIOS } from './scenarios.ts'
+
+/** Runs `startKvStore` without the higher-level packages, and makes one configuration mistake. */
+export function simulateCore(options: {
+  readonly seed: number
+  readonly traceLines: number
+}): Promise<Report> {
+  const { seed, traceLines } = options
+  const world = new World(seed, traceLines)
+  const [scenario, run] = world.random.pick(Object.entries(SCENARIOS))
+  world.record(`scenario: ${scenario}`, 'starts')
+  return world.run(run(new Deployment(world)), { seed, plan: { scenario, ...world.plan } })
+}
