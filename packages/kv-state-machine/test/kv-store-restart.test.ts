@@ -93,8 +93,11 @@ describe('a command of a later release', () => {
     const { kv, disk, stop } = await start()
     await expect(kv.node.propose(later)).rejects.toMatchObject({ code: 'STOPPED' })
     await stop()
-    const restarted = await start(disk)
-    expect((await restarted.kv.node.stopped)?.message).toContain('upgrade this member')
+    const cause = await start(disk).then(
+      (restarted) => restarted.kv.node.stopped,
+      (error: unknown) => error,
+    )
+    expect(cause).toMatchObject({ message: expect.stringContaining('upgrade this member') })
   })
 
   test('is skipped if stopAtUnknownCommand is false', async () => {
@@ -109,4 +112,16 @@ test('a misspelled option causes one warning with a suggestion', async () => {
   const options = { onWarning, autocompaction: false }
   await start(memoryDisk(), options)
   expect(onWarning.mock.calls).toEqual([[expect.stringContaining('did you mean autoCompaction?')]])
+})
+
+test('a lost log is detected before the first regular checkpoint', async () => {
+  const state = memoryStateDisk()
+  const stateMachine = durableKvStateMachine(state.open())
+  const { kv, stop } = await start(memoryDisk(), { stateMachine })
+  await kv.put('key', 'value')
+  await vi.waitFor(() => expect(kv.node.status().snapshotIndex).toBeGreaterThan(0))
+  await stop()
+  await stateMachine.close()
+  const restarted = start(memoryDisk(), { stateMachine: durableKvStateMachine(state.open()) })
+  await expect(restarted).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
 })

@@ -44,6 +44,8 @@ const SYNONYMS = new Map([
   ['directory', 'location'],
   ['port', 'listen'],
   ['host', 'listen'],
+  ['hostname', 'host'],
+  ['certificate', 'cert'],
 ])
 
 /**

@@ -1,7 +1,7 @@
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { checkStateFileName, type Closable, RaftError, type StateFiles } from '@coracle/raft-core'
-import { checkBytes, checkInteger } from '@coracle/raft-core/checks'
+import { checkBytes, checkInteger, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { checkDirectoryOptions } from './arguments.ts'
 import { attempt, ioFailed } from './errors.ts'
 import { BackgroundSync, writeFully } from './files.ts'
@@ -28,6 +28,7 @@ export interface FileStateFilesOptions {
 /** Creates directory-backed {@link StateFiles} for a durable state machine. */
 export function fileStateFiles(options: FileStateFilesOptions): StateFiles & Closable {
   checkDirectoryOptions(options)
+  warnUnknownOptions('fileStateFiles', options, ['location', 'fsync', 'waitForSpace'])
   return new DirectoryFiles(resolve(options.location), options.fsync ?? true, options.waitForSpace)
 }
 
@@ -157,6 +158,12 @@ class DirectoryFiles implements StateFiles {
   async #lockDirectory(): Promise<AsyncDisposable> {
     const { location } = this
     await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
+    // `levelStorage` would reject the directory at its next start.
+    if (await attempt(location, () => exists(join(location, 'CURRENT'))))
+      throw new RaftError(
+        'WRONG_STORAGE',
+        `${location} contains a LevelDB or RocksDB database: give the state files their own directory`,
+      )
     const lock = await lockDirectory(location)
     try {
       await attempt(location, () => removeUnfinished(location))

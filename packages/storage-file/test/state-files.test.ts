@@ -88,3 +88,10 @@ test('file system errors include the directory path', async () => {
     location: directory.data,
   })
 })
+
+test('rejects the directory of a LevelDB log, which could not be opened again', async () => {
+  await writeFile(join(directory.root, 'CURRENT'), 'MANIFEST-000002\n')
+  await using files = fileStateFiles({ location: directory.root })
+  await expect(files.names()).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+  expect(await readdir(directory.root)).toEqual(['CURRENT'])
+})

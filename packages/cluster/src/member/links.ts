@@ -12,6 +12,7 @@ export class Links {
   readonly #inner: Transport
   readonly #environment: Environment
   #peers: readonly Peer[] = []
+  #strangers: readonly NodeId[] = []
   /** Last contact time of each current peer. */
   #heardAtMs = new Map<NodeId, number>()
   readonly #overrides = new Map<NodeId, { readonly address: string; readonly untilMs: number }>()
@@ -30,8 +31,9 @@ export class Links {
             handlers.onMessage(message)
           },
         }),
-      setPeers: (peers) => {
+      setPeers: (peers, strangers = []) => {
         this.#peers = peers
+        this.#strangers = strangers
         this.#heardAtMs = new Map(peers.map(({ id }) => [id, this.#heardAtMs.get(id) ?? -Infinity]))
         this.#connect()
       },
@@ -85,6 +87,7 @@ export class Links {
       this.#peers
         .filter(({ id }) => !this.#spared.has(id))
         .map(({ id, address }) => ({ id, address: this.#overrides.get(id)?.address ?? address })),
+      this.#strangers,
     )
   }
 }

@@ -20,7 +20,9 @@ import { pinnedUntilRead } from './pinned.ts'
 import type { KvMachine } from './state-machine.ts'
 
 /** The snapshot methods of a durable state machine. */
-export type Snapshots = Required<Omit<DurableStateMachine, 'apply' | 'attach'>>
+export type Snapshots = Required<
+  Omit<DurableStateMachine, 'apply' | 'attach' | 'needsInitialSnapshot'>
+>
 
 /** Implements Raft snapshots on top of store checkpoints. */
 export class DurableSnapshots {

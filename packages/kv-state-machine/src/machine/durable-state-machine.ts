@@ -29,7 +29,10 @@ import { DurableSnapshots, type Snapshots } from './durable-snapshots.ts'
 import { checkInteger, KvMachine, MACHINE_OPTIONS } from './state-machine.ts'
 
 /** Additional operations provided by the on-disk key-value store. */
-export interface KvOnDisk extends Required<Omit<DurableStateMachine<KvResult>, 'attach'>> {
+export interface KvOnDisk extends Required<
+  Omit<DurableStateMachine<KvResult>, 'attach' | 'needsInitialSnapshot'>
+> {
+  readonly needsInitialSnapshot?: boolean
   /**
    * Rewrites every file that contains compacted records, without blocking reads or writes. The old
    * files are deleted at the next snapshot.
@@ -114,6 +117,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   readonly #background: BackgroundWork
   readonly #disposed = new AbortController()
   readonly #run: Run = { scheduler: this.scheduler, signal: this.#disposed.signal }
+  readonly needsInitialSnapshot = true
   readonly loadSnapshot: Snapshots['loadSnapshot']
   readonly persist: Snapshots['persist']
   readonly snapshotBase: Snapshots['snapshotBase']
@@ -161,6 +165,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
     return {
       ...base,
       ...this.#snapshots.on(run),
+      needsInitialSnapshot: true,
       apply(commands) {
         const results = base.apply(commands)
         return results instanceof Promise ? results.then(afterApply) : afterApply(results)

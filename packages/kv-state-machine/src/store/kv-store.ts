@@ -97,7 +97,9 @@ export async function startKvStore(options: KvStoreOptions): Promise<KvStore> {
   })
   try {
     // Otherwise, a watch would report the replayed changes as new.
-    await awaitReplay(node, options.signal ? { signal: options.signal } : {})
+    const isRunning = await awaitReplay(node, options.signal ? { signal: options.signal } : {})
+    const cause = isRunning ? null : await node.stopped
+    if (cause !== null && !(cause instanceof RaftError && cause.code === 'REMOVED')) throw cause
   } catch (error) {
     await node.close()
     throw error

@@ -34,6 +34,12 @@ export interface DurableStateMachine<Result = unknown> extends Pick<
   'apply' | 'attach'
 > {
   /**
+   * If true, the node calls `persist` as soon as it belongs to a cluster. A lost log can be detected
+   * only if the state has a snapshot, and the first regular one may be an hour away. Default false.
+   */
+  readonly needsInitialSnapshot?: boolean
+
+  /**
    * Loads the latest snapshot and returns its metadata. If there is none, starts with an empty
    * state and returns null. Called once, before any other method except `attach`.
    */

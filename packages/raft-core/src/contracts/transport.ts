@@ -15,6 +15,15 @@ export interface Transport extends AsyncDisposable {
   /** The node that this transport was created for. If set, `startNode` compares it with `id`. */
   readonly nodeId?: NodeId
 
+  /** The size in bytes above which messages are dropped. The node keeps its messages smaller. */
+  readonly maxMessageBytes?: number
+
+  /**
+   * True if the transport calls `onUp` and `onDown`. A new node then delays bootstrap while it is
+   * still connecting to an initial member, which may already belong to a cluster.
+   */
+  readonly reportsPeerStatus?: boolean
+
   /**
    * Starts listening and delivers incoming messages to `handlers`. Called once. Resolves when peers
    * can reach this node. Rejects if listening fails, for example because the address is in use.
@@ -23,8 +32,11 @@ export interface Transport extends AsyncDisposable {
 
   /**
    * Sets the peers to connect to, which may include this node. Called whenever the list changes.
+   *
+   * `strangers` are the peers that are not members, and are listed only so that this node can reply
+   * to them. A transport must not trust them because of their address. Wrappers should forward it.
    */
-  setPeers(peers: readonly Peer[]): void
+  setPeers(peers: readonly Peer[], strangers?: readonly NodeId[]): void
 
   /** Queues the message and returns immediately. Never throws, not even for an unknown peer. */
   send(message: Message): void

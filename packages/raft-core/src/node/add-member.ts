@@ -153,7 +153,10 @@ function trackCatchUp(id: NodeId, { raft, options, ticker }: NodeContext): () =>
     if (Math.min(progress.silentTicks, ticker.now - startTick) < options.requestTimeoutTicks)
       return null
     throw unknown(
-      `${id} did not reply within the request timeout, and was not promoted: start it and retry, or remove it`,
+      raft.foreignNodes.has(id)
+        ? `${id} belongs to another cluster, and was not promoted: remove it, and add a node with empty storage`
+        : `${id} did not reply within the request timeout, and was not promoted: start it and retry, or remove it. ` +
+            'If it is running, check its address and certificate',
     )
   }
 }

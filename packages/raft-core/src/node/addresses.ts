@@ -45,6 +45,8 @@ export class Addresses {
   #known: readonly Peer[]
   /** Addresses taken from incoming messages. They override the addresses in `#known`. */
   readonly #learned = new Map<NodeId, string>()
+  /** The non-members in `#learned` that have sent only pre-votes. */
+  readonly #strangers = new Set<NodeId>()
   /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
 
@@ -85,6 +87,7 @@ export class Addresses {
     for (const { id, address } of peers)
       if (address !== this.#knownAddressOf(id)) {
         this.#learned.delete(id)
+        this.#strangers.delete(id)
         this.#alternatives.delete(id)
         this.#configured.delete(id)
       }
@@ -96,12 +99,16 @@ export class Addresses {
    * Records the sender's advertised address. The address takes effect immediately if the sender is
    * the leader or has no known address. Otherwise, it is kept as a fallback.
    */
-  learn({ from, address }: AddressMessage, { leader, membership, foreignNodes }: Raft): void {
+  learn({ type, from, address }: AddressMessage, { leader, membership, foreignNodes }: Raft): void {
     const isLeader = leader === from
     // Ignore addresses advertised by removed nodes.
     if (!isLeader && membership.removed.some(({ id }) => id === from)) return
     const known = this.#addressOf(from)
-    if (address === '' || address === known) return
+    if (address === '') return
+    if (type === 'pre-vote' || foreignNodes.has(from)) {
+      if (known === undefined) this.#strangers.add(from)
+    } else if (this.#strangers.delete(from)) return this.#use(from, address)
+    if (address === known) return
     // Another cluster may use the same ids, and must not redirect a member's messages.
     if (foreignNodes.has(from) && this.#knownAddressOf(from) !== undefined) return
     // A member without the `address` option advertises its stored address, even if it has moved.
@@ -135,7 +142,10 @@ export class Addresses {
     this.#learned.delete(id)
     this.#learned.set(id, address)
     const [oldest] = this.#learned.keys()
-    if (this.#learned.size > MAX_LEARNED && oldest !== undefined) this.#learned.delete(oldest)
+    if (this.#learned.size > MAX_LEARNED && oldest !== undefined) {
+      this.#learned.delete(oldest)
+      this.#strangers.delete(oldest)
+    }
     this.#announce()
   }
 
@@ -150,6 +160,6 @@ export class Addresses {
   #announce(): void {
     const known = this.#known.filter(({ id }) => !this.#learned.has(id))
     const learned = [...this.#learned].map(([id, address]) => ({ id, address }))
-    this.#transport.setPeers([...known, ...learned])
+    this.#transport.setPeers([...known, ...learned], [...this.#strangers])
   }
 }

@@ -4,18 +4,18 @@ import type { Waiting } from './requests.ts'
 
 /**
  * Resolves once a restarted node has applied its log up to the persisted commit index, or has
- * stopped. Needs no other member, and has no timeout.
+ * stopped, in which case the result is false. Needs no other member, and has no timeout.
  *
  * @internal
  */
-export async function awaitReplay(node: RaftNode, waiting: Waiting): Promise<void> {
+export async function awaitReplay(node: RaftNode, waiting: Waiting): Promise<boolean> {
   for (;;)
     try {
       // Even the weakest read waits for that index.
       await node.read({ ...waiting, consistency: { atLeast: 0 } })
-      return
+      return true
     } catch (error) {
       if (!(error instanceof RaftError) || waiting.signal?.aborted === true) throw error
-      if (error.code === 'STOPPED') return
+      if (error.code === 'STOPPED') return false
     }
 }

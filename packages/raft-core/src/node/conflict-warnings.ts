@@ -1,6 +1,6 @@
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
-import type { NodeId } from '../types.ts'
+import type { ClusterId, NodeId } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 
 /**
@@ -18,6 +18,8 @@ export class ConflictWarnings {
   readonly #warn: Warn
   readonly #reported = new Set<NodeId>()
   #blockedTicks = 0
+  /** The cluster that blocked bootstrap at the previous tick. */
+  #existing: ClusterId | null = null
 
   constructor(raft: Raft, options: Pick<NodeOptions, 'electionTicks'>, warn: Warn) {
     this.#raft = raft
@@ -36,6 +38,13 @@ export class ConflictWarnings {
     this.#blockedTicks = blockers === null || leader !== null ? 0 : this.#blockedTicks + 1
     if (blockers !== null && this.#blockedTicks === LEADER_TIMEOUTS * this.#options.electionTicks)
       this.#warn(describeBlocked(id, blockers))
+    const { clusterId } = this.#raft
+    if (this.#existing !== null && clusterId !== null && clusterId !== this.#existing)
+      this.#warn(
+        `node ${id} has joined a new cluster, although one of its initial members belongs to ` +
+          "another one. The new cluster does not have that member's data",
+      )
+    this.#existing = blockers === null ? null : clusterId
   }
 }
 

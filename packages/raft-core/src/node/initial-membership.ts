@@ -40,7 +40,8 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
   const hasAddress = options.address !== undefined
   const isIn = (list: readonly Peer[]) => (peer: Peer) =>
     list.some((each) => each.id === peer.id && (hasAddress || each.address === peer.address))
-  const wasInEffect = history.some(
+  const initialAndCurrent = history.filter((each) => each.index <= 1 || each === history.at(-1))
+  const wasInEffect = initialAndCurrent.some(
     ({ membership: past }) => past.peers.length === peers.length && peers.every(isIn(past.peers)),
   )
   const everyNode = [...current.peers, ...current.removed]
@@ -51,7 +52,7 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
     `node ${id} ignores the membership option (${formatPeers(peers)}), because it applies only to ` +
     `the first start. The stored membership is ${formatPeers(current.peers)}. ` +
     (hasMoved
-      ? 'The listed addresses are used only if the stored ones fail. To store new addresses, set address and contacts on each node. '
+      ? 'It tries the listed addresses if the stored ones fail, but does not store them. To store new addresses, set address and contacts on each node. '
       : '') +
     'To add or remove members, call addMember or changeMembership on the leader'
   )

@@ -298,7 +298,7 @@ async function startLoop<Result>(
 ): Promise<RunLoop<Result>> {
   const contacts = peersFrom('contacts', parts.contacts ?? [])
   const { id, storage, transport, stateMachine } = parts
-  const options = resolveOptions(parts)
+  const options = fitTransport(resolveOptions(parts), transport)
   const environment = parts.environment ?? systemEnvironment()
   const trace = parts.trace ?? null
   const loaded = await storage.load()
@@ -338,6 +338,17 @@ async function startLoop<Result>(
   })
   await loop.start([...(parts.membership?.peers ?? []), ...contacts])
   return loop
+}
+
+/** Lowers the size limits if necessary. An entry that cannot be sent would block all later ones. */
+function fitTransport(options: NodeOptions, { maxMessageBytes: limit }: Transport): NodeOptions {
+  if (limit === undefined) return options
+  const headerBytes = Math.min(Math.floor(limit / 8), 1024)
+  return {
+    ...options,
+    maxCommandBytes: Math.min(options.maxCommandBytes, limit - headerBytes),
+    maxMessageBytes: Math.min(options.maxMessageBytes, Math.ceil(limit / 2)),
+  }
 }
 
 /** Peers reject a transport with the wrong id. Only a node without peers can work with one. */

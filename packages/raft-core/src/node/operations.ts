@@ -143,12 +143,14 @@ export class Operations {
     { signal, expectedIndex, force, isWanted }: MembershipChangeOptions,
   ): Promise<Membership> {
     signal?.throwIfAborted()
-    const { deadline } = this.#ticker
+    let { deadline } = this.#ticker
     const shrinks = changes.some(({ type }) => type === 'remove' || type === 'demote-voter')
     const change = (): Term => {
       if (isWanted?.() === false) throw new RaftError('PROPOSAL_DROPPED', 'the caller has given up')
       const outcome = this.#raft.changeMembership(changes, expectedIndex ?? null)
       if ('refused' in outcome) throw this.#refusal(outcome)
+      // The quorum check may have used up the time.
+      if (shrinks) deadline = this.#ticker.deadline
       return this.#raft.term
     }
     const plan = (): Membership => {

@@ -4,6 +4,7 @@
  * would stop all writes, including the change that could undo it.
  */
 import { RaftError } from '../errors.ts'
+import type { Poll } from '../protocol/membership-change.ts'
 import type { Membership, NodeId, Term } from '../types.ts'
 import { isMember, type NodeContext } from './add-member.ts'
 
@@ -23,8 +24,8 @@ export function changeIfQuorumRemains(
   { raft, scheduler, ticker, options }: NodeContext,
 ): Promise<Term> {
   const { electionTicks, requestTimeoutTicks } = options
-  const deadline = ticker.now + Math.min(REPLY_TIMEOUTS * electionTicks, requestTimeoutTicks)
-  let listWorking: (() => readonly NodeId[]) | null = null
+  const startTick = ticker.now
+  let poll: (() => Poll) | null = null
   const append = (): Term => {
     // Polling runs at the end of an iteration, so the entry is sent in the next one.
     scheduler.request()
@@ -34,20 +35,31 @@ export function changeIfQuorumRemains(
     // Plan in every iteration, because another change may have been made in the meantime.
     const { voters } = plan()
     if (raft.membership.voters.every((id) => voters.includes(id))) return append()
-    if (listWorking === null) {
-      listWorking = raft.pollMembers()
+    const waitedTicks = ticker.now - startTick
+    if (poll === null) {
+      poll = raft.pollMembers()
       scheduler.request()
     }
-    const working = listWorking()
+    const { replied, working } = poll()
     // A node that the same change adds may be started afterwards, so it is not polled.
-    const missing = voters.filter((id) => isMember(raft, id) && !working.includes(id))
-    if (missing.length < voters.length / 2) return append()
-    if (ticker.now < deadline) return null
+    const missingFrom = (ids: readonly NodeId[]): NodeId[] =>
+      voters.filter((id) => isMember(raft, id) && !ids.includes(id))
+    if (missingFrom(working).length < voters.length / 2) return append()
+    // A member that replies gets more time, because it may be receiving a large entry.
+    const isSilent = missingFrom(replied).length >= voters.length / 2
+    const limit = Math.min(
+      isSilent ? REPLY_TIMEOUTS * electionTicks : Infinity,
+      requestTimeoutTicks,
+    )
+    if (waitedTicks < limit) return null
     throw new RaftError(
       'MEMBERSHIP_CHANGE_REFUSED',
-      `the remaining voters (${voters.join(', ')}) would have no quorum without ${missing.join(', ')}, ` +
-        'which did not respond; nothing was changed. Restart or remove the unresponsive members ' +
-        'first, or pass { force: true }',
+      `the remaining voters (${voters.join(', ')}) would have no quorum without ` +
+        `${missingFrom(isSilent ? replied : working).join(', ')}, which ` +
+        (isSilent
+          ? 'did not respond; nothing was changed. Restart or remove the unresponsive members first'
+          : 'responded but stored no entry; nothing was changed. Check their disks and links') +
+        ', or pass { force: true }',
       { leader: raft.leader },
     )
   })

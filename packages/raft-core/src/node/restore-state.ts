@@ -55,7 +55,8 @@ export function checkDurableSnapshot({ compacted }: Stored, snapshot: SnapshotMe
   throw new RaftError(
     'STATE_MISSING',
     `the log starts at entry ${compacted.index + 1}, and the newest snapshot of the state ` +
-      `machine ends at ${indexOf(snapshot)}: start the node with the state that belongs to its log`,
+      `machine ends at ${indexOf(snapshot)}: start the node with the state that belongs to its log. ` +
+      'If that state is lost, replace this member',
   )
 }
 

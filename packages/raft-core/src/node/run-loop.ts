@@ -137,6 +137,7 @@ export class RunLoop<Result> {
       onUp: (peer) => this.#inbox.noteUp(peer),
     })
     this.#addresses.start(this.#raft.membership.peers, configured)
+    if (this.#transport.reportsPeerStatus === true) this.#raft.awaitInitialMembers()
     this.#raft.probeInitialMembers()
     this.#ticker.start()
     this.#scheduler.request()

@@ -16,10 +16,10 @@ import { membership, type RaftState } from './state.ts'
  */
 
 /**
- * How long a connected peer that does not reply to probes can delay bootstrap, in election
- * timeouts. Peers that are not connected cause no delay, so a majority can bootstrap without them.
+ * How long peers that do not reply to probes can delay bootstrap, in election timeouts. Peers that
+ * are known to be down cause no delay. The first write still succeeds within its default timeout.
  */
-const REPLY_TIMEOUTS = 3
+const REPLY_TIMEOUTS = 4
 
 /** Whether this node is an initial member that has not yet received an entry from a leader. */
 function isBootstrapping(raft: RaftState): boolean {
@@ -60,7 +60,7 @@ export function tickBootstrap({ bootstrap }: RaftState): void {
   if (bootstrap.awaited.size > 0) bootstrap.waitedTicks += 1
 }
 
-/** Delays bootstrap until an initial member that has just connected replies to a probe. */
+/** Delays bootstrap until an initial member replies to a probe. */
 export function awaitInitialMember(raft: RaftState, id: NodeId): void {
   if (!isBootstrapping(raft) || !isVoter(membership(raft), id)) return
   raft.bootstrap.replied.delete(id)

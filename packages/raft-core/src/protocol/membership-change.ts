@@ -56,19 +56,34 @@ export function planMembership(
   return typeof next === 'string' ? { refused: 'invalid', why: next } : next
 }
 
+/** The members that have responded to {@link pollMembers}, including the leader. */
+export interface Poll {
+  readonly replied: readonly NodeId[]
+  /** The members that have also stored an entry. */
+  readonly working: readonly NodeId[]
+}
+
 /**
  * Finds out which members work right now. Earlier replies are not enough, because a member may have
- * failed since then. A member with a hung disk still replies, so its log must also be advancing.
+ * failed since then. A member with a hung disk still replies, so it must also store a recent
+ * entry. An idle leader appends one for this purpose.
  */
-export function pollMembers(raft: RaftState): () => readonly NodeId[] {
+export function pollMembers(raft: RaftState): () => Poll {
   raft.reads.round += 1
   broadcastHeartbeat(raft)
   const { round } = raft.reads
-  const { lastIndex } = raft.log
+  const index = Math.min(raft.lastIndexAtTick, raft.log.lastIndex) + 1
+  if (index > raft.log.lastIndex)
+    appendToLog(raft, [{ index, term: raft.term, type: 'no-op', data: new Uint8Array(0) }])
   const before = new Map(raft.peers.map(({ id, matchIndex }) => [id, matchIndex]))
-  const works = ({ id, ackedRound, matchIndex }: Progress): boolean =>
-    ackedRound >= round && (matchIndex >= lastIndex || matchIndex > (before.get(id) ?? 0))
-  return () => [raft.id, ...raft.peers.filter(works).map(({ id }) => id)]
+  const idsOf = (peers: readonly Progress[]): NodeId[] => [raft.id, ...peers.map(({ id }) => id)]
+  return () => {
+    const replied = raft.peers.filter(({ ackedRound }) => ackedRound >= round)
+    const working = replied.filter(
+      ({ id, matchIndex }) => matchIndex >= index || matchIndex > (before.get(id) ?? 0),
+    )
+    return { replied: idsOf(replied), working: idsOf(working) }
+  }
 }
 
 /**

@@ -35,6 +35,7 @@ import {
   type MembershipOutcome,
   type MembershipRefusal,
   planMembership,
+  type Poll,
   pollMembers,
 } from './membership-change.ts'
 import { becomeProbe, isResponsive, type PeerStatus, statusOf, tickProgress } from './progress.ts'
@@ -111,6 +112,7 @@ export class Raft {
 
   /** Advances the logical clock by one tick. */
   tick(): void {
+    this.#raft.lastIndexAtTick = this.#raft.log.lastIndex
     tickRemovedSenders(this.#raft)
     for (const peer of this.#raft.peers) tickProgress(peer)
     tick(this.#raft)
@@ -122,6 +124,15 @@ export class Raft {
    */
   probeInitialMembers(): void {
     for (const id of silentInitialMembers(this.#raft)) probe(this.#raft, id)
+  }
+
+  /**
+   * Delays bootstrap until each initial member has replied, is reported down, or times out.
+   *
+   * @internal
+   */
+  awaitInitialMembers(): void {
+    for (const id of silentInitialMembers(this.#raft)) awaitInitialMember(this.#raft, id)
   }
 
   /** Processes an incoming message. */
@@ -207,12 +218,12 @@ export class Raft {
   }
 
   /**
-   * Sends a new round of heartbeats. Returns a function that lists the nodes that have replied to
-   * them and are storing entries, including this node. Must be called on the leader.
+   * Sends a new round of heartbeats. Returns a function that lists the nodes that have responded.
+   * Must be called on the leader.
    *
    * @internal
    */
-  pollMembers(): () => readonly NodeId[] {
+  pollMembers(): () => Poll {
     return pollMembers(this.#raft)
   }
 

@@ -112,6 +112,8 @@ export interface RaftState {
   /** Nodes that belong to another cluster, or are trying to bootstrap one: see cluster-id.ts. */
   readonly foreignNodes: Set<NodeId>
   readonly bootstrap: Bootstrap
+  /** The last log index at the previous tick. Later entries count as recent. */
+  lastIndexAtTick: LogIndex
   /**
    * Identifies the peer list last returned by `effects()`. Used to detect when the list changes.
    */
@@ -124,7 +126,7 @@ export interface RaftState {
 export interface Bootstrap {
   /** The members that have sent a message since they last connected. */
   readonly replied: Set<NodeId>
-  /** The members that are connected, but have not replied. */
+  /** The members that are connected or connecting, but have not replied. */
   readonly awaited: Set<NodeId>
   /** The total number of ticks for which `awaited` was not empty. */
   waitedTicks: number
@@ -254,6 +256,7 @@ export function createState(init: RaftInit): RaftState {
     removedAt: null,
     removedSenders: new Map(),
     foreignNodes: new Set(),
+    lastIndexAtTick: 0,
     bootstrap: {
       replied: new Set(),
       awaited: new Set(),

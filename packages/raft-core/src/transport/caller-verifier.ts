@@ -1,16 +1,10 @@
 import type { TransportHandlers } from '../contracts/transport.ts'
 import type { Environment } from '../environment.ts'
-import type { Message } from '../messages.ts'
-import type { NodeId, Peer } from '../types.ts'
+import type { Heartbeat, Message, PreVote } from '../messages.ts'
+import { type NodeId, ORIGIN, type Peer } from '../types.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import { placeToCall } from './places.ts'
 import { type PeerTls, verifiesCallerHost } from './tls-options.ts'
-
-/** The maximum number of non-members to track. It is well above any realistic cluster size. */
-const MAX_NON_MEMBERS = 256
-
-/** Requests that a node sends only to the nodes in its membership. */
-const MEMBER_REQUESTS = new Set<Message['type']>(['heartbeat', 'pre-vote', 'request-vote'])
 
 /**
  * The remote end of an inbound connection.
@@ -54,24 +48,15 @@ export class CallerVerifier {
   readonly #parts: Parts
   /** Replaced on every change, which invalidates the cached result of each connection. */
   #addresses: ReadonlyMap<NodeId, string> = new Map()
-  /**
-   * Unknown callers whose pre-vote was delivered, so that the node can report a removal or a
-   * cluster mismatch to them. The node then lists their addresses, which must not make them
-   * trusted.
-   */
-  readonly #nonMembers = new Set<NodeId>()
   #lastHeartbeatMs = -Infinity
 
   constructor(parts: Parts) {
     this.#parts = parts
   }
 
+  /** Sets the trusted addresses. */
   setPeers(peers: readonly Peer[]): void {
     this.#addresses = new Map(peers.map(({ id, address }) => [id, address]))
-  }
-
-  noteSent({ type, to }: Message): void {
-    if (MEMBER_REQUESTS.has(type)) this.#nonMembers.delete(to)
   }
 
   /**
@@ -85,7 +70,7 @@ export class CallerVerifier {
     if (tls === null || !verifiesCallerHost(tls)) return handlers
     const isValid = (address: string): boolean =>
       checkHost === null || address.split(',').some((each) => this.#matches(each, tls, checkHost))
-    let known = this.#addressOf(id)
+    let known = this.#addresses.get(id)
     const mismatch = (): Error =>
       new Error(
         known === undefined
@@ -99,7 +84,7 @@ export class CallerVerifier {
     const accepts = (message: Message): boolean => {
       if (verifiedFor !== this.#addresses) {
         // Keep the last address, because a joining node replays memberships without its leader.
-        known = this.#addressOf(id) ?? known
+        known = this.#addresses.get(id) ?? known
         if (!(known === undefined ? this.#matchesAnyMember(isValid) : isValid(known))) {
           if (!('address' in message && isValid(message.address))) return false
           return known === undefined ? this.#acceptsUnknown(message) : !isConnected(id)
@@ -119,20 +104,15 @@ export class CallerVerifier {
     }
     return {
       onMessage(message) {
-        if (accepts(message)) handlers.onMessage(message)
-        else reject()
+        if (accepts(message)) return handlers.onMessage(message)
+        reject()
+        if (known !== undefined || message.type !== 'heartbeat') return
+        const probe = probeFrom(message)
+        if (probe !== null && accepts(probe)) handlers.onMessage(probe)
       },
       onSnapshot: (message, open) =>
         accepts(message) ? handlers.onSnapshot(message, open) : Promise.reject(reject()),
     }
-  }
-
-  #addressOf(id: NodeId): string | undefined {
-    return this.#nonMembers.has(id) ? undefined : this.#addresses.get(id)
-  }
-
-  #members(): (readonly [id: NodeId, address: string])[] {
-    return [...this.#addresses].filter(([id]) => !this.#nonMembers.has(id))
   }
 
   /**
@@ -140,21 +120,16 @@ export class CallerVerifier {
    * joining node without `contacts` has no address to compare with.
    */
   #matchesAnyMember(isValid: (address: string) => boolean): boolean {
-    return this.#addresses.size === 0 || this.#members().some(([, address]) => isValid(address))
+    return this.#addresses.size === 0 || [...this.#addresses.values()].some(isValid)
   }
 
   /** Decides on a message in which an unknown caller announces an address that it can prove. */
-  #acceptsUnknown({ type, from }: Message): boolean {
-    const { options, clock } = this.#parts
-    const isSoleMember = this.#members().every(([id]) => id === options.id)
-    if (!isSoleMember && clock.now() - this.#lastHeartbeatMs >= options.handshakeTimeoutMs) {
-      this.#nonMembers.delete(from)
-      return true
-    }
+  #acceptsUnknown({ type }: Message): boolean {
     // A pre-vote cannot change the log, or depose a leader that uses CheckQuorum.
-    if (type !== 'pre-vote') return false
-    if (this.#nonMembers.size < MAX_NON_MEMBERS) this.#nonMembers.add(from)
-    return this.#nonMembers.has(from)
+    if (type === 'pre-vote') return true
+    const { options, clock } = this.#parts
+    const isSoleMember = [...this.#addresses.keys()].every((id) => id === options.id)
+    return !isSoleMember && clock.now() - this.#lastHeartbeatMs >= options.handshakeTimeoutMs
   }
 
   /** Applies the identity check of an outbound connection to the address. */
@@ -169,4 +144,13 @@ export class CallerVerifier {
       return false
     }
   }
+}
+
+/**
+ * Reduces the heartbeat of an unknown leader to a pre-vote that cannot be granted. If the leader
+ * belongs to another cluster, the node can then report the conflict.
+ */
+function probeFrom({ from, to, address, clusterId }: Heartbeat): PreVote | null {
+  if (clusterId === undefined) return null
+  return { type: 'pre-vote', from, to, term: 0, lastLog: ORIGIN, address, clusterId }
 }

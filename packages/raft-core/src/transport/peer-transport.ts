@@ -6,11 +6,13 @@ import { systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
+import { emitWarning } from '../warnings.ts'
 import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verifier.ts'
 import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
-import { checkTlsTypes, mergeTls, type PeerTls } from './tls-options.ts'
+import { placeToCall } from './places.ts'
+import { checkTlsTypes, findTlsMistake, mergeTls, type PeerTls } from './tls-options.ts'
 
 /**
  * Each peer uses three connections: one for control messages, one for log entries and proposals
@@ -125,11 +127,14 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   #handlers: TransportHandlers | null = null
   #inbound: WireInbound<Tls> | null = null
   #disposal: Promise<void> | null = null
+  readonly reportsPeerStatus = true
 
   constructor(options: ResolvedNetworkOptions<Tls>, wire: Wire<Tls>) {
     this.#options = options
     this.#wire = wire
     checkTlsTypes(options.tls ?? {})
+    const mistake = findTlsMistake(options)
+    if (mistake !== null) emitWarning(mistake)
     const isConnected = (peer: NodeId): boolean =>
       this.#links.get(peer)?.reconnector.isConnected ?? false
     this.#callers = new CallerVerifier({ options, isConnected, clock: systemEnvironment() })
@@ -137,6 +142,10 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
 
   get nodeId(): NodeId {
     return this.#options.id
+  }
+
+  get maxMessageBytes(): number {
+    return this.#options.maxMessageBytes
   }
 
   async start(handlers: TransportHandlers): Promise<void> {
@@ -178,9 +187,11 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     this.#options.tls = tls
   }
 
-  setPeers(peers: readonly Peer[]): void {
+  setPeers(peers: readonly Peer[], strangers: readonly NodeId[] = []): void {
     if (this.#stopped.signal.aborted) return
-    this.#callers.setPeers(peers)
+    const members = peers.filter(({ id }) => !strangers.includes(id))
+    this.#callers.setPeers(members)
+    for (const peer of members) this.#checkAddress(peer)
     const wanted = new Map(peers.map(({ id, address }) => [id, address]))
     wanted.delete(this.#options.id)
     for (const [id, link] of this.#links) {
@@ -192,7 +203,6 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
   }
 
   send(message: Message): void {
-    this.#callers.noteSent(message)
     this.#links.get(message.to)?.send(message)
   }
 
@@ -238,6 +248,16 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     for (const link of this.#links.values()) link.close(why)
     this.#links.clear()
     await this.#inbound?.close(why)
+  }
+
+  /** Warns about a new address that can never work. */
+  #checkAddress({ id, address }: Peer): void {
+    if (id === this.#options.id || address === this.#links.get(id)?.reconnector.address) return
+    try {
+      if (address !== '') for (const each of address.split(',')) placeToCall(each, this.#options)
+    } catch (error) {
+      emitWarning(`cannot connect to node ${id}: ${(error as Error).message}`)
+    }
   }
 
   #addLink(peer: Peer): void {

@@ -1,5 +1,5 @@
 /** Validates listen addresses and peer addresses, and determines which of them use TLS. */
-import { checkOptional, wrongType } from '../checks.ts'
+import { checkOptional, warnUnknownOptions, wrongType } from '../checks.ts'
 import { parseAddress, type Place } from './address.ts'
 
 /** An endpoint to listen on. Port 0 selects an ephemeral port, which `address()` reports. */
@@ -10,6 +10,8 @@ export type Listening = Place & {
 
 /** An endpoint to listen on, with an explicit TLS setting. */
 export type ListeningPlace = Place & { readonly secure: boolean }
+
+const LISTEN_OPTIONS = ['host', 'port', 'path', 'secure']
 
 /** The TLS settings of a node. */
 export interface Security {
@@ -46,6 +48,9 @@ function checkPlace(place: Listening): void {
   if (typeof path !== 'string' && typeof port !== 'number' && typeof port !== 'string')
     throw wrongType('listen', '{ host, port } or { path }', place)
   checkOptional({ host, secure: place.secure }, { host: 'string', secure: 'boolean' })
+  // Without `host`, the node listens on every interface.
+  if (host === undefined)
+    warnUnknownOptions('listen', place as Record<string, unknown>, LISTEN_OPTIONS)
 }
 
 function isSecure({ secure }: Listening, { tls, mixed }: Security): boolean {

@@ -1,5 +1,7 @@
 /** Rules for the TLS options that the network transports share. */
 import { checkOptional, warnUnknownOptions } from '../checks.ts'
+import { emitWarning } from '../warnings.ts'
+import type { Security } from './places.ts'
 
 /** The options that hold a key and its certificate. `pfx` is an alternative to `key` and `cert`. */
 interface KeyPair {
@@ -14,6 +16,7 @@ interface KeyPair {
  * @internal
  */
 export interface PeerTls extends KeyPair {
+  readonly ca?: unknown
   readonly requestCert?: boolean
   readonly rejectUnauthorized?: boolean
   readonly servername?: string
@@ -26,13 +29,39 @@ export interface PeerTls extends KeyPair {
 
 /** The options whose absence silently weakens the checks. */
 const SECURITY_OPTIONS = ['checkCaller', 'checkServerIdentity', 'verifyCallerHost', 'whenCalling']
+const PEM_OPTIONS = ['key', 'cert', 'ca'] as const
+
+/** Names that resemble the options above. Other names are passed to Node, which has many more. */
+const OWN_NAME = /^(?:check|verify|when)|^(?:key|cert|certificate|ca)s?(?:file|path)?$/i
 
 /** Throws a TypeError that names the invalid option, and warns about misspelled options. */
 export function checkTlsTypes(tls: PeerTls): void {
   checkOptional(tls, { checkCaller: 'function', explain: 'function', verifyCallerHost: 'boolean' })
-  // Other names are passed to Node, whose list of options depends on its version.
-  const own = Object.entries(tls).filter(([name]) => /^(?:check|verify|when)/i.test(name))
-  warnUnknownOptions('tls', Object.fromEntries(own), SECURITY_OPTIONS)
+  if (tls.verifyCallerHost === true && tls.requestCert === false)
+    throw new RangeError('verifyCallerHost needs a certificate: remove requestCert: false')
+  const own = Object.entries(tls).filter(([name]) => OWN_NAME.test(name))
+  warnUnknownOptions('tls', Object.fromEntries(own), [...SECURITY_OPTIONS, ...PEM_OPTIONS])
+  for (const name of PEM_OPTIONS)
+    if ([tls[name]].flat().some(isNotPem))
+      emitWarning(`tls.${name} is not in PEM format: pass the contents of the file, not its path`)
+}
+
+function isNotPem(value: unknown): boolean {
+  return typeof value === 'string' && value !== '' && !value.includes('-----BEGIN')
+}
+
+/**
+ * Returns a warning if the options cannot secure connections as intended, or null. They are not
+ * rejected, because a cluster with one member works regardless.
+ */
+export function findTlsMistake({ tls, mixed }: Security & { tls: PeerTls | null }): string | null {
+  if (tls === null)
+    return mixed?.listen === 'tls' ? 'mixed has no effect without tls: traffic is plaintext' : null
+  const hasOther = ['pfx', 'SNICallback', 'secureContext', 'pskCallback'].some(
+    (name) => name in tls,
+  )
+  if (!hasOther && !(tls.key && tls.cert)) return 'tls needs key and cert, or no peer can connect'
+  return null
 }
 
 /** Applies a renewal. Options that are omitted or undefined keep their values. */

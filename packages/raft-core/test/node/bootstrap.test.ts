@@ -80,10 +80,33 @@ describe('new nodes whose list includes a member of an existing cluster', () => 
     world.isolate('a')
     await startNewNodes(world)
     for (const id of ['b', 'c']) world.receiver(id).onUp?.('a')
-    await world.tick(29)
+    await world.tick(39)
     expect(roles(world, 'b', 'c')).toEqual(['follower', 'follower'])
     await world.tick(40)
     expect(roles(world, 'b', 'c')).toContain('leader')
+  })
+
+  test('wait for a member that is still connecting, unless it is down', async () => {
+    await using world = await grownList()
+    world.isolate('a')
+    world.transportTraits = { reportsPeerStatus: true }
+    await startNewNodes(world)
+    await world.tick(19)
+    expect(roles(world, 'b', 'c')).toEqual(['follower', 'follower'])
+    for (const id of ['b', 'c']) world.receiver(id).onDown?.('a')
+    await world.tick(20)
+    expect(roles(world, 'b', 'c')).toContain('leader')
+  })
+
+  test('warn if a majority that missed the member bootstraps', async () => {
+    const five = { membership: voters('a', 'b', 'c', 'd', 'e') }
+    await using world = await grownList()
+    await world.start('b', five)
+    await world.tick(1)
+    world.isolate('a')
+    for (const id of ['c', 'd', 'e']) await world.start(id, five)
+    await world.tick(60)
+    expect(world.at('b').warnings.at(-1)).toContain('has joined a new cluster')
   })
 
   test('bootstrap once that member has been erased', async () => {
@@ -196,4 +219,13 @@ describe('a node with data, contacted by a cluster that bootstrapped without it'
     expect(world.at('a').events.slice(-1)).toMatchObject([{ message: 'other-cluster' }])
     expect(world.sent.slice(sent).map(({ type }) => type)).not.toContain('removed')
   })
+})
+
+test('a node that sent only pre-votes is a stranger to the transport until it is added', async () => {
+  await using world = await World.of(['a', 'b', 'c'])
+  await world.start('d', { membership: voters('a', 'b', 'c', 'd') })
+  expect(world.strangers.get('b')).toEqual(['d'])
+  watchOutcome(world.at('a').node.addMember(peer('d')))
+  await world.tick(5)
+  expect(world.strangers.get('b')).toEqual([])
 })

@@ -317,3 +317,10 @@ describe('forwarding', () => {
     expect(world.at('c').machine.state).toEqual([])
   })
 })
+
+test('a command that the transport could not send is rejected', async () => {
+  await using world = new World()
+  world.transportTraits = { maxMessageBytes: 1_000 }
+  await world.start('a', { membership: voters('a') })
+  await expect(world.at('a').node.propose(new Uint8Array(1_000))).rejects.toThrow(/875/)
+})

@@ -30,12 +30,16 @@ describe('removing a voter', () => {
 
   test('is rejected if a needed voter replies, but its disk hangs', async () => {
     await using world = await World.of(ids)
+    await world.tick(3)
     world.at('c').storage.appends.isShut = true
-    watchOutcome(world.at('a').node.propose(text('x')))
-    await world.settle()
     const changed = watchOutcome(world.at('a').node.changeMembership([remove('b')]))
-    await world.tick(20)
-    expect(changed.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
+    await world.tick(30)
+    expect(changed.state()).toBe('waiting')
+    await world.tick(45)
+    expect(changed.error()).toMatchObject({
+      code: 'MEMBERSHIP_CHANGE_REFUSED',
+      message: expect.stringContaining('c, which responded but stored no entry'),
+    })
   })
 
   test.each([

@@ -25,7 +25,7 @@ describe('a removed node', () => {
     const { node, events } = world.at('c')
     expect(await node.stopped).toMatchObject({ name: 'RaftError', code: 'REMOVED' })
     expect(node.status()).toMatchObject({ removed: true, role: 'follower' })
-    expect(events.filter(({ type }) => type === 'node-removed')).toMatchObject([{ index: 3 }])
+    expect(events.filter(({ type }) => type === 'node-removed')).toMatchObject([{ index: 4 }])
   })
 
   test('a node removed during a partition stops once it reconnects', async () => {

@@ -41,6 +41,17 @@ describe('startup fails and changes nothing if a durable state', () => {
     await expectRejected(world, new Disk(), (await runCluster(world)).state)
   })
 
+  test('has lost its log before the first regular snapshot', async () => {
+    await using world = new World()
+    const state: StateDisk = { snapshot: null }
+    const stateMachine = Object.assign(new DurableListMachine(state), {
+      needsInitialSnapshot: true,
+    })
+    await world.start('a', { membership: voters('a'), stateMachine })
+    await world.at('a').node.close()
+    await expectRejected(world, new Disk(), state)
+  })
+
   test.each([1, 3, 20])('comes from another cluster that made %i writes', async (writes) => {
     await using world = new World()
     const { log } = await runCluster(world)

@@ -181,6 +181,9 @@ type Options = Partial<StartOptions<string>>
  * such as `tick` or `settle`.
  */
 export class World implements AsyncDisposable {
+  readonly strangers = new Map<string, readonly string[]>()
+  /** Added to the transport of each node that starts. */
+  transportTraits: Partial<Transport> = {}
   readonly members: Map<NodeId, Member> = new Map()
   /** Drops messages that match this predicate. */
   loses: (message: Message) => boolean = () => false
@@ -345,7 +348,11 @@ export class World implements AsyncDisposable {
       start: async (handlers) => {
         this.#handlers.set(id, handlers)
       },
-      setPeers: (peers) => this.peers.set(id, peers),
+      ...this.transportTraits,
+      setPeers: (peers, strangers = []) => {
+        this.peers.set(id, peers)
+        this.strangers.set(id, strangers)
+      },
       send: (message) => {
         if (!this.peers.get(id)?.some((peer) => peer.id === message.to)) return
         this.sent.push(message)

@@ -9,7 +9,12 @@ const peers = (...ids: string[]) => ids.map((id) => ({ id, address: `${id}.examp
 
 /** Creates the verifier of node a, in a cluster with b and c. */
 function setUp(more: Partial<NetworkTransportOptions<PeerTls>> = {}) {
-  const state = { nowMs: 0, connected: new Set<string>(), events: [] as TransportEvent[] }
+  const state = {
+    nowMs: 0,
+    connected: new Set<string>(),
+    events: [] as TransportEvent[],
+    received: [] as Message[],
+  }
   const verifier = new CallerVerifier({
     options: resolveNetworkOptions({
       id: 'a',
@@ -25,18 +30,21 @@ function setUp(more: Partial<NetworkTransportOptions<PeerTls>> = {}) {
   verifier.setPeers(peers('a', 'b', 'c'))
   /** Opens a connection. Returns a function that sends a message and reports its delivery. */
   function connect(id: string, host = `${id}.example`) {
-    let isDelivered = false
     const checkHost = (name: string) => (name === host ? undefined : new Error('wrong host'))
     const handlers = verifier.admit(
       { id, remote: 'remote', checkHost },
-      { onMessage: () => (isDelivered = true), onSnapshot: async () => {} },
+      { onMessage: (message) => state.received.push(message), onSnapshot: async () => {} },
     )
     if (handlers instanceof Error) throw handlers
     return (type: Message['type']): boolean => {
       const announces = ['heartbeat', 'pre-vote', 'request-vote', 'moved'].includes(type)
-      isDelivered = false
-      handlers.onMessage({ type, from: id, ...(announces && { address: `${host}:1` }) } as Message)
-      return isDelivered
+      const message = {
+        type,
+        from: id,
+        ...(announces && { address: `${host}:1`, clusterId: 7 }),
+      } as Message
+      handlers.onMessage(message)
+      return state.received.at(-1) === message
     }
   }
   return { state, verifier, connect }
@@ -55,42 +63,21 @@ test.each(['heartbeat', 'heartbeat-reply'] as const)(
   },
 )
 
-test('the only member of a cluster never accepts an unknown leader', () => {
-  const { verifier, connect } = setUp()
+test('the only member of a cluster receives only a probe from an unknown leader', () => {
+  const { state, verifier, connect } = setUp()
   verifier.setPeers(peers('a'))
   const d = connect('d')
-  expect(d('pre-vote')).toBe(true)
-  verifier.setPeers(peers('a', 'd'))
-  expect(d('heartbeat')).toBe(false)
+  expect([d('heartbeat'), d('append-entries')]).toEqual([false, false])
+  expect(state.received).toMatchObject([{ type: 'pre-vote', term: 0, lastLog: { index: 0 } }])
 })
 
-test('an address learned from a pre-vote is not trusted until the node treats it as a member', () => {
+test('a caller that sent a pre-vote is trusted once it is a member', () => {
   const { verifier, connect } = setUp()
   connect('b')('heartbeat')
   const d = connect('d')
-  expect(d('pre-vote')).toBe(true)
+  expect([d('pre-vote'), d('request-vote')]).toEqual([true, false])
   verifier.setPeers(peers('a', 'b', 'c', 'd'))
-  verifier.noteSent({ type: 'pre-vote-reply', to: 'd' } as Message)
-  expect([d('heartbeat'), connect('e', 'd.example')('heartbeat')]).toEqual([false, false])
-  verifier.noteSent({ type: 'heartbeat', to: 'd' } as Message)
-  expect(d('propose')).toBe(true)
-})
-
-test('a caller that sent a pre-vote becomes trusted if it is the missing leader', () => {
-  const { state, verifier, connect } = setUp()
-  connect('b')('heartbeat')
-  const d = connect('d')
-  d('pre-vote')
-  verifier.setPeers(peers('a', 'b', 'c', 'd'))
-  state.nowMs = 5_000
-  expect([d('heartbeat'), d('append-entries')]).toEqual([true, true])
-})
-
-test('drops pre-votes from further unknown ids once 256 are tracked', () => {
-  const { connect } = setUp()
-  connect('b')('heartbeat')
-  const results = Array.from({ length: 257 }, (_, n) => connect(`x${n}`)('pre-vote'))
-  expect(results.indexOf(false)).toBe(256)
+  expect([d('request-vote'), d('append-entries')]).toEqual([true, true])
 })
 
 test('a member may announce a new address only while it is not connected at the old one', () => {

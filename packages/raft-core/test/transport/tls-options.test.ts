@@ -1,5 +1,10 @@
-import { expect, test } from 'vitest'
-import { mergeTls, type PeerTls } from '../../src/transport/tls-options.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import {
+  checkTlsTypes,
+  findTlsMistake,
+  mergeTls,
+  type PeerTls,
+} from '../../src/transport/tls-options.ts'
 
 test.each<[string, PeerTls, PeerTls, PeerTls]>([
   ['keeps an undefined option', { checkCaller: 1 }, { checkCaller: undefined }, { checkCaller: 1 }],
@@ -13,4 +18,25 @@ test.each<[string, PeerTls, PeerTls, PeerTls]>([
   ],
 ])('a renewal %s', (_name, current, renewal, expected) => {
   expect(mergeTls(current, renewal)).toEqual(expected)
+})
+
+test.each<[object, string]>([
+  [{ CA: '' }, 'did you mean ca?'],
+  [{ certificate: '' }, 'did you mean cert?'],
+  [{ ca: ['pki/ca.crt'] }, 'tls.ca is not in PEM format'],
+])('%j causes a warning', (tls, warning) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  checkTlsTypes({ ...tls, ciphers: 'any', key: '-----BEGIN PRIVATE KEY-----' })
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(warning), 'CoracleWarning']])
+})
+
+test('verifyCallerHost is rejected if no certificate is requested', () => {
+  expect(() => checkTlsTypes({ verifyCallerHost: true, requestCert: false })).toThrow(RangeError)
+})
+
+test('options that cannot secure a connection are reported', () => {
+  expect(findTlsMistake({ tls: null, mixed: { listen: 'tls' } })).toContain('plaintext')
+  expect(findTlsMistake({ tls: { cert: 1 }, mixed: null })).toContain('needs key and cert')
+  expect(findTlsMistake({ tls: { pfx: 1 }, mixed: null })).toBeNull()
 })

@@ -68,7 +68,7 @@ export class BootstrapGate {
           onUp: (peer) => handlers.onUp?.(peer),
         })
       },
-      setPeers: (peers) => transport.setPeers(peers),
+      setPeers: (peers, strangers) => transport.setPeers(peers, strangers),
       send: (message) => transport.send(message),
       sendSnapshot: (message, open, options) => transport.sendSnapshot(message, open, options),
       [Symbol.asyncDispose]: () => transport[Symbol.asyncDispose](),

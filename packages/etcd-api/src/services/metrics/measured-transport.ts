@@ -71,7 +71,7 @@ export function measuredTransport(
         onDown: (peer) => handlers.onDown?.(peer),
         onUp: (peer) => handlers.onUp?.(peer),
       }),
-    setPeers: (peers) => transport.setPeers(peers),
+    setPeers: (peers, strangers) => transport.setPeers(peers, strangers),
     send(message) {
       traffic.link(message.to).sentBytes += estimateBytes(message)
       if (message.type === 'heartbeat' && !heartbeatSentAt.has(message.to))

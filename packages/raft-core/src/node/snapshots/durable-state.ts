@@ -34,6 +34,7 @@ export function withClusterId(
 
 /** Snapshot handling for a durable state machine, which stores its own snapshots. */
 export class DurableState implements StateSnapshots {
+  readonly needsInitial: boolean
   readonly isReadingState = false
   readonly #machine: DurableStateMachine
   readonly #lifetime: Pick<Lifetime, 'signal' | 'spawn'>
@@ -47,6 +48,7 @@ export class DurableState implements StateSnapshots {
   ) {
     this.#raft = raft
     this.#machine = machine
+    this.needsInitial = machine.needsInitialSnapshot === true
     this.#lifetime = lifetime
     const { signal } = lifetime
     signal.addEventListener('abort', () => this.#receiving?.chunks.fail(signal.reason))

@@ -12,6 +12,8 @@ export type SnapshotInterval = number
  * machine (§7). `take` and `write` are never called concurrently.
  */
 export interface StateSnapshots {
+  /** True if the first snapshot must be taken as early as possible. */
+  readonly needsInitial?: boolean
   /**
    * True while `prepare` or `take` is reading the live state. Commands must not be applied during
    * that time.

@@ -1,6 +1,7 @@
 import type { Environment } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
 import type { NodeOptions } from '../../options.ts'
+import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, SnapshotMeta } from '../../types.ts'
@@ -21,11 +22,16 @@ export interface AppliedState {
   readonly bytesApplied: number
 }
 
+type TakenSnapshots = Pick<
+  StateSnapshots,
+  'needsInitial' | 'isReadingState' | 'prepare' | 'canTake'
+>
+
 /** Takes snapshots of this node's state, and then compacts the log (§7). */
 export class SnapshotTaker {
   readonly #raft: Raft
   readonly #applier: AppliedState
-  readonly #snapshots: Pick<StateSnapshots, 'isReadingState' | 'prepare' | 'canTake'>
+  readonly #snapshots: TakenSnapshots
   readonly #store: SnapshotStore
   readonly #sender: SnapshotSender
   readonly #receiver: SnapshotReceiver
@@ -45,7 +51,7 @@ export class SnapshotTaker {
   constructor(parts: {
     readonly raft: Raft
     readonly applier: AppliedState
-    readonly snapshots: Pick<StateSnapshots, 'isReadingState' | 'prepare' | 'canTake'>
+    readonly snapshots: TakenSnapshots
     readonly store: SnapshotStore
     readonly sender: SnapshotSender
     readonly receiver: SnapshotReceiver
@@ -79,7 +85,7 @@ export class SnapshotTaker {
    */
   takeIfDue(): boolean {
     this.#sizes.note(this.#applied, this.#options.keepBytes)
-    return this.#isDue() && this.#begin()
+    return (this.#isDue() || this.#needsFirst()) && this.#begin()
   }
 
   /**
@@ -158,12 +164,23 @@ export class SnapshotTaker {
   }
 
   /**
+   * Whether a durable state is still without a snapshot. Until it has one, `checkStateOwner` cannot
+   * tell a lost log from a first start.
+   */
+  #needsFirst(): boolean {
+    if (this.#store.index > 0 || this.#snapshots.needsInitial !== true) return false
+    return this.#raft.appliedIndex >= CLUSTER_ID_INDEX && !this.#isReplaying
+  }
+
+  /**
    * Takes a snapshot and compacts the log, keeping trailing entries for slow followers. Must be
    * called from the run loop while the state machine is idle.
    */
   async #take(): Promise<void> {
     const { keepEntries, keepBytes } = this.#options
     const meta = this.#raft.snapshotMeta
+    // An early first snapshot neither compacts the log nor delays the regular one.
+    if (!this.#isDue()) return await this.#store.take(meta)
     const cut = this.#sizes.cut(this.#applied, keepBytes)
     this.#bytesAppliedAtLast = this.#applier.bytesApplied
     this.#takenAtMs = this.#environment.now()
