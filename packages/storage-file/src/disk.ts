@@ -1,6 +1,8 @@
-import { fdatasync, fdatasyncSync, write, writeSync } from 'node:fs'
+import { fdatasync, fdatasyncSync, readSync, write, writeSync } from 'node:fs'
+import type { FileHandle } from 'node:fs/promises'
 import { setImmediate } from 'node:timers/promises'
-import { LatencyTracker } from './latency.ts'
+import { readFully } from './files.ts'
+import { type LatencyOptions, LatencyTracker } from './latency.ts'
 
 /** The system calls that make a record durable. Tests replace them to inject errors and delays. */
 export interface DiskCalls {
@@ -38,10 +40,18 @@ const PAGE_BYTES = 4096
 /** Preallocation chunk, written in one event-loop iteration or one thread pool call. */
 const ZEROS = new Uint8Array(64 * PAGE_BYTES)
 
+/**
+ * On a thread of its own, a blocking call delays only Raft, whereas a thread pool call queues behind
+ * the application's work. The pool is then used only for a disk slow enough to delay heartbeats.
+ */
+const OWN_THREAD_LATENCY: LatencyOptions = { quickMs: 20, stallMs: 250 }
+
 export interface DiskOptions {
   readonly fsync: boolean
   /** If false, all I/O runs in the thread pool. */
   readonly blocking: boolean
+  /** Whether no application code runs on this thread. Default false. */
+  readonly hasOwnThread?: boolean | undefined
   readonly calls: DiskCalls
 }
 
@@ -53,12 +63,15 @@ export class Disk {
   readonly #fsync: boolean
   readonly #blocking: boolean
   readonly #calls: DiskCalls
-  readonly #latency = new LatencyTracker()
+  readonly #hasOwnThread: boolean
+  readonly #latency: LatencyTracker
 
-  constructor({ fsync, blocking, calls }: DiskOptions) {
+  constructor({ fsync, blocking, hasOwnThread = false, calls }: DiskOptions) {
     this.#fsync = fsync
     this.#blocking = blocking
+    this.#hasOwnThread = hasOwnThread
     this.#calls = calls
+    this.#latency = new LatencyTracker(hasOwnThread ? OWN_THREAD_LATENCY : {})
   }
 
   /**
@@ -91,8 +104,33 @@ export class Disk {
         at += this.#blocking
           ? writeSync(file, ZEROS, 0, Math.min(PAGE_BYTES, end - at), at)
           : await SYSTEM_CALLS.write(file, ZEROS.subarray(0, end - at), 0, at)
-      if (this.#fsync && at < length) await SYSTEM_CALLS.fdatasync(file)
+      if (!this.#fsync || at === length) continue
+      if (this.#avoidsPool()) this.#measure(() => this.#calls.fdatasyncSync(file))
+      else await SYSTEM_CALLS.fdatasync(file)
     }
+  }
+
+  /** Reads `length` bytes at `position`, or fewer at end of file. */
+  read(file: FileHandle, position: number, length: number): Promise<Buffer> {
+    if (!this.#avoidsPool()) return readFully(file, position, length)
+    const read = async (
+      ...how: [Uint8Array, number, number, number]
+    ): Promise<{ bytesRead: number }> => ({
+      bytesRead: this.#measure(() => readSync(file.fd, ...how)),
+    })
+    return readFully({ read }, position, length)
+  }
+
+  /** Whether reads and preallocation, which otherwise use the thread pool, should block instead. */
+  #avoidsPool(): boolean {
+    return this.#hasOwnThread && this.#blocking && this.#latency.usesEventLoop(this.#calls.now())
+  }
+
+  #measure<Result>(call: () => Result): Result {
+    const begun = this.#calls.now()
+    const result = call()
+    this.#latency.add(begun, this.#calls.now())
+    return result
   }
 
   async #writeInPool(file: number, bytes: Uint8Array, position: number): Promise<void> {

@@ -40,6 +40,13 @@ export interface FileStorageOptions {
    */
   readonly blocking?: boolean
   /**
+   * Declares that no application code runs on this thread. The log then blocks the thread on slower
+   * disks too, instead of sharing the thread pool with the application.
+   *
+   * @internal
+   */
+  readonly hasOwnThread?: boolean
+  /**
    * Makes log and snapshot writes wait when the disk is full. The next segment is preallocated when
    * the current segment is half full, so appends keep succeeding for a while after `onFull`. By
    * default, the write fails.
@@ -65,6 +72,7 @@ export function fileStorage(options: FileStorageOptions): FileStorage & Closable
     'fsync',
     'createIfMissing',
     'blocking',
+    'hasOwnThread',
     'waitForSpace',
     'onError',
   ])
@@ -74,6 +82,7 @@ export function fileStorage(options: FileStorageOptions): FileStorage & Closable
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,
     blocking: options.blocking ?? true,
+    hasOwnThread: options.hasOwnThread,
     waitForSpace,
     onError: options.onError ?? undefined,
     calls: SYSTEM_CALLS,

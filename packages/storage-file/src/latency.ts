@@ -16,9 +16,11 @@ const REPEATED_STALL_CALLS = 16
 /** Minimum interval between samples of `diskReads`, because each sample is a system call. */
 const SAMPLE_INTERVAL_MS = 10
 
-interface LatencyOptions {
+export interface LatencyOptions {
   /** Overrides `QUICK_MS`. */
   readonly quickMs?: number
+  /** Overrides `STALL_MS`. */
+  readonly stallMs?: number
   /** Caps each latency in the average, to limit outliers caused by CPU contention. */
   readonly maxCountedMs?: number
   /**
@@ -43,12 +45,19 @@ export class LatencyTracker {
   #sample = { diskReads: 0, atMs: -Infinity }
   readonly #diskReads: (() => number) | undefined
   readonly #quickMs: number
+  readonly #stallMs: number
   readonly #maxCountedMs: number
 
-  constructor({ quickMs = QUICK_MS, maxCountedMs = Infinity, diskReads }: LatencyOptions = {}) {
+  constructor({
+    quickMs = QUICK_MS,
+    stallMs = STALL_MS,
+    maxCountedMs = Infinity,
+    diskReads,
+  }: LatencyOptions = {}) {
     this.#diskReads = diskReads
     this.#maxCountedMs = maxCountedMs
     this.#quickMs = quickMs
+    this.#stallMs = stallMs
   }
 
   /** Whether the next call should run on the event loop. */
@@ -65,7 +74,7 @@ export class LatencyTracker {
     const weight = tookMs < this.#averageMs ? FASTER_WEIGHT : SLOWER_WEIGHT
     this.#averageMs += (Math.min(tookMs, this.#maxCountedMs) - this.#averageMs) * weight
     this.#callsSinceStall += 1
-    if (tookMs > STALL_MS) {
+    if (tookMs > this.#stallMs) {
       if (!this.#wasProcessPaused()) this.#poolUntil = endedMs + STALL_PAUSE_MS
       this.#callsSinceStall = 0
     }

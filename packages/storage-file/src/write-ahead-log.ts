@@ -189,7 +189,7 @@ export class WriteAheadLog {
     const length = last.at + last.length - first.at
     const bytes = await attempt(
       location,
-      () => readFully(file.handle, first.at, length),
+      () => this.#parts.disk.read(file.handle, first.at, length),
       formatFileName(file),
     )
     return extents.map(({ at }) => {

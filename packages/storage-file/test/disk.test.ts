@@ -1,11 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { Disk, type DiskCalls, SYSTEM_CALLS } from '../src/disk.ts'
+import { Disk, type DiskCalls, type DiskOptions, SYSTEM_CALLS } from '../src/disk.ts'
 import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
 
 /** A fake disk with configurable fsync latency. `write` reports where the fsync ran. */
-function timedDisk(options: { readonly blocking: boolean }): {
+function timedDisk(options: Pick<DiskOptions, 'blocking' | 'hasOwnThread'>): {
   write(syncMs: number): Promise<'event loop' | 'thread pool'>
   pass(ms: number): void
 } {
@@ -63,6 +63,14 @@ describe('adaptive fsync', () => {
     disk.pass(10_000)
     for (let i = 0; i < 100; i++) await disk.write(0.1)
     expect(await disk.write(0.1)).toBe('event loop')
+  })
+
+  test('on a thread of its own, uses the thread pool only for a very slow disk', async () => {
+    const disk = timedDisk({ blocking: true, hasOwnThread: true })
+    for (let i = 0; i < 200; i++)
+      expect(await disk.write(i % 100 === 0 ? 100 : 10)).toBe('event loop')
+    await disk.write(300)
+    expect(await disk.write(1)).toBe('thread pool')
   })
 
   test('always uses the thread pool if blocking is false', async () => {

@@ -67,7 +67,10 @@ async function start<Result>(
   const network =
     options.network ?? (isAlone ? noNetwork() : await socketNetwork(options, settings))
   const space = openSpace(options, settings, lifetime)
-  const data = await openData(options, settings, lifetime, space)
+  const data = await openData(options, settings, lifetime, {
+    waitForSpace: space,
+    hasOwnThread: hooks !== undefined,
+  })
   const stateMachine = await data.loadSnapshot(options.stateMachine, signal)
   const self = { id: await data.identify(environment), address }
 
