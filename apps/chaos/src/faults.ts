@@ -34,6 +34,8 @@ export type Combinations<Context> = readonly (readonly [
   ...together: Faults<Context>[],
 ])[]
 
+/** A fault in an embedded member: a blocked main thread, a full disk or a hung disk. */
+type Mark = 'blocked' | 'full' | 'hung'
 type Pair = [SupervisedMember, SupervisedMember]
 type OneAndOthers = [SupervisedMember, ...SupervisedMember[]]
 
@@ -75,13 +77,15 @@ export const SERVER_COMBINATIONS: Combinations<ServerContext> = combinationsWith
 const EMBEDDED_FAULTS: Faults = {
   'main threads blocked': (context) => markSome(context, 'blocked'),
   'disks full': (context) => markSome(context, 'full'),
+  'disks hung': (context) => markSome(context, 'hung'),
 }
 
 export const EMBEDDED_COMBINATIONS: Combinations<ServerContext> = [
   ...SERVER_COMBINATIONS,
   [3, EMBEDDED_FAULTS],
   [1, EMBEDDED_FAULTS, NETWORK_FAULTS],
-  [1, { 'leader blocked until it is replaced': hangLeader }],
+  [1, { 'leader blocked until it is replaced': (context) => markLeader(context, 'blocked') }],
+  [1, { 'leader hung until it is replaced': (context) => markLeader(context, 'hung') }],
 ]
 
 /** Injects one fault or two concurrent faults. `only` filters faults by name substring. */
@@ -137,19 +141,13 @@ async function pauseSome({ cluster, random, report }: FaultContext, count: numbe
 }
 
 /** Creates the file that triggers a fault in an embedded member, until the result is disposed. */
-async function mark(
-  { plan }: SupervisedMember,
-  fault: 'blocked' | 'full',
-): Promise<AsyncDisposable> {
+async function mark({ plan }: SupervisedMember, fault: Mark): Promise<AsyncDisposable> {
   const file = `${plan.dataDir}.${fault}`
   await writeFile(file, '')
   return { [Symbol.asyncDispose]: () => rm(file) }
 }
 
-async function markSome(
-  { cluster, random, report }: FaultContext,
-  fault: 'blocked' | 'full',
-): Promise<void> {
+async function markSome({ cluster, random, report }: FaultContext, fault: Mark): Promise<void> {
   const victims = random.shuffled(cluster.members).slice(random.between(0, cluster.members.length))
   await Promise.all(
     victims.map(async (member) => {
@@ -161,15 +159,15 @@ async function markSome(
   )
 }
 
-async function hangLeader({ cluster, report }: ServerContext): Promise<void> {
+async function markLeader({ cluster, report }: ServerContext, fault: Mark): Promise<void> {
   const findLeader = (members: readonly Member[]): Promise<Member> =>
     until(`one of ${namesOf(members)} leads`, async () => {
       const statuses = await Promise.all(members.map(({ client }) => client.status()))
       return members[statuses.findIndex(({ leader, memberId }) => leader === memberId)] ?? null
     })
   const leader = await findLeader(cluster.members)
-  report.log(`the leader ${leader.name} blocked`)
-  await using _ = await mark(leader, 'blocked')
+  report.log(`the leader ${leader.name} ${fault}`)
+  await using _ = await mark(leader, fault)
   await findLeader(cluster.members.filter((member) => member !== leader))
 }
 

@@ -19,7 +19,7 @@ Exits with code 1 if an invariant is violated.
   --members N           cluster size, 3 or 5 (default: 3)
   --priorities          assign different leader priorities, including 0
   --embedded MODE       run embedded members, with Raft in the main or worker thread, or mixed;
-                        also blocks main threads, fills disks and restores the cluster
+                        also blocks main threads, fills and hangs disks, and restores the cluster
   --store TRANSPORT     run startKvStore members on LevelDB, over tcp or grpc;
                         checks linearizability, watches and leases
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"

@@ -37,7 +37,11 @@ export abstract class SupervisedMember extends Member {
       ...options,
       onLine: (line) => {
         const { type } = line.fields
-        if (type === 'shortage' || type === 'main-thread-blocked')
+        if (
+          type === 'shortage' ||
+          type === 'main-thread-blocked' ||
+          type === 'worker-thread-blocked'
+        )
           this.#report.count(`${type} events`)
         if (line.msg === TRANSFERRED) this.#report.count('snapshots installed from a leader')
         options.onLine?.(line)

@@ -10,7 +10,7 @@ export function embeddedService(isInWorker: boolean): Product {
   const locate = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
   const command = [
     process.execPath,
-    `--require=${locate('../src/embedded/full-disk.cjs')}`,
+    `--require=${locate('../src/embedded/disk-faults.cjs')}`,
     locate('embedded-service.js'),
     `--worker-thread=${isInWorker}`,
   ]

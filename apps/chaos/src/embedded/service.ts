@@ -1,7 +1,7 @@
 /**
  * An embedded member that accepts the server's flags. Its main thread blocks while the file
- * `DATA-DIR.blocked` exists, and its disk is full while `DATA-DIR.full` exists. SIGUSR2 writes
- * `DATA-DIR.backup`.
+ * `DATA-DIR.blocked` exists. Its disk is full while `DATA-DIR.full` exists, and hangs while
+ * `DATA-DIR.hung` exists. SIGUSR2 writes `DATA-DIR.backup`.
  */
 import { existsSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
@@ -12,7 +12,7 @@ const POLL_MS = 20
 
 const location = String(flags['data-dir'])
 
-process.env['DISK_IS_FULL'] = `${location}.full`
+process.env['FAULTY_DISK'] = location
 exitWithParent()
 const never = new Int32Array(new SharedArrayBuffer(4))
 setInterval(() => {
