@@ -32,6 +32,7 @@ catalog:
   '@types/yauzl': ^2.10.3
   # TypeScript 7 is the compiler; tools that need the compiler's API (tsup) still want TypeScript 6.
   '@typescript/native': npm:typescript@7.0.2
+  '@vercel/nft': ^1.11.23
   asn1js: ^4.0.0
   axe-core: ^4.14.1
   bcryptjs: ^3.0.3

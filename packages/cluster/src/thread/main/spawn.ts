@@ -1,33 +1,39 @@
 import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, isAbsolute, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
-
-const ENTRY = 'raft-worker.js'
+import { workerFlags } from './worker-flags.ts'
 
 /**
  * Starts the worker thread. Throws if the worker script is missing, which usually means that the
  * application was bundled.
  */
 export function spawnWorker(): Worker {
-  // `import.meta.url` is replaced with a file path in the CommonJS build, and is undefined in some
-  // bundles.
-  const self = (import.meta.url as string | undefined) ?? ''
-  const directory = dirname(self.startsWith('file:') ? fileURLToPath(self) : self)
-  // When this module runs from TypeScript source, the worker still runs the compiled script in
-  // `dist`, and does not inherit the TypeScript loader flags.
-  const isSource = self.endsWith('.ts')
-  const entry = join(directory, isSource ? '../../../dist' : '', ENTRY)
-  if (self === '' || !existsSync(entry))
+  const entry = locateEntry()
+  if (!isAbsolute(entry) || !existsSync(entry))
     throw new Error(
       `the member was not started, because workerThread cannot find ${entry}. If the application ` +
         'is bundled, exclude the @coracle packages from the bundle and deploy them in ' +
         "node_modules (esbuild: '--external:@coracle/*', webpack: externals, Next.js: " +
         'serverExternalPackages), or remove the workerThread option',
     )
-  // Load the file from an inline script. A worker inherits the process's flags, and Node.js rejects
-  // a file entry point if `--input-type` is set. The inline script is valid as both CommonJS and an
-  // ES module.
+  const { NODE_OPTIONS = '', ...env } = process.env
+  const execArgv = workerFlags(NODE_OPTIONS, process.execArgv)
+  // Use an inline script, because some bundlers try to compile the file that `Worker` is given.
   const script = `import(${JSON.stringify(pathToFileURL(entry).href)})`
-  return new Worker(script, { eval: true, name: 'coracle-raft', ...(isSource && { execArgv: [] }) })
+  return new Worker(script, { eval: true, name: 'coracle-raft', env, execArgv })
+}
+
+function locateEntry(): string {
+  // `import.meta.url` is replaced with a file path in the CommonJS build, and is undefined in some
+  // bundles.
+  const self = (import.meta.url as string | undefined) ?? ''
+  // When this module runs from TypeScript source, the worker still runs the compiled script.
+  if (self.endsWith('.ts'))
+    return fileURLToPath(self).replace(/src.thread.main.spawn\.ts$/, 'dist/raft-worker.js')
+  // File tracers, such as the one in Next.js, deploy the script only if they can evaluate its path,
+  // so keep both expressions simple.
+  return self.startsWith('file:')
+    ? join(dirname(fileURLToPath(import.meta.url)), 'raft-worker.js')
+    : join(dirname(import.meta.url ?? ''), 'raft-worker.js')
 }
