@@ -223,6 +223,15 @@ test('isWanted can cancel a proposal that was queued while there was no leader',
   ])
 })
 
+test('changeMembership() passes its force option to the worker thread', async () => {
+  const spawned = new Promise<Worker>((resolve) => process.once('worker', resolve))
+  const { node } = await start()
+  const postMessage = vi.spyOn(await spawned, 'postMessage')
+  const removal = node.changeMembership([{ type: 'remove', id: node.id }], { force: true })
+  await expect(removal).rejects.toThrow(RaftError)
+  expect(JSON.stringify(postMessage.mock.calls)).toContain('"force":true')
+})
+
 test('a leader transfers leadership when its main thread hangs', async () => {
   const [one, two] = await plan(2)
   const types: string[] = []

@@ -52,6 +52,8 @@ async function lead(
         await lifetime.sleep(settings.node.tickMs)
         continue
       }
+      // The read also succeeds on a follower, and the signal may not have aborted yet.
+      if (hasEnded(node, term, ended.signal)) continue
       await work({ signal: ended.signal, term })
       if (!hasEnded(node, term, ended.signal)) return
     } catch (error) {

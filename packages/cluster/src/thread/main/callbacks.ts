@@ -7,6 +7,7 @@ import { noNetwork } from '../../network/in-process.ts'
 import type { Network } from '../../network/network.ts'
 import type { MemberOptions } from '../../options.ts'
 import type { ToWorker } from '../shared/calls.ts'
+import type { SharedValue } from '../shared/shared-value.ts'
 import type { Requests } from './requests.ts'
 
 export function serveEvents(
@@ -46,6 +47,7 @@ export function serveSpace(worker: ToWorker, space: DiskSpace): void {
 export function serveNetwork(
   worker: ToWorker,
   requests: Requests,
+  heartbeat: SharedValue<number>,
   wrapNetwork: (network: Network) => Network,
 ): void {
   const network = wrapNetwork({
@@ -54,7 +56,9 @@ export function serveNetwork(
       return {
         ...noNetwork().attach(endpoint),
         request: (address, text) =>
-          requests.run('operations', {}, () => worker.call('requestPeer', { address, text })),
+          requests.run('operations', {}, () =>
+            worker.call('requestPeer', { address, text, atMs: heartbeat.read() }),
+          ),
       }
     },
   })

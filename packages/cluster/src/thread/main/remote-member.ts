@@ -6,39 +6,44 @@ import { leadOperation } from '../../member/lead.ts'
 import type { RunningMember } from '../../member/member.ts'
 import { notReady, withShortages } from '../../member/monitor.ts'
 import { closeOperations } from '../../member/shutdown.ts'
-import type { TimedHealth, ToWorker } from '../shared/calls.ts'
+import type { ToWorker } from '../shared/calls.ts'
 import type { SharedValue } from '../shared/shared-value.ts'
 import type { Streams } from '../shared/streams.ts'
+import type { Approvals } from './approvals.ts'
 import { clone } from './cloneable.ts'
 import type { Requests } from './requests.ts'
+import { type StallDetector, WORKER_STALLED } from './stall-detector.ts'
 
 interface Parts extends Pick<MemberContext, 'settings' | 'lifetime' | 'space'> {
   readonly worker: ToWorker
   readonly requests: Requests
+  readonly approvals: Approvals
+  readonly stalls: StallDetector
   readonly streams: Streams
-  readonly health: SharedValue<TimedHealth>
+  readonly health: SharedValue<Health>
 }
 
 /** Creates a main-thread proxy for the member that runs in the worker thread. */
 export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): RunningMember<Result> {
-  const { worker, requests, settings, lifetime, space } = parts
+  const { worker, requests, approvals, stalls, settings, lifetime, space } = parts
   const closing = new AbortController()
-  const isUnresponsive = (): boolean =>
-    (process.uptime() - parts.health.read().uptime) * 1_000 > settings.stallMs
   const qualify = (known: Health): Health => {
     const all = withShortages(known, space)
-    if (lifetime.signal.aborted)
-      return notReady({ ...all, leader: null, tolerance: 0 }, 'this member has stopped')
-    if (isUnresponsive()) return notReady(all, 'the Raft worker thread is unresponsive')
+    if (lifetime.signal.aborted) return notReady(withoutLeader(all), 'this member has stopped')
+    if (stalls.isStalled) return notReady(withoutLeader(all), WORKER_STALLED)
     return closing.signal.aborted ? { ...all, isReady: false } : all
   }
   const health = (): Health => {
     const { commitIndex, appliedIndex } = node.status()
-    return qualify({ ...parts.health.read().health, commitIndex, appliedIndex })
+    return qualify({ ...parts.health.read(), commitIndex, appliedIndex })
   }
   const leave = async (waiting: Waiting = {}): Promise<void> => {
     if (!node.status().removed)
-      await requests.run('operations', waiting, (signal) => worker.call('leave', null, signal))
+      await requests.run('operations', waiting, (signal) =>
+        approvals.run(waiting, node.status().term, (approval) =>
+          worker.call('leave', { approval }, signal),
+        ),
+      )
     await lifetime.stopped
   }
   return {
@@ -55,16 +60,17 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
       id === node.id
         ? leave(waiting)
         : requests.run('operations', waiting, (signal) =>
-            worker.call('remove', clone('id', id), signal),
+            approvals.run(waiting, node.status().term, (approval) =>
+              worker.call('remove', { id: clone('id', id), approval }, signal),
+            ),
           ),
     health,
     async fetchHealth(waiting = {}) {
       waiting.signal?.throwIfAborted()
-      if (lifetime.signal.aborted || isUnresponsive()) return health()
+      if (lifetime.signal.aborted || stalls.isStalled) return health()
       try {
         const fetching = requests.run('reads', waiting, () => worker.call('fetchHealth', null))
-        // Use a timeout, because `isUnresponsive` does not detect a worker that has only just
-        // stalled.
+        // Use a timeout, because a stall that has only just begun is not detected yet.
         const fetched = await lifetime.within(settings.stallMs, fetching)
         return fetched === undefined ? health() : qualify(fetched)
       } catch (error) {
@@ -76,6 +82,15 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
     backup: (options = {}) => new LazyStream((ended) => readBackup(parts, options, ended)),
     lead: leadOperation(node, parts, closing.signal),
   }
+}
+
+/** Removes the information that is valid only while the member is in contact with a leader. */
+function withoutLeader(health: Health): Health {
+  const members = health.members.map((member) => {
+    const role = member.role === 'leader' ? 'voter' : member.role
+    return { ...member, role, lag: null, silentMs: null }
+  })
+  return { ...health, leader: null, tolerance: 0, members }
 }
 
 async function* readBackup(

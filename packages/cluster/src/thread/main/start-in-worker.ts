@@ -1,20 +1,23 @@
 import { checkStateMachine, RaftError } from '@coracle/raft-core'
 import { checkOptional } from '@coracle/raft-core/checks'
+import type { Health } from '../../health.ts'
 import { Lifetime } from '../../member/lifetime.ts'
 import type { RunningMember } from '../../member/member.ts'
 import { openSpace } from '../../member/open-data.ts'
 import { type MemberOptions, resolveSettings } from '../../options.ts'
-import type { TimedHealth, ToWorker, WorkerSetup } from '../shared/calls.ts'
+import type { ToWorker, WorkerSetup } from '../shared/calls.ts'
 import { Channel } from '../shared/channel.ts'
 import { SharedStatus } from '../shared/shared-status.ts'
 import { SharedValue } from '../shared/shared-value.ts'
 import { Streams } from '../shared/streams.ts'
+import { Approvals } from './approvals.ts'
 import { serveEvents, serveNetwork, serveSpace } from './callbacks.ts'
 import { cloneOptions } from './cloneable.ts'
 import { remoteMember } from './remote-member.ts'
 import { remoteNode } from './remote-node.ts'
 import { Requests } from './requests.ts'
 import { spawnWorker } from './spawn.ts'
+import { StallDetector } from './stall-detector.ts'
 import { StateMachineHost } from './state-machine-host.ts'
 
 /** Starts a member in a worker thread. Only the state machine and callbacks stay in this thread. */
@@ -25,8 +28,15 @@ export async function startInWorker<Result>(
   const { stateMachine, signal, wrapNetwork } = options
   signal?.throwIfAborted()
   const status = new SharedStatus()
-  const health = new SharedValue<TimedHealth>()
-  const setup = { ...describe(options), status: status.memory, health: health.memory }
+  const health = new SharedValue<Health>()
+  const heartbeat = new SharedValue<number>()
+  const setup = {
+    ...describe(options),
+    status: status.memory,
+    health: health.memory,
+    heartbeat: heartbeat.memory,
+    tickMs: settings.node.tickMs,
+  }
 
   const lifetime = new Lifetime(settings.environment)
   const { worker, thread, stopped } = connect(lifetime)
@@ -38,16 +48,20 @@ export async function startInWorker<Result>(
   try {
     serveEvents(worker, options, settings.log)
     serveSpace(worker, space)
-    if (wrapNetwork) serveNetwork(worker, requests, wrapNetwork)
+    if (wrapNetwork) serveNetwork(worker, requests, heartbeat, wrapNetwork)
     await worker.call('start', setup, signal)
   } catch (error) {
     lifetime.end((signal?.aborted ? signal.reason : error) as Error)
     throw (await lifetime.stopped) ?? error
   }
-  const node = remoteNode({ worker, requests, machine, status, stopped })
+  const approvals = new Approvals(worker, heartbeat)
+  const stalls = new StallDetector({ settings, lifetime, heartbeat, status, requests })
+  const node = remoteNode({ worker, requests, approvals, stalls, machine, status, stopped })
   const member = remoteMember(node, {
     worker,
     requests,
+    approvals,
+    stalls,
     streams,
     health,
     space,
@@ -60,7 +74,9 @@ export async function startInWorker<Result>(
   return member
 }
 
-function describe(options: MemberOptions<unknown>): Omit<WorkerSetup, 'status' | 'health'> {
+function describe(
+  options: MemberOptions<unknown>,
+): Pick<WorkerSetup, 'options' | 'durableIndex' | 'has'> {
   const { stateMachine } = options
   checkStateMachine(stateMachine)
   checkOptional(options, { trace: 'function' })

@@ -30,24 +30,30 @@ export interface WorkerSetup {
   readonly has: Readonly<Record<'snapshotBase' | 'trace' | 'onWrite' | 'wrapNetwork', boolean>>
   readonly status: StatusMemory
   readonly health: SharedArrayBuffer
+  /** The worker writes the time on its own clock here, once every `tickMs`. */
+  readonly heartbeat: SharedArrayBuffer
+  readonly tickMs: number
 }
 
-export interface TimedHealth {
-  readonly health: Health
-  /**
-   * The report's creation time in seconds, from `process.uptime()`. All threads share this clock.
-   */
-  readonly uptime: number
-}
-
-export interface SentProposal {
+/** Confirms that the caller of a request was still waiting at a certain time. */
+export interface Approval {
   readonly id: number
-  readonly command: Uint8Array
+  /** The term of the confirmation, or 0 if the `isWanted` callback has not been called yet. */
+  readonly term: Term
   /**
-   * The term in which the proposal's `isWanted` callback returned true. 0 if the callback has not
-   * been called yet, and null if the proposal has no callback.
+   * The worker's latest heartbeat at that time. The main thread never supplies its own time, because
+   * the clocks of two threads can have different origins.
    */
-  readonly wantedIn: Term | null
+  readonly atMs: number
+}
+
+interface Cancellable {
+  /** Null if the caller cannot cancel the request. */
+  readonly approval: Approval | null
+}
+
+export interface SentProposal extends Cancellable {
+  readonly command: Uint8Array
 }
 
 export type Event =
@@ -80,15 +86,18 @@ interface WorkerCalls extends StreamCalls {
   read(consistency: Consistency): LogIndex
   snapshot(atLeast: LogIndex): SnapshotMeta
   reconfigure(changes: Partial<LiveOptions>): NodeOptions
-  operate(call: { name: NodeOperation; args: readonly unknown[]; options: object }): unknown
+  operate(
+    call: Cancellable & { name: NodeOperation; args: readonly unknown[]; options: object },
+  ): unknown
   closeNode(none: null): void
   fetchHealth(none: null): Health
   backup(consistency: Consistency): StreamId
-  remove(id: string): void
-  leave(none: null): void
+  remove(call: Cancellable & { id: string }): void
+  leave(call: Cancellable): void
   retire(none: null): void
   close(none: null): void
-  requestPeer(request: { address: string; text: string }): string
+  /** `atMs` is the worker's latest heartbeat at the time of the call. */
+  requestPeer(request: { address: string; text: string; atMs: number }): string
 }
 
 export interface MainCalls extends StreamCalls {
@@ -106,7 +115,7 @@ export interface MainCalls extends StreamCalls {
   readSnapshot(
     base: Uint8Array | undefined,
   ): { meta: SnapshotMeta; bytes: number; stream: StreamId } | null
-  findUnwanted(proposals: readonly number[]): readonly number[]
+  findUnwanted(ids: readonly number[]): { unwanted: readonly number[]; atMs: number }
   ping(none: null): void
   events(events: readonly Event[]): void
   statusChanged(none: null): void

@@ -1,4 +1,5 @@
 import {
+  assert,
   type RaftNode,
   type StartedNode,
   systemEnvironment,
@@ -10,7 +11,7 @@ import type { RunningMember } from '../../member/member.ts'
 import { notReady } from '../../member/monitor.ts'
 import { startInThisThread } from '../../member/start-member.ts'
 import type { MemberOptions } from '../../options.ts'
-import type { TimedHealth, ToMain, WorkerSetup } from '../shared/calls.ts'
+import type { ToMain, WorkerSetup } from '../shared/calls.ts'
 import { SharedStatus } from '../shared/shared-status.ts'
 import { SharedValue } from '../shared/shared-value.ts'
 import { Streams } from '../shared/streams.ts'
@@ -22,11 +23,12 @@ import { Watchdog } from './watchdog.ts'
 
 /** Runs a member in the worker thread, and handles calls from the main thread. */
 export class MemberHost {
+  readonly #clock = systemEnvironment()
   readonly #main: ToMain
   readonly #setup: WorkerSetup
   readonly #streams: Streams
   readonly #events: EventQueue
-  readonly #health: SharedValue<TimedHealth>
+  readonly #health: SharedValue<Health>
   #member: RunningMember | undefined
   #watchdog: Watchdog | undefined
   #gate: ProposalGate | undefined
@@ -37,6 +39,11 @@ export class MemberHost {
     this.#streams = new Streams(main)
     this.#events = new EventQueue(main)
     this.#health = new SharedValue(setup.health)
+    // The heartbeat runs until the thread is terminated, so a slow shutdown is not seen as a stall.
+    const heartbeat = new SharedValue<number>(setup.heartbeat)
+    const beat = (): void => heartbeat.write(this.#clock.now())
+    beat()
+    this.#clock.every(setup.tickMs, beat)
   }
 
   async start(waiting: Waiting): Promise<void> {
@@ -56,17 +63,14 @@ export class MemberHost {
     }
     // The main thread terminates this worker when it receives `stopped`. Delay that message, so
     // that the responses to `close` and `leave` are sent first.
-    member.stopped.then(
-      (cause) => systemEnvironment().schedule(() => reportStop(cause)),
-      reportStop,
-    )
+    member.stopped.then((cause) => this.#clock.schedule(() => reportStop(cause)), reportStop)
   }
 
   #options(): MemberOptions<null> {
     const main = this.#main
     const events = this.#events
     const { options, has } = this.#setup
-    const clock = systemEnvironment()
+    const now = (): number => this.#clock.now()
     return {
       ...restoreBuffers(options),
       stateMachine: remoteStateMachine(main, this.#streams, this.#setup),
@@ -81,14 +85,9 @@ export class MemberHost {
         main.requestFlush()
         if (has.trace) events.trace(event)
       },
-      ...(has.wrapNetwork && { wrapNetwork: (network) => shareNetwork(network, main) }),
+      ...(has.wrapNetwork && { wrapNetwork: (network) => shareNetwork(network, main, now) }),
       ...(has.onWrite && {
-        wrapStorage: (storage) =>
-          timeWrites(
-            storage,
-            () => clock.now(),
-            (write) => events.add(['write', write]),
-          ),
+        wrapStorage: (storage) => timeWrites(storage, now, (write) => events.add(['write', write])),
       }),
     }
   }
@@ -96,7 +95,7 @@ export class MemberHost {
   #serveNode(node: StartedNode, context: MemberContext): void {
     const main = this.#main
     const { lifetime } = context
-    const gate = (this.#gate = new ProposalGate(node, main, lifetime))
+    const gate = (this.#gate = new ProposalGate(node, main, context))
     const watchdog = (this.#watchdog = new Watchdog(node, context, () => this.#events.drain()))
     const status = new SharedStatus(this.#setup.status)
     main.beforeFlush = () => status.write(node.status())
@@ -111,11 +110,17 @@ export class MemberHost {
       },
       reconfigure: (changes, waiting) =>
         watchdog.recovered.then(() => node.reconfigure(changes, waiting)),
-      operate: ({ name, args, options }, waiting) =>
-        (node[name] as (...all: unknown[]) => Promise<unknown>)(...args, {
-          ...options,
-          ...waiting,
-        }).finally(() => this.#publishHealth()),
+      operate: ({ name, args, options, approval }, waiting) =>
+        gate
+          .operate(approval, (check) =>
+            (node[name] as (...all: unknown[]) => Promise<unknown>)(...args, {
+              ...options,
+              ...waiting,
+              // The other operations take several steps, so dropping one would leave them half done.
+              ...(name === 'changeMembership' && check),
+            }),
+          )
+          .finally(() => this.#publishHealth()),
       closeNode: () => node.close(),
     })
     lifetime.spawn(this.#reportChanges(node))
@@ -126,12 +131,17 @@ export class MemberHost {
   }
 
   #serveMember(member: RunningMember): void {
+    const gate = this.#gate
+    assert(gate !== undefined, 'the node starts before the member')
     this.#main.serve({
       fetchHealth: async (_, waiting) => this.#qualify(await member.fetchHealth(waiting)),
       backup: (consistency) =>
         this.#streams.offer(abortOnReturn((signal) => member.backup({ consistency, signal }))),
-      remove: (id, waiting) => member.remove(id, waiting).finally(() => this.#publishHealth()),
-      leave: (_, waiting) => member.leave(waiting),
+      remove: ({ id, approval }, waiting) =>
+        gate
+          .operate(approval, () => member.remove(id, waiting))
+          .finally(() => this.#publishHealth()),
+      leave: ({ approval }, waiting) => gate.operate(approval, () => member.leave(waiting)),
       retire: () => member.retire?.(),
       close: () => member.close(),
     })
@@ -158,7 +168,7 @@ export class MemberHost {
 
   #publishHealth(): void {
     if (this.#member === undefined) return
-    this.#health.write({ health: this.#qualify(this.#member.health()), uptime: process.uptime() })
+    this.#health.write(this.#qualify(this.#member.health()))
   }
 
   #qualify(health: Health): Health {

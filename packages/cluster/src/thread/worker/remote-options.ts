@@ -34,7 +34,7 @@ export function remoteSpace(main: ToMain): DiskSpace {
  * Routes incoming peer requests. Cluster management requests (JSON) are handled in the worker. All
  * other requests are forwarded to the main thread.
  */
-export function shareNetwork(network: Network, main: ToMain): Network {
+export function shareNetwork(network: Network, main: ToMain, now: () => number): Network {
   let pending = 0
   const passOn = async (text: string): Promise<string> => {
     if (pending >= MAX_PEER_REQUESTS)
@@ -48,7 +48,12 @@ export function shareNetwork(network: Network, main: ToMain): Network {
         ...endpoint,
         reply: (text) => (text.startsWith('{') ? reply(text) : passOn(text)),
       })
-      main.serve({ requestPeer: ({ address, text }) => port.request(address, text) })
+      main.serve({
+        requestPeer({ address, text, atMs }) {
+          if (now() - atMs < endpoint.timeoutMs) return port.request(address, text)
+          throw new Error('the request was not sent, because the Raft worker thread was blocked')
+        },
+      })
       main.notify('attach', endpoint)
       return port
     },
