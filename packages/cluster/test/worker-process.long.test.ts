@@ -1,6 +1,6 @@
 /** Runs the built package with `workerThread` in a process of its own. */
 import { execFile } from 'node:child_process'
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -51,4 +51,13 @@ test('a deployment that contains only traced files can start the worker thread',
   for (const file of fileList)
     await cp(join(ROOT, file), join(output, file), { verbatimSymlinks: true })
   expect(await runMember(output)).toBe('closed\n')
+})
+
+test('file tracing also finds the script if the build uses __filename, as in CommonJS', async () => {
+  const base = await newDirectory()
+  const source = await readFile(join(ROOT, ENTRY), 'utf8')
+  await writeFile(join(base, 'index.js'), source.replaceAll('import.meta.url', '__filename'))
+  await writeFile(join(base, 'raft-worker.js'), '')
+  const { fileList } = await nodeFileTrace([join(base, 'index.js')], { base })
+  expect(fileList).toContain('raft-worker.js')
 })

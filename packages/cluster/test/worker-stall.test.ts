@@ -1,4 +1,4 @@
-import type { NodeStatus, ProposeOptions, RaftNode } from '@coracle/raft-core'
+import type { NodeStatus, RaftNode } from '@coracle/raft-core'
 import { virtualTime } from '@coracle/test-clock'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { leadOperation } from '../src/member/lead.ts'
@@ -73,12 +73,12 @@ function proposeThroughGate(term: number) {
     unwanted: caller.isWaiting ? [] : ids,
     atMs: environment.now(),
   }))
-  const propose = vi.fn((_: Uint8Array, __: ProposeOptions) => new Promise(() => {}))
+  const propose = vi.fn<RaftNode['propose']>(() => new Promise(() => {}))
   const node = { propose, async reconfigure() {} } as unknown as RaftNode
   const gate = new ProposalGate(node, { call } as unknown as ToMain, context)
   const approval = { id: 1, term, atMs: environment.now() }
   context.lifetime.spawn(gate.propose({ command: COMMAND, approval }, {}))
-  return { ...context, gate, caller, call, isWanted: propose.mock.calls[0]![1].isWanted! }
+  return { ...context, gate, caller, call, isWanted: propose.mock.calls[0]![1]!.isWanted! }
 }
 
 test('a slow proposal does not close the gate, and can be cancelled within its term', async () => {
@@ -107,7 +107,7 @@ test('renewal does not call isWanted for a proposal that is waiting for a leader
 
 test('a peer request that timed out during a stall is not sent', () => {
   const request = vi.fn()
-  const serve = vi.fn((_: { requestPeer(request: object): unknown }) => {})
+  const serve = vi.fn<(handlers: { requestPeer(request: object): unknown }) => void>()
   const main = { serve, notify() {} } as unknown as ToMain
   const network = shareNetwork({ attach: () => ({ request }) } as unknown as Network, main, () => 9)
   network.attach({ id: 'a', address: 'a', timeoutMs: 3, reply: async () => '' })

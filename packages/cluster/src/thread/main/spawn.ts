@@ -32,8 +32,8 @@ function locateEntry(): string {
   if (self.endsWith('.ts'))
     return fileURLToPath(self).replace(/src.thread.main.spawn\.ts$/, 'dist/raft-worker.js')
   // File tracers, such as the one in Next.js, deploy the script only if they can evaluate its path,
-  // so keep both expressions simple.
+  // so keep both expressions simple. They cannot evaluate `??`.
   return self.startsWith('file:')
     ? join(dirname(fileURLToPath(import.meta.url)), 'raft-worker.js')
-    : join(dirname(import.meta.url ?? ''), 'raft-worker.js')
+    : join(dirname(import.meta.url || ''), 'raft-worker.js')
 }
