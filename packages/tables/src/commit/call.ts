@@ -75,6 +75,7 @@ export class Call {
   #state: CallState = 'new'
   #attempt: Attempt | null = null
   #lastFailure: unknown
+  #wasBatched = false
 
   /** `deps.signal` must not be aborted yet. */
   constructor(body: AttemptCallback, deps: CallDeps) {
@@ -112,6 +113,11 @@ export class Call {
     return this.timeoutMs - this.ageMs
   }
 
+  /** Whether the latest callback result has been in a batch. */
+  get wasBatched(): boolean {
+    return this.#wasBatched
+  }
+
   /**
    * The result of the latest callback execution. Null if the callback is still running or the
    * result was discarded.
@@ -130,6 +136,7 @@ export class Call {
     if (this.#state === 'settled') return false
     assert(SUCCESSORS[this.#state].includes(next), 'call state transitions must be valid')
     this.#state = next
+    this.#wasBatched ||= next === 'batched'
     return true
   }
 
@@ -137,6 +144,7 @@ export class Call {
   async run(snapshot: Snapshot, earlier?: Writes): Promise<Outcome> {
     const attempt = new Attempt(this.#deps.store, snapshot, this.promise, earlier)
     this.#attempt = null
+    this.#wasBatched = false
     const outcome = await attempt.run(this.#body)
     if (!isInvalidated(outcome)) this.#attempt = attempt
     return outcome

@@ -83,6 +83,10 @@ export class ContentionLock {
     }
   }
 
+  get isHeld(): boolean {
+    return this.#hold !== null
+  }
+
   get isUsedUp(): boolean {
     return this.#hold !== null && this.#hold.commits >= COMMITS_PER_HOLD
   }

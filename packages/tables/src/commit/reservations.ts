@@ -5,11 +5,14 @@
  *
  * At first, the reservation is kept in memory and affects only this process. If the transaction
  * conflicts again, the reservation is stored in the cluster so that other processes respect it too.
+ *
+ * The holder's callback may itself be waiting for a blocked writer, for example through a shared
+ * rate limiter. A reservation is therefore suspended when its callback runs much longer than before.
  */
 import { busy } from '../base/errors.ts'
 import { type Deferred, deferred } from '../base/waiting.ts'
 import { AdmissionControl } from './admission.ts'
-import type { Attempt } from './attempt.ts'
+import type { Attempt, Outcome } from './attempt.ts'
 import type { Call } from './call.ts'
 import { PublishedReservation, PublishedReservations } from './published-reservations.ts'
 import type { Snapshot } from './snapshot.ts'
@@ -20,11 +23,23 @@ import type { Store } from './store.ts'
  * before a transaction retries after storing its own lock.
  */
 const POLL_MS = 20
+/**
+ * A callback that holds a reservation is overdue after this multiple of its previous duration, plus
+ * the margin. A fixed limit would starve every transaction that takes longer.
+ */
+const OVERDUE_FACTOR = 2
+const OVERDUE_MARGIN_MS = 1_000
+/**
+ * How long writers ignore all reservations after a callback becomes overdue. Otherwise the writers
+ * in a shared queue would block that queue again for each reservation in turn.
+ */
+const BYPASS_MS = 5_000
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
 
 interface Reservation {
   readonly position: number
-  readonly released: Deferred<void>
+  /** Resolves when the calls that wait for this reservation should try again. */
+  released: Deferred<void>
   /**
    * The transaction attempt that failed with a conflict. Its read set defines which keys are
    * locked.
@@ -32,6 +47,9 @@ interface Reservation {
   conflicted: Attempt
   /** Whether the transaction has been retried since it took this reservation. */
   hasRun: boolean
+  /** Whether the callback is running and has exceeded its time limit. */
+  isOverdue: boolean
+  stopTimer: () => void
   publication: PublishedReservation | null
 }
 
@@ -39,6 +57,8 @@ export class Reservations {
   readonly #store: Store
   readonly #published = new PublishedReservations()
   readonly #slow = new WeakSet<Attempt>()
+  /** The duration of each call's latest callback execution. */
+  readonly #runMs = new WeakMap<Call, number>()
   readonly #own = new Map<Call, Reservation>()
   /**
    * Each call's position in the wait queue. To prevent deadlock, a call waits only for calls ahead
@@ -52,6 +72,7 @@ export class Reservations {
    */
   readonly #admission: AdmissionControl
   #nextPosition = 0
+  #bypassUntil = 0
 
   constructor(store: Store) {
     this.#store = store
@@ -66,13 +87,32 @@ export class Reservations {
     return this.#slow.has(attempt)
   }
 
+  /** Runs the call's callback, and suspends the call's reservation while the callback is overdue. */
+  async timeRun(call: Call, run: () => Promise<Outcome>): Promise<Outcome> {
+    const { clock } = this.#store
+    const began = clock.now()
+    const own = this.#own.get(call)
+    const limitMs = OVERDUE_FACTOR * (this.#runMs.get(call) ?? 0) + OVERDUE_MARGIN_MS
+    if (own) own.stopTimer = clock.after(limitMs, () => this.#suspend(own))
+    const outcome = await run()
+    this.#runMs.set(call, clock.now() - began)
+    if (own) {
+      own.stopTimer()
+      own.isOverdue = false
+    }
+    return outcome
+  }
+
   /**
    * Checks whether a slow transaction has locked any key that this call writes. Returns a promise
    * to await before trying again, or null if the call can commit now.
    */
   findWait(call: Call, snapshot: Snapshot): Promise<void> | null {
     if (this.#own.size + snapshot.reservations.length === 0) return null
+    if (!this.#own.has(call) && this.#store.clock.now() < this.#bypassUntil) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]
+    // The calls queued behind an overdue callback cannot make progress either, so skip them too.
+    for (const other of this.#own.values()) if (other.isOverdue && covers(other, keys)) return null
     const publication = this.#own.get(call)?.publication
     // Skip the in-process wait queue if this call's advisory lock is stored in the cluster. Stored
     // locks are granted in revision order instead.
@@ -109,11 +149,24 @@ export class Reservations {
     const own = this.#own.get(call)
     if (own === undefined) return
     this.#own.delete(call)
+    own.stopTimer()
     own.publication?.end()
     own.released.resolve()
     if (isServed) this.#admission.noteServed()
     if (this.#own.size === 0) this.#admission.forget()
     else this.#admission.noteSaturated()
+  }
+
+  #suspend(own: Reservation): void {
+    own.isOverdue = true
+    this.#bypassUntil = this.#store.clock.now() + BYPASS_MS
+    own.publication?.end()
+    own.publication = null
+    // Each call waits only for its predecessor, so wake all queues.
+    for (const other of this.#own.values()) {
+      other.released.resolve()
+      other.released = deferred()
+    }
   }
 
   #reserve(call: Call, conflicted: Attempt): Reservation {
@@ -122,6 +175,8 @@ export class Reservations {
       released: deferred(),
       conflicted,
       hasRun: false,
+      isOverdue: false,
+      stopTimer() {},
       publication: null,
     }
     this.#own.set(call, own)
@@ -134,7 +189,7 @@ export class Reservations {
   #listAhead(call: Call, keys: readonly string[]): Reservation[] {
     const position = this.#positions.get(call) ?? Infinity
     return [...this.#own.values()].filter(
-      (other) => other.position < position && keys.some((key) => other.conflicted.dependsOn(key)),
+      (other) => other.position < position && covers(other, keys),
     )
   }
 
@@ -147,4 +202,8 @@ export class Reservations {
   #pause(): Promise<void> {
     return this.#store.clock.sleep(POLL_MS, this.#store.closed)
   }
+}
+
+function covers({ conflicted }: Reservation, keys: readonly string[]): boolean {
+  return keys.some((key) => conflicted.dependsOn(key))
 }

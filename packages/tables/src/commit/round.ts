@@ -50,6 +50,11 @@ const MAX_TICKS = 24
 const RERUNS_FACTOR = 2
 const MIN_RERUNS_MS = 20
 const LIMITS_AGE_MS = 1_000
+/**
+ * The age at which a transaction stops sharing batches with transactions that keep conflicting. A
+ * separate batch costs an extra commit, which is not worthwhile for a short delay.
+ */
+const ISOLATE_AFTER_MS = 3_000
 
 /**
  * Builds one commit batch. All transaction callbacks run concurrently, so that their reads can
@@ -76,6 +81,7 @@ export class Round {
    */
   #confirmation: Snapshot | null = null
   #isFull = false
+  #isIsolated = false
   #tickMs = MIN_TICK_MS
   #wake = (): void => {}
 
@@ -93,18 +99,33 @@ export class Round {
   }
 
   /**
+   * Whether the batch is restricted to transactions that were delayed only by the conflicts of
+   * other transactions.
+   */
+  get isIsolated(): boolean {
+    return this.#isIsolated
+  }
+
+  /**
    * Runs the transactions and builds the commit batch. Transactions that need no commit return
    * immediately. Transactions that cannot commit yet are rescheduled.
    */
-  async gather(calls: readonly Call[]): Promise<void> {
+  async gather(
+    calls: readonly Call[],
+    { mayIsolate }: { readonly mayIsolate: boolean },
+  ): Promise<void> {
     const { clock } = this.#store
     const began = clock.now()
     await this.#runAll(calls)
     const deadline = clock.now() + Math.max(MIN_RERUNS_MS, RERUNS_FACTOR * (clock.now() - began))
+    // A result that is still valid after its batch failed did not cause that failure.
+    this.#isIsolated =
+      mayIsolate &&
+      [...this.#ready].some((call) => call.wasBatched && call.ageMs >= ISOLATE_AFTER_MS)
     for (const call of calls) {
       if (!this.#takeReady(call)) continue
       const attempt = call.attempt as Attempt
-      if (this.#isFull) this.#host.requeue(call)
+      if (this.#isFull || (this.#isIsolated && !call.wasBatched)) this.#host.requeue(call)
       else if (this.batch.isCompatibleWith(attempt)) await this.#admit(call)
       else if (this.#reservations.isSlow(attempt) || clock.now() > deadline)
         this.#host.requeue(call)
@@ -160,8 +181,8 @@ export class Round {
       'a callback must not run concurrently with itself',
     )
     this.#running.add(call)
-    call
-      .run(this.snapshot, earlier)
+    this.#reservations
+      .timeRun(call, () => call.run(this.snapshot, earlier))
       .then((outcome) => this.#ran(call, outcome))
       .catch(this.#store.halt)
   }

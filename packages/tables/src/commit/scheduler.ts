@@ -262,13 +262,14 @@ export class Scheduler implements Host {
     const isLocal = this.#mayBeginLocally(calls)
     const snapshot = new Snapshot(this.#store, { isLocal, isForCommit: true })
     const round = new Round(this.#store, this, this.#reservations, snapshot)
-    await round.gather(calls)
+    // The lock is held only briefly, so its commits must include the conflicting transactions.
+    await round.gather(calls, { mayIsolate: !this.#contentionLock.isHeld })
     const { batch, members } = round
     if (round.isFull) this.#batchSize = members.length + 1
     else if (calls.length === this.#batchSize)
       this.#batchSize = Math.min(Math.ceil(this.#batchSize * 1.25), MAX_BATCH_SIZE)
     try {
-      if (members.length > 0 && !this.#contentionLock.mustYield(snapshot))
+      if (members.length > 0 && (round.isIsolated || !this.#contentionLock.mustYield(snapshot)))
         await this.#committer.commit(batch, members)
       for (const call of members) this.requeue(call)
     } catch (error) {
