@@ -7,7 +7,7 @@ import type { EtcdClient } from '@coracle/etcd-client'
 import { isTablesError, TablesError } from './base/errors.ts'
 import { type OpenDatabase, database } from './database.ts'
 import { toText } from './format/bytes.ts'
-import { findExpiryField } from './format/catalog.ts'
+import { findExpiry } from './format/catalog.ts'
 import type { Key } from './format/keys.ts'
 import { fetchContents, findUnknown } from './inspection/contents.ts'
 import { maybeParse, Reader } from './inspection/reader.ts'
@@ -71,7 +71,7 @@ export async function writeRow(etcd: EtcdClient, prefix: string, edit: RowEdit):
     if (row === undefined) throw new TypeError('the row is not JSON')
     // Apply the same value and size checks as `put`.
     formatValue(store, 'row', row)
-    const field = findExpiryField(catalog.indexes, name)
+    const field = findExpiry(catalog.indexes, name)?.field
     checkExpiry(store, { table: name, subject: 'row', field }, row)
     return context.write(stored, compact(text))
   })

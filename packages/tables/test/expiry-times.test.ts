@@ -7,6 +7,7 @@ import { type Bench, startBench } from './virtual.ts'
 
 const NOW = Date.UTC(2030, 0)
 const SECONDS = NOW / 1_000 + 3_600
+const SENTINELS = [0, 1, -1, '0001-01-01T00:00:00Z']
 const TABLES = { tokens: table({ expiresAt: 'exp' }) }
 
 function openIn2030({ open }: Bench, strict = false) {
@@ -16,7 +17,8 @@ function openIn2030({ open }: Bench, strict = false) {
 }
 
 test.each([
-  ...[NOW, 0, 1, -1, null, '9999-12-31T23:59:59Z'].map((exp) => [exp, 'resolved', 0, 'resolved']),
+  ...[NOW, null, '9999-12-31T23:59:59Z'].map((exp) => [exp, 'resolved', 0, 'resolved']),
+  ...SENTINELS.map((exp) => [exp, 'resolved', 1, 'resolved']),
   ...[3_600, NOW * 1_000].map((exp) => [exp, 'resolved', 1, 'TypeError']),
   ...[SECONDS, 253_402_300_799, new Date(SECONDS).toISOString()].map((exp) => [
     exp,
@@ -52,7 +54,7 @@ test.each(
       await earlier.ready()
     }
     const { client } = bench.cluster.admin
-    for (const [key, time] of Object.entries({ a: 0, b: NOW, c: NOW, d: NOW, invalid: exp })) {
+    for (const [key, time] of Object.entries({ a: NOW, b: NOW, c: NOW, d: NOW, invalid: exp })) {
       await client.put(`db/tokens/${key}`, JSON.stringify({ exp: time }))
       if (isReady && typeof time === 'number')
         await client.put(`db/tokens._expiry/${encodeKey([time, key])}`, `"${key}"`)
@@ -86,3 +88,81 @@ test.each(['a', '\x80'])(
     expect(bench.reported).toEqual([expect.stringContaining('will be checked again')])
   },
 )
+
+/** Declares an expiry over a row with the given time, and over a row that has really expired. */
+async function declareOver(exp: unknown, strict = false) {
+  const bench = await startBench()
+  await bench.open({ tokens: table() }).transaction(({ tokens }) => {
+    tokens.put('never', { exp })
+    tokens.put('old', { exp: NOW - 1 })
+  })
+  const db = openIn2030(bench, strict)
+  const listStored = async () =>
+    (await bench.cluster.admin.client.range({ prefix: 'db/tokens/' })).pairs.map(({ key }) =>
+      Buffer.from(key).toString().slice('db/tokens/'.length),
+    )
+  return { ...bench, db, listStored }
+}
+
+test.each(SENTINELS.flatMap((exp) => [false, true].map((strict) => ({ exp, strict }))))(
+  'declaring an expiry keeps existing rows whose time may mean "never expires" (%j)',
+  async ({ exp, strict }) => {
+    const { db, open, clock, listStored } = await declareOver(exp, strict)
+    const undeclared = open({ tokens: table() })
+    undeclared.link.skewMs = NOW
+    expect(await db.read(({ tokens }) => tokens.get('never'))).toEqual({ exp })
+    await expect(db.ready()).rejects.toThrow('db/tokens/never has an expiry time such as 0')
+    await clock.sleep(3_000)
+    expect(await listStored()).toEqual(['never'])
+    expect(await undeclared.read(({ tokens }) => tokens.get('never'))).toEqual({ exp })
+    await db.each('tokens', {}, ({ tokens }, { key }) => tokens.put(key, { exp: null }))
+    await db.ready()
+    expect(await listStored()).toEqual(['never'])
+  },
+)
+
+test('ready() succeeds after an external tool corrects a sentinel expiry time', async () => {
+  const { db, cluster } = await declareOver(0)
+  expect(await toCode(db.ready())).toBe('UNREADABLE')
+  await cluster.admin.client.put('db/tokens/never', '{}')
+  expect(await toCode(db.ready())).toBe('resolved')
+})
+
+test('while sentinels are kept, put() with 0 expires a row unless the row already had 0', async () => {
+  const { db, clock, listStored } = await declareOver(0)
+  await db.transaction(async ({ tokens }) => {
+    tokens.put('never', { ...(await tokens.get('never'))!, uses: 1 })
+    tokens.put('revoked', { exp: 0 })
+  })
+  expect(await db.read(({ tokens }) => tokens.get('revoked'))).toBeUndefined()
+  await clock.sleep(3_000)
+  expect(await listStored()).toEqual(['never'])
+})
+
+test('a sentinel that another process writes to a ready table expires, with a warning', async () => {
+  const bench = await startBench()
+  const db = openIn2030(bench)
+  await db.ready()
+  await bench.open({ tokens: table() }).transaction(({ tokens }) => tokens.put('a', { exp: 0 }))
+  expect(await db.read(({ tokens }) => tokens.get('a'))).toBeUndefined()
+  await bench.clock.sleep(3_000)
+  expect(await db.read(({ tokens }) => tokens.count())).toBe(0)
+  expect(bench.reported).toEqual([expect.stringContaining('already expired')])
+})
+
+test.each(SENTINELS)('importRows() stops at a row with the expiry time %s', async (exp) => {
+  const bench = await startBench()
+  const db = openIn2030(bench)
+  await db.ready()
+  const undeclared = bench.open({ tokens: table() })
+  undeclared.link.skewMs = NOW
+  const lines = [null, exp].map(
+    (time, at) => `{"key":"${at}","value":${JSON.stringify({ exp: time })}}\n`,
+  )
+  for (const replace of [false, true])
+    for (const importRows of [db.importRows, undeclared.importRows])
+      await expect(importRows('tokens', lines, { replace })).rejects.toMatchObject({
+        line: 2,
+        imported: 1,
+      })
+})

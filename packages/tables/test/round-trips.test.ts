@@ -53,6 +53,8 @@ test.for<[string, string, (rows: Omit<Rows, 'put' | 'delete'>) => unknown]>([
   ['index list', 'quorum local', (rows) => rows.byOwner.list(1)],
   ['index page', 'quorum local', (rows) => rows.byOwner.page(1, { limit: 5 })],
   ['index count', 'quorum', (rows) => rows.byOwner.count(1)],
+  ['count with a bound', 'quorum', (rows) => rows.count({ from: 1 })],
+  ['index count with a bound', 'quorum', (rows) => rows.byOwner.count([], { from: 1 })],
 ])(
   'a query sends the expected requests (operation: %s, requests: %s)',
   async ([, expected, query]) => {

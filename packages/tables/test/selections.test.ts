@@ -74,6 +74,40 @@ test('list, count and page reject ambiguous ranges in strict mode', async () => 
   })
 })
 
+test.for([
+  ['table', { prefix: '1' }, 'composite keys'],
+  ['table', { prefix: ['1'], to: '5' }, 'different type'],
+  ['index', { to: '5' }, 'different type'],
+] as const)(
+  'list, page and count apply the same checks (%s, %o)',
+  async ([over, options, message]) => {
+    const { db, open, reported } = await start(true)
+    for (const verb of ['list', 'page', 'count'] as const) {
+      // Call the methods as JavaScript would, because the types reject these options.
+      const select = (on: typeof db): Promise<unknown> =>
+        on.read(({ tickets }) =>
+          over === 'table'
+            ? Reflect.apply(tickets[verb], tickets, [options])
+            : Reflect.apply(tickets.byPrice[verb], tickets.byPrice, [[], options]),
+        )
+      await expect(select(db)).rejects.toThrow(message)
+      await select(open(TABLES))
+      expect(reported.splice(0)).toEqual([expect.stringContaining(message)])
+    }
+  },
+)
+
+test.for(['tickets', 'tickets.byPrice'] as const)(
+  'each() warns that an empty array prefix selects all rows of %s',
+  async (over) => {
+    const { db, reported } = await start(true)
+    await db.each(over, {}, () => {})
+    expect(reported).toEqual([])
+    expect(await db.each(over, { prefix: [] }, remove)).toBe(PRICES.length)
+    expect(reported).toEqual([expect.stringContaining('empty prefix')])
+  },
+)
+
 test('type-checks each() options against the table definition', async () => {
   const { db } = await start(true)
   // @ts-expect-error: the prefix of a composite key is an array

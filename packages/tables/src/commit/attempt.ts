@@ -58,6 +58,8 @@ export class BinaryKeyError extends TablesError {
 }
 
 const NO_WRITES: Writes = new Map()
+/** The scans that return the first and last keys of a range. */
+export const ENDS: readonly ScanOptions[] = [false, true].map((reverse) => ({ limit: 1, reverse }))
 
 /**
  * One execution of a transaction or query callback. It reads from a snapshot, and also sees the
@@ -252,6 +254,13 @@ export class Attempt {
     const others = await this.#read(countOthers(this.#snapshot, range, written))
     if (this.#outcome === null) this.#scans.push({ range, stored: [], count: { written, others } })
     return others + written.filter((key) => writes.get(key) !== undefined).length
+  }
+
+  /** Returns the first and last stored keys of a range, without adding them to the read set. */
+  async peekEnds(range: Range): Promise<string[]> {
+    if (compareKeys(range.from, range.to) >= 0) return []
+    const ends = await this.#read(Promise.all(ENDS.map((end) => this.#snapshot.scan(range, end))))
+    return ends.flat().map(({ key }) => key)
   }
 
   /**

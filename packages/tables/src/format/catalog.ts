@@ -23,6 +23,16 @@ export interface StoredIndex extends DeclaredIndex {
   readonly ready: boolean
 }
 
+export interface Expiry {
+  /** The field that holds a row's expiry time. */
+  readonly field: string
+  /**
+   * Whether the expiry index is ready. Until then, a row with a sentinel time such as 0 may predate
+   * the `expiresAt` option, so it does not expire.
+   */
+  readonly isReady: boolean
+}
+
 export interface Catalog {
   readonly indexes: readonly StoredIndex[]
   /** Feature flags that require storage format version 2, excluding index features. */
@@ -72,13 +82,14 @@ export function findIndexesOf({ indexes }: Catalog, table: string): StoredIndex[
   return indexes.filter((index) => index.table === table)
 }
 
-/** Returns the table's expiry field, or undefined if its rows do not expire. */
-export function findExpiryField(
-  indexes: readonly DeclaredIndex[],
+/** Returns the table's expiry settings, or undefined if its rows do not expire. */
+export function findExpiry(
+  indexes: readonly (DeclaredIndex & { readonly ready?: boolean })[],
   table: string,
-): string | undefined {
-  const field = indexes.find((index) => index.name === EXPIRY && index.table === table)?.on[0]
-  return field && formatField(field)
+): Expiry | undefined {
+  const index = indexes.find((each) => each.name === EXPIRY && each.table === table)
+  const field = index?.on[0]
+  return field ? { field: formatField(field), isReady: index.ready === true } : undefined
 }
 
 export function withIndexes(catalog: Catalog, added: readonly StoredIndex[]): Catalog {

@@ -5,6 +5,7 @@
  * Date strings are parsed before they are checked, so `new Date(seconds).toISOString()` is detected
  * too.
  */
+import type { Expiry } from './catalog.ts'
 import { encodeParts, narrow, prefixRange, type Range, tupleRange } from './keys.ts'
 
 /** A time range in milliseconds since the Unix epoch. `to` is exclusive. */
@@ -35,6 +36,27 @@ const SECONDS_OR_DURATIONS: Period = [2, EARLIEST]
  * application might use such a value to mean "never expires".
  */
 const FAR_FUTURE: Period = [3e14, Infinity]
+
+/**
+ * Values such as 0, -1 and the year 1. This library reads them as "already expired", but other
+ * systems use them for "never expires".
+ */
+const SENTINELS_END = SECONDS_OR_DURATIONS[0]
+
+/** Whether a time is a sentinel such as 0. Fake timers start at 0, so they have no sentinels. */
+export function isSentinel(time: number | undefined, date: number): boolean {
+  return time !== undefined && time < SENTINELS_END && date >= EARLIEST
+}
+
+/** Returns the expiry index range of the times for which `isSentinel` is true. */
+export function toSentinelRange(space: string, date: number): Range {
+  return { from: space, to: date < EARLIEST ? space : space + encodeParts([SENTINELS_END]) }
+}
+
+/** Whether a row with this expiry time is deleted once the time has passed. */
+export function mayExpire(time: number, { isReady }: Expiry, rules: ExpiryRules): boolean {
+  return isPlausible(time, rules) && (isReady || !isSentinel(time, rules.date))
+}
 
 export function isPlausible(time: number, rules: ExpiryRules): boolean {
   return !listImplausible(rules).some(([from, to]) => from <= time && time < to)

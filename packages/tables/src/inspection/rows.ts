@@ -1,8 +1,8 @@
 /** Reads a page of rows in primary key or index order. */
 import type { Pair } from '@coracle/etcd-client'
 import { toKeyText, toText } from '../format/bytes.ts'
-import { findExpiryField, findIndex, type StoredIndex } from '../format/catalog.ts'
-import { isPlausible } from '../format/expiry-times.ts'
+import { type Expiry, findExpiry, findIndex, type StoredIndex } from '../format/catalog.ts'
+import { mayExpire } from '../format/expiry-times.ts'
 import { type StoredField, toIndexed, toTime } from '../format/fields.ts'
 import { isPlainObject } from '../format/json.ts'
 import {
@@ -69,7 +69,7 @@ export async function fetchRows(reader: Reader, query: RowQuery): Promise<RowPag
   })
   const space = layout.space(query.table)
   const keys = found.map((pair) => (index ? locateOwner(space, pair) : pair.key))
-  const expiry = findExpiryField(catalog.indexes, query.table)
+  const expiry = findExpiry(catalog.indexes, query.table)
   const rows = (await reader.getSome(keys)).map((pair, at): StoredRow => {
     const stored = keys[at] as Uint8Array
     const key = decodeRowKey(space, stored)
@@ -150,7 +150,8 @@ function isEntryOf(
   )
 }
 
-function isExpired(row: unknown, field: string | undefined, date: number): boolean {
-  const time = field !== undefined && isPlainObject(row) ? toTime(row[field]) : undefined
-  return time !== undefined && time <= date && isPlausible(time, { date, strict: false })
+function isExpired(row: unknown, expiry: Expiry | undefined, date: number): boolean {
+  if (expiry === undefined || !isPlainObject(row)) return false
+  const time = toTime(row[expiry.field])
+  return time !== undefined && time <= date && mayExpire(time, expiry, { date, strict: false })
 }

@@ -62,10 +62,10 @@ export function toScanSpec(
   const { prefix, from, to, name, once } = options
   if (prefix === undefined && 'prefix' in options)
     throw new TypeError('prefix is undefined: to scan all rows, omit the option')
-  if (prefix === '' && index === undefined)
-    store.rejectOrWarn(
-      `an empty prefix selects all rows of ${over}: omit the option if that is intended`,
-    )
+  const selectsAll = `an empty prefix selects all rows of ${over}: omit the option if that is intended`
+  if (prefix === '' && index === undefined) store.rejectOrWarn(selectsAll)
+  // Strict mode only warns of an empty array, because release 0.5 accepted it.
+  if (Array.isArray(prefix) && prefix.length === 0) store.warn(selectsAll)
   checkBoundsDefined(store, over, options)
   if (name !== undefined || once) checkType('name', name, 'string')
   if (name === '') throw new RangeError('name must not be empty')

@@ -26,10 +26,10 @@ import { Snapshot } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'
 import { ContentionLock } from '../commit/contention-lock.ts'
 import { EXPIRY, findIndex, formatIndexName } from '../format/catalog.ts'
-import { listDueRanges, listImplausibleRanges } from '../format/expiry-times.ts'
-import { contains, type Range, skipPast } from '../format/keys.ts'
+import { listDueRanges, listImplausibleRanges, toSentinelRange } from '../format/expiry-times.ts'
+import { contains, narrow, type Range, skipPast } from '../format/keys.ts'
 import { runExclusive } from '../tables/exclusive.ts'
-import { describeSuspiciousTime } from '../tables/expiry.ts'
+import { describeSentinel, describeSuspiciousTime } from '../tables/expiry.ts'
 import { FIRST_PAGE_ROWS, nextPageRows } from '../tables/page-size.ts'
 import { readCatalog } from '../tables/values.ts'
 import { type Deletion, planDeletions, SweepRequest } from './sweep-requests.ts'
@@ -122,9 +122,13 @@ export class Sweeper {
     const catalog = await readCatalog(new WriteBuffer(attempt))
     const index = findIndex(catalog, this.#name)
     if (index === undefined) return null
-    const due = await attempt.scan(range, { limit, reverse: false })
+    const sentinels = toSentinelRange(store.layout.space(this.#name), attempt.date)
+    const expiring = index.ready ? range : narrow(range, { from: sentinels.to })
+    const due = await attempt.scan(expiring, { limit, reverse: false })
     if (due.length === 0) return null
     this.#warnOfSuspiciousTimes(attempt, due)
+    if (due.some(([entry]) => contains(sentinels, entry)))
+      store.warn(describeSentinel(`a row of ${this.#table}`))
     await store.limits.keepFresh()
     const deletions = await planDeletions(attempt, catalog, index, due)
     await this.#sendAll(attempt, await this.#pack(attempt, deletions), signal)

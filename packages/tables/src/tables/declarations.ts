@@ -23,7 +23,8 @@ import {
   type Catalog,
   type DeclaredIndex,
   EXPIRY,
-  findExpiryField,
+  type Expiry,
+  findExpiry,
   findIndex,
   formatIndexName,
   type StoredIndex,
@@ -98,14 +99,13 @@ export class Declarations {
   }
 
   /**
-   * Returns the name of the field that holds a row's expiry time. The table definition takes
+   * Returns the table's expiry settings. The field in the table definition takes
    * precedence over the catalog, because a restored catalog may predate the `expiresAt` option.
    */
-  findExpiry(attempt: Attempt, table: string): string | undefined {
-    return (
-      findExpiryField(this.#expiries, table) ??
-      findExpiryField(peekCatalog(attempt)?.indexes ?? [], table)
-    )
+  findExpiry(attempt: Attempt, table: string): Expiry | undefined {
+    const declared = findExpiry(this.#expiries, table)
+    const stored = findExpiry(peekCatalog(attempt)?.indexes ?? [], table)
+    return declared === undefined || declared.field === stored?.field ? stored : declared
   }
 
   /** Resolves when all indexes are backfilled. A failed backfill does not block the others. */

@@ -225,7 +225,7 @@ export type ReadonlyTable<Types extends TableTypes = TableTypes> = TableReader<T
 export type Table<Types extends TableTypes = TableTypes> = ReadonlyTable<Types> & TableWriter<Types>
 
 interface TableQueries<Types extends TableTypes> {
-  /** Counts rows without fetching them. Includes expired rows that have not been deleted yet. */
+  /** Counts rows on the server. Includes expired rows that have not been deleted yet. */
   count<Prefix extends AnyValues = string | readonly (string | number)[], From = Key, To = Key>(
     options?: TableBounds & Within<Types, Prefix, From, To>,
   ): Promise<number>

@@ -9,7 +9,7 @@ import type { Attempt, Found } from '../commit/attempt.ts'
 import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
 import type { Store } from '../commit/store.ts'
-import { type DeclaredIndex, findExpiryField, formatIndexName } from '../format/catalog.ts'
+import { type DeclaredIndex, findExpiry, formatIndexName } from '../format/catalog.ts'
 import { listImplausibleRanges } from '../format/expiry-times.ts'
 import { parseJson } from '../format/json.ts'
 import { prefixRange, type Range, skipPast } from '../format/keys.ts'
@@ -92,7 +92,7 @@ function checkRow(store: Store, index: DeclaredIndex, [stored, text]: Found): vo
   const { table } = index
   const row = parseJson(stored, text)
   try {
-    checkExpiry(store, { table, subject: 'row', field: findExpiryField([index], table) }, row)
+    checkExpiry(store, { table, subject: 'row', field: findExpiry([index], table)?.field }, row)
   } catch (cause) {
     const message =
       `the row at the key ${stored} has an invalid expiry time: ${formatError(cause)}. ` +

@@ -8,19 +8,32 @@
 import type { Attempt } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
-import { type Catalog, findExpiryField, type StoredIndex } from '../format/catalog.ts'
-import { isPlausible } from '../format/expiry-times.ts'
+import { type Catalog, type Expiry, findExpiry, type StoredIndex } from '../format/catalog.ts'
+import { isPlausible, isSentinel, mayExpire } from '../format/expiry-times.ts'
 import { toTime } from '../format/fields.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
 import { encodeKey, type Key } from '../format/keys.ts'
 import { listIndexUpdates, type IndexUpdate, planEntries } from './index-updates.ts'
 
-/** Whether a row has expired. `field` names the table's expiry field, if it has one. */
-export function hasExpired(attempt: Attempt, field: string | undefined, row: unknown): boolean {
-  if (field === undefined || !isPlainObject(row)) return false
-  const time = toTime(row[field])
+export function hasExpired(attempt: Attempt, expiry: Expiry | undefined, row: unknown): boolean {
+  if (expiry === undefined || !isPlainObject(row)) return false
+  const time = toTime(row[expiry.field])
   const rules = { date: attempt.date, strict: attempt.store.strict }
-  return time !== undefined && isPlausible(time, rules) && attempt.hasPassed(time)
+  return time !== undefined && mayExpire(time, expiry, rules) && attempt.hasPassed(time)
+}
+
+/** Whether the row's expiry time is a sentinel such as 0, which may mean "never expires". */
+export function hasSentinel(store: Store, field: string | undefined, row: unknown): boolean {
+  return (
+    field !== undefined && isPlainObject(row) && isSentinel(toTime(row[field]), store.clock.date())
+  )
+}
+
+export function describeSentinel(subject: string): string {
+  return (
+    `${subject} has an expiry time such as 0, -1 or the year 1, which means "already expired": ` +
+    'use null for a row that never expires, or delete the row'
+  )
 }
 
 /** Throws a TypeError if the row's expiry time is malformed or appears to use the wrong unit. */
@@ -37,7 +50,7 @@ export function checkExpiry(
     )
   if (!isPlausible(time, { date, strict: false }))
     throw new TypeError(
-      `${subject}.${field} must be milliseconds since 1970, but is a time in the 1970s: multiply seconds by 1000, or use 0 to expire the row now`,
+      `${subject}.${field} must be milliseconds since 1970, but is a time in the 1970s: multiply seconds by 1000`,
     )
   if (!isPlausible(time, { date, strict: true })) store.rejectOrWarn(describeSuspiciousTime(table))
 }
@@ -45,7 +58,7 @@ export function checkExpiry(
 export function describeSuspiciousTime(table: string): string {
   return (
     `a row of ${table} expires in January 1970 or after the year 9999, which suggests a duration or a wrong unit: ` +
-    'use milliseconds since 1970, 0 to expire the row now, or null to keep it'
+    'use milliseconds since 1970, or null to keep the row'
   )
 }
 
@@ -59,8 +72,8 @@ export async function evictDuplicates(
   index: StoredIndex,
   updates?: readonly IndexUpdate[],
 ): Promise<void> {
-  const field = index.unique ? findExpiryField(catalog.indexes, index.table) : undefined
-  if (field === undefined) return
+  const expiry = index.unique ? findExpiry(catalog.indexes, index.table) : undefined
+  if (expiry === undefined) return
   const { duplicates } = await planEntries(
     buffer,
     index,
@@ -73,6 +86,6 @@ export async function evictDuplicates(
   const texts = await buffer.getAll(keys)
   keys.forEach((stored, at) => {
     const row = parseJson(stored, texts[at] ?? 'null')
-    if (hasExpired(buffer.attempt, field, row)) buffer.set(stored, undefined)
+    if (hasExpired(buffer.attempt, expiry, row)) buffer.set(stored, undefined)
   })
 }

@@ -26,6 +26,7 @@ import { hasExpired } from './expiry.ts'
 import { readIndexBatch } from './index-batch.ts'
 import {
   checkBoundsDefined,
+  count,
   COUNT_OPTIONS,
   list,
   LIST_OPTIONS,
@@ -34,6 +35,7 @@ import {
   PAGE_OPTIONS,
   planListing,
   planPage,
+  prefetchCount,
   type Selection,
 } from './listing.ts'
 import { dependOnEntries } from './index-updates.ts'
@@ -132,15 +134,15 @@ export class IndexHandle {
     return this.#context.read(async (buffer) => {
       const [parts, options] = readArguments('the options of count', args, COUNT_OPTIONS)
       const expected = this.#predictView(buffer)
-      if (expected)
-        buffer.attempt.snapshot.prefetch(this.#plan(expected, parts, options).range, 'count')
+      const { attempt } = buffer
+      if (expected) prefetchCount(attempt, this.#select(expected, parts, options), options)
       const view = await this.#open(buffer)
-      const { range } = this.#plan(view, parts, options)
+      const selection = this.#select(view, parts, options)
       // In a nested transaction, a count conflicts with any concurrent write to the table, because
       // the counted rows are not tracked.
       const rows = buffer.store.layout.space(view.index.table)
       buffer.dependOn((stored) => stored.startsWith(rows))
-      return await buffer.attempt.count(range, view.own)
+      return await count(attempt, selection, options, (range) => attempt.count(range, view.own))
     })
   }
 

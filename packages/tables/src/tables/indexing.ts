@@ -17,12 +17,13 @@ import {
   withIndexes,
   withoutIndex,
 } from '../format/catalog.ts'
+import { toSentinelRange } from '../format/expiry-times.ts'
 import { formatField, isSameField } from '../format/fields.ts'
 import { parseJson } from '../format/json.ts'
 import { encodeKey, prefixRange, skipPast } from '../format/keys.ts'
 import { runExclusive } from './exclusive.ts'
-import { parseRowKey, toStoredEntryKeys } from './entries.ts'
-import { evictDuplicates } from './expiry.ts'
+import { findOldEntries, parseOwner, parseRowKey, toStoredEntryKeys } from './entries.ts'
+import { describeSentinel, evictDuplicates } from './expiry.ts'
 import { checkIndexPaths } from './index-paths.ts'
 import { applyIndexUpdates, type IndexUpdate, writeEntries } from './index-updates.ts'
 import { AdaptiveBatchSize } from './adaptive-batch-size.ts'
@@ -73,7 +74,9 @@ export async function backfillIndex(
       deadline,
     )
   const fill = async (): Promise<void> => {
-    for (let isDone: unknown = false; !isDone;) isDone = await batchSize.step(step)
+    let result: unknown = false
+    while (result === false) result = await batchSize.step(step)
+    if (result instanceof TablesError) throw result
   }
   const fillUntilReady = async (): Promise<boolean> => {
     for (;;) {
@@ -171,12 +174,15 @@ async function isEmpty(buffer: WriteBuffer, table: string): Promise<boolean> {
   }
 }
 
-/** Backfills the next batch of rows. Returns true when the backfill is complete. */
+/**
+ * Backfills the next batch of rows. Returns true when the backfill is complete. An error that
+ * prevents completion is returned instead of thrown, so that the batch still commits.
+ */
 async function backfillBatch(
   buffer: WriteBuffer,
   declared: DeclaredIndex,
   limit: number,
-): Promise<boolean> {
+): Promise<boolean | TablesError> {
   const { layout } = buffer.store
   const index = await readIndex(buffer, declared)
   if (index?.ready !== false) return true
@@ -190,12 +196,40 @@ async function backfillBatch(
       : skipPast(prefixRange(space), layout.prefix + done, false)
   const rows = await buffer.scan(rest, { limit, reverse: false })
   await enter(buffer, index, await listInsertions(buffer, index, rows))
-  const last = rows[limit - 1]?.[0]
-  buffer.set(cursor, last?.slice(layout.prefix.length))
-  if (last !== undefined) return false
+  const isLast = rows.length < limit
+  const result = isLast && (index.name !== EXPIRY || (await checkSentinels(buffer, index)))
+  const position = rows.at(-1)?.[0].slice(layout.prefix.length) ?? done
+  buffer.set(cursor, result === true ? undefined : position)
+  if (result !== true) return result
   const others = withoutIndex(await readCatalog(buffer), name)
   buffer.set(layout.catalog, formatCatalog(withIndexes(others, [{ ...index, ready: true }])))
   return true
+}
+
+/**
+ * Returns true if the expiry index may become ready, which makes sentinel times such as 0 expire.
+ * Returns an error if a row has such a time, or false after removing a stale index entry.
+ */
+async function checkSentinels(
+  buffer: WriteBuffer,
+  index: StoredIndex,
+): Promise<boolean | TablesError> {
+  const { layout } = buffer.store
+  const sentinels = toSentinelRange(layout.space(formatIndexName(index)), buffer.attempt.date)
+  const [found] = await buffer.scan(sentinels, { limit: 1, reverse: false })
+  if (found === undefined) return true
+  const [entry, owner] = found
+  const key = parseOwner(entry, owner)
+  const stored = layout.space(index.table) + encodeKey(key)
+  // The entry is stale if an external tool corrected the row.
+  if (!findOldEntries(layout, index, key, await buffer.get(stored)).includes(entry)) {
+    buffer.set(entry, undefined)
+    return false
+  }
+  return new TablesError(
+    'UNREADABLE',
+    `${describeSentinel(`the row at the key ${stored}`)}. Such rows are kept until you correct them, for example with db.each, and call ready() again`,
+  )
 }
 
 /**

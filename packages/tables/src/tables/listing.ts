@@ -1,10 +1,10 @@
 /** Shared implementation of `list`, `page` and `count` for tables and indexes. */
 import { checkInteger, checkLimit, checkType } from '../base/checks.ts'
-import type { Found } from '../commit/attempt.ts'
+import { type Attempt, ENDS, type Found } from '../commit/attempt.ts'
 import type { ScanOptions } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'
 import { formatCursor, parseCursor } from '../format/cursor.ts'
-import { contains, differInType, narrow, type Range, skipPast } from '../format/keys.ts'
+import { contains, differInType, narrow, type Range, SEPARATOR, skipPast } from '../format/keys.ts'
 import type { Bounds, Entry, ListOptions, Page, PageOptions } from './definition.ts'
 import { type Candidates, type DirectSource, tryScanDirectly } from './direct-listing.ts'
 
@@ -34,6 +34,8 @@ export interface Selection<Bound, After> extends Locator<Bound, After> {
   readonly space: string
   /** The key range selected by the prefix or index values alone, ignoring `from` and `to`. */
   readonly fullRange: Range
+  /** Whether `fullRange` comes from a string prefix, which can end within a key component. */
+  readonly hasStringPrefix?: boolean
   /** Set if the rows can be read directly from an embedded member. */
   readonly direct?: DirectSource
   /** Scans a range, including the transaction's uncommitted writes. */
@@ -61,6 +63,33 @@ export async function page<Bound>(
   if (rows.length <= limit) return { rows, next: undefined }
   const last = keys[limit - 1] as string
   return { rows: rows.slice(0, limit), next: formatCursor(name, last.slice(space.length)) }
+}
+
+/** Counts the selected keys. The first and last keys are enough to check the selection. */
+export async function count<Bound>(
+  attempt: Attempt,
+  selection: Selection<Bound, never>,
+  options: Bounds<Bound>,
+  countRange: (range: Range) => Promise<number>,
+): Promise<number> {
+  const { range, bounds } = planListing(selection.fullRange, options, selection)
+  const [total, ends] = await Promise.all([
+    countRange(range),
+    needsKeyCheck(selection, bounds) ? attempt.peekEnds(range) : [],
+  ])
+  checkKeys(selection, bounds, ends)
+  return total
+}
+
+/** Adds the reads of `count` to the snapshot's first request. */
+export function prefetchCount<Bound>(
+  { snapshot }: Attempt,
+  selection: Selection<Bound, never>,
+  options: Bounds<Bound>,
+): void {
+  const { range, bounds } = planListing(selection.fullRange, options, selection)
+  snapshot.prefetch(range, 'count')
+  if (needsKeyCheck(selection, bounds)) for (const end of ENDS) snapshot.prefetch(range, end)
 }
 
 /** Plans a scan with one extra row, to detect whether there is a next page. */
@@ -106,21 +135,30 @@ export function checkBoundsDefined(store: Store, name: string, bounds: Bounds<un
       )
 }
 
+function needsKeyCheck(selection: Selection<never, never>, bounds: readonly string[]): boolean {
+  return selection.hasStringPrefix === true || bounds.length > 0
+}
+
 /**
- * Warns, or throws in strict mode, if `from` or `to` has a different type from the stored keys. For
- * example, `to: '5'` matches every numeric key, because numbers sort before strings. Keys are
- * ordered by type, so only the first and last results need checking.
+ * Warns, or throws in strict mode, if the selected keys show that a prefix or bound matches more
+ * than intended. For example, `to: '5'` matches every numeric key, because numbers sort before
+ * strings. Keys are ordered by type, so bounds are compared only with the first and last keys.
  */
-function checkBoundType(
-  { store, name, space }: Selection<never, never>,
-  bound: string,
+function checkKeys(
+  { store, name, space, hasStringPrefix }: Selection<never, never>,
+  bounds: readonly string[],
   keys: readonly string[],
 ): void {
-  for (const end of [keys[0], keys.at(-1)])
-    if (end && differInType(bound.slice(space.length), end.slice(space.length)))
-      store.rejectOrWarn(
-        `a bound on ${name} has a different type than the stored values, and excludes none of them: convert it to their type`,
-      )
+  if (hasStringPrefix && keys.some((key) => key.includes(SEPARATOR, space.length)))
+    store.rejectOrWarn(
+      `${name} has composite keys, where a string prefix such as '1' also selects '10': pass an array such as ['1'], or use from and to`,
+    )
+  for (const bound of bounds)
+    for (const end of [keys[0], keys.at(-1)])
+      if (end && differInType(bound.slice(space.length), end.slice(space.length)))
+        store.rejectOrWarn(
+          `a bound on ${name} has a different type than the stored values, and excludes none of them: convert it to their type`,
+        )
 }
 
 /**
@@ -152,7 +190,7 @@ async function collect(
     const found =
       (isDirect ? await tryScanDirectly(direct, rest, options) : null) ??
       (await scan(selection, rest, options))
-    for (const bound of bounds) checkBoundType(selection, bound, found.keys)
+    checkKeys(selection, bounds, found.keys)
     found.rows.forEach((row, at) => {
       if (row === null || rows.length === limit) return
       rows.push(row)

@@ -25,17 +25,17 @@ import type {
   TableWriter,
 } from './definition.ts'
 import { parseRowKey } from './entries.ts'
-import { checkExpiry, hasExpired } from './expiry.ts'
+import { checkExpiry, describeSentinel, hasExpired, hasSentinel } from './expiry.ts'
 import { IndexHandle } from './index-handle.ts'
 import { checkIndexPaths } from './index-paths.ts'
 import {
   checkBoundsDefined,
+  count,
   COUNT_OPTIONS,
   list,
   LIST_OPTIONS,
   page,
   PAGE_OPTIONS,
-  planListing,
   type Selection,
 } from './listing.ts'
 import { validate } from './schema.ts'
@@ -107,27 +107,40 @@ export class TableHandle implements TableReader, TableWriter {
     return this.#context.read((buffer) => {
       checkOptions('the options of count', options, ['prefix', ...COUNT_OPTIONS])
       const selection = this.#select(buffer, 'count', options)
-      return buffer.count(planListing(selection.fullRange, options, selection).range)
+      return count(buffer.attempt, selection, options, (range) => buffer.count(range))
     })
   }
 
   put(key: Key, given: unknown): void {
-    this.#put(key, given)
+    const { stored, row, text } = this.#prepare(key, given)
+    const { store } = this.#context
+    const field = this.#definition.expiresAt
+    if (!hasSentinel(store, field, row)) return this.#context.write(stored, text)
+    store.warn(describeSentinel(`a row of ${this.#name}`))
+    // A stored sentinel does not expire until the expiry index is ready, so delete the row instead.
+    // An update that merely keeps a stored sentinel is not a request to expire the row.
+    this.#context.write(stored, hasSentinel(store, field, this.#recall(stored)) ? text : undefined)
   }
 
   /**
-   * Writes a row like `put`, and returns its value before and after schema validation. The method
-   * is static to keep it out of the public API.
+   * Writes a row, and returns its value before and after schema validation. The caller must reject
+   * a sentinel expiry time. The method is static to keep it out of the public API.
    */
   static importRow(
     handle: TableHandle,
     key: Key,
     given: unknown,
   ): { input: unknown; row: unknown } {
-    return handle.#put(key, given)
+    const { stored, input, row, text } = handle.#prepare(key, given)
+    handle.#context.write(stored, text)
+    return { input, row }
   }
 
-  #put(key: Key, given: unknown): { input: unknown; row: unknown } {
+  /** Validates and serialises a row. */
+  #prepare(
+    key: Key,
+    given: unknown,
+  ): { stored: string; input: unknown; row: unknown; text: string } {
     const stored = this.#locate(key)
     const subject = `${this.#name}[${JSON.stringify(key)}]`
     const checked = validate(`the key of ${subject}`, this.#definition.key, key) as Key
@@ -143,8 +156,7 @@ export class TableHandle implements TableReader, TableWriter {
     const text = formatValue(store, subject, row)
     for (const [name, index] of Object.entries(this.#definition.indexes))
       checkIndexPaths(store, `${this.#name}.${name}`, index, row)
-    this.#context.write(stored, text)
-    return { input, row }
+    return { stored, input, row, text }
   }
 
   delete(key: Key): void {
@@ -186,10 +198,6 @@ export class TableHandle implements TableReader, TableWriter {
       const expiry = this.#declarations.findExpiry(attempt, name)
       return (stored, text) => {
         const row = { key: parseRowKey(space, stored), value: parseJson(stored, text) }
-        if (typeof prefix === 'string' && Array.isArray(row.key))
-          store.rejectOrWarn(
-            `${name} has composite keys, where a string prefix such as '1' also selects '10': pass an array such as ['1'], or use from and to`,
-          )
         return hasExpired(attempt, expiry, row.value) ? null : row
       }
     }
@@ -198,6 +206,7 @@ export class TableHandle implements TableReader, TableWriter {
       name,
       space,
       fullRange,
+      hasStringPrefix: typeof prefix === 'string',
       bound: (bound) =>
         check(space + encodeParts(Array.isArray(bound) ? bound : [...fixed, bound])),
       cursor: (key) => check(this.#locate(key)),
