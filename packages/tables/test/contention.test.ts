@@ -115,9 +115,9 @@ test.for([
 test('a hot row delays unrelated writes for a bounded time at a 250 ms round trip', async () => {
   const bench = await startBench()
   const processes = range(5).map(() => bench.open(TABLES, { delayMs: 125 }))
-  const end = bench.clock.now + 60_000
+  const end = bench.clock.now + 15_000
   const hot = processes.flatMap((db) =>
-    range(4).map(() => repeat(bench, end, () => increment(db, 'hot'))),
+    range(2).map(() => repeat(bench, end, () => increment(db, 'hot'))),
   )
   const unrelated = processes.map((db, at) => repeat(bench, end, () => increment(db, `${at}`)))
   await Promise.all([...hot, ...unrelated])

@@ -134,7 +134,9 @@ test('while sentinels are kept, put() with 0 expires a row unless the row alread
     tokens.put('never', { ...(await tokens.get('never'))!, uses: 1 })
     tokens.put('revoked', { exp: 0 })
   })
-  expect(await db.read(({ tokens }) => tokens.get('revoked'))).toBeUndefined()
+  expect(await db.read(({ tokens }) => tokens.list())).toEqual([
+    { key: 'never', value: { exp: 0, uses: 1 } },
+  ])
   await clock.sleep(3_000)
   expect(await listStored()).toEqual(['never'])
 })
