@@ -1,12 +1,20 @@
+import { once, EventEmitter } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { eventually } from '@coracle/tooling-test-support'
-import { expect, test, vi } from 'vitest'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol'
+import { eventually, until } from '@coracle/tooling-test-support'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { writeHeartbeat } from '../src/archive/heartbeat.ts'
+import { openArchive } from '../src/archive/open.ts'
+import { scanTimeline } from '../src/archive/timelines.ts'
 import { openBackup, planPutBack, verifyBackups } from '../src/index.ts'
 import {
   fetchStatus,
   findFile,
+  intercept,
   listFiles,
+  NEVER,
   newBackedUp,
   newRestored,
   newAgent,
@@ -14,6 +22,159 @@ import {
   saved,
   untilIdle,
 } from './support.ts'
+
+const HOUR_MS = 3_600_000
+
+async function fetchAge(client: EtcdClient): Promise<number> {
+  const { pairs, revision } = await client.range(BACKUP_KEYS.status)
+  const { text, modRevision } = pairs[0]!
+  const position = { modRevision, isLastWrite: modRevision === revision }
+  return measureBackupAge(parseBackupStatus(text)!, { ...position, now: Date.now() })
+}
+
+/** Blocks the upload of change files. `allow` sets how many more files may be uploaded. */
+function throttleUploads() {
+  const events = new EventEmitter()
+  const gate = { allowed: 0, isBlocked: false }
+  intercept('writeAs', async (name) => {
+    if (!name.endsWith('.changes')) return
+    gate.isBlocked = true
+    if (gate.allowed === 0) await once(events, 'allowed')
+    gate.isBlocked = false
+    gate.allowed--
+  })
+  const allow = (files: number): void => {
+    Object.assign(gate, { allowed: files, isBlocked: false })
+    events.emit('allowed')
+  }
+  onTestFinished(() => allow(Infinity))
+  return { allow, untilBlocked: () => until('an upload is blocked', () => gate.isBlocked) }
+}
+
+test('a status update does not report older unsaved writes as up to date', async () => {
+  const { client, to } = await newBackedUp()
+  await untilIdle(client, () => listFiles(to))
+  const uploads = throttleUploads()
+  const { revision } = await client.put('first', '')
+  await uploads.untilBlocked()
+  await client.put('second', '')
+  uploads.allow(1)
+  await until(async () => (await fetchStatus(client))!.revision >= revision)
+  expect(await fetchAge(client)).toBeGreaterThan(0)
+  uploads.allow(Infinity)
+  await until('the backup is up to date', async () => (await fetchAge(client)) === 0)
+})
+
+test('an idle backup is up to date again after an unexpected status update', async () => {
+  const { client, to } = await newBackedUp()
+  await untilIdle(client, () => listFiles(to))
+  const uploads = throttleUploads()
+  const { revision } = await client.put('k', '')
+  await uploads.untilBlocked()
+  const txn = client.txn.bind(client)
+  let isDuplicated = false
+  vi.spyOn(client, 'txn').mockImplementation(async (request, options) => {
+    if (!request.success || isDuplicated) return await txn(request, options)
+    isDuplicated = true
+    await txn(request, options)
+    return await txn({ success: request.success }, options)
+  })
+  uploads.allow(Infinity)
+  await until(async () => (await fetchStatus(client))!.coveredRevision! > revision)
+  await until('the backup is up to date', async () => (await fetchAge(client)) === 0)
+})
+
+test('files that are uploaded from a backlog do not make the backup look recent', async () => {
+  const shiftClock = shiftableClock()
+  const { client, to: from } = await newBackedUp()
+  const uploads = throttleUploads()
+  for (let at = 0; at < 26; at++) await client.put(`k/${at}`, Buffer.alloc(1 << 20))
+  await uploads.untilBlocked()
+  shiftClock(HOUR_MS)
+  uploads.allow(3)
+  await uploads.untilBlocked()
+  expect(await fetchAge(client)).toBeGreaterThanOrEqual(HOUR_MS)
+  const verify = async () => (await verifyBackups({ from, maxAgeMs: HOUR_MS / 2 })).problems
+  expect(await verify()).toEqual([expect.stringContaining('too old')])
+  await using behind = await openBackup({ from })
+  expect(behind).toMatchObject({
+    mayBeStale: true,
+    warnings: [expect.stringContaining('catching up')],
+  })
+  uploads.allow(Infinity)
+  await saved(client)
+  await eventually(async () => {
+    await using current = await openBackup({ from })
+    expect(current.warnings).toEqual([])
+  })
+})
+
+test('a change file covers the time of its flush, without waiting for a lease poll', async () => {
+  shiftableClock()
+  const { client, to: from } = await newBackedUp()
+  await untilIdle(client, () => listFiles(from))
+  const leases = await client.leases.list()
+  const resume = await new Promise<() => void>((stalled) =>
+    vi
+      .spyOn(client.leases, 'list')
+      .mockImplementationOnce(() => new Promise((resolve) => stalled(() => resolve(leases)))),
+  )
+  onTestFinished(resume)
+  // Stop the clock, so that the lease poll does not become overdue.
+  const now = Date.now() + 1
+  vi.mocked(Date.now).mockReturnValue(now)
+  await eventually(async () => {
+    await saved(client)
+    expect((await fetchStatus(client))!.time).toBe(now)
+  })
+})
+
+test.each([
+  { writes: 0, mayBeStale: false },
+  { writes: 2, mayBeStale: true },
+])(
+  'after $writes writes without an agent, mayBeStale is $mayBeStale for that period',
+  async ({ writes, mayBeStale }) => {
+    const shiftClock = shiftableClock()
+    const { client, to: from, agent } = await newBackedUp()
+    await agent.close()
+    let revision = 0
+    for (let at = 0; at < writes; at++) ({ revision } = await client.put('k', ''))
+    const at = new Date(Date.now() + HOUR_MS)
+    shiftClock(2 * HOUR_MS)
+    await newAgent(client, { to: from })
+    await untilIdle(client, () => listFiles(from))
+    await using state = await openBackup({ from, at })
+    expect(state.mayBeStale).toBe(mayBeStale)
+    if (!mayBeStale) return
+    const named = Number(/up to revision (\d+)$/.exec(state.warnings.join())?.[1])
+    await using later = await openBackup({ from, revision: named })
+    expect(later.moment.revision).toBeGreaterThanOrEqual(revision)
+  },
+)
+
+test('a new agent keeps the idle period that the last heartbeat covers', async () => {
+  const shiftClock = shiftableClock()
+  const { client, to: from, agent } = await newBackedUp({ verifyIntervalMs: 50 })
+  await untilIdle(client, () => listFiles(from))
+  await agent.close()
+  const status = (await fetchStatus(client))!
+  // Extend the heartbeat, as an agent would that had been idle for two hours before it crashed.
+  using archive = await openArchive(from, {})
+  const { name, last, heartbeat } = (await scanTimeline(archive, status.timeline!, {
+    signal: NEVER,
+  }))!
+  const header = await archive.readHeader(last.name, NEVER)
+  const savedUntil = Date.now() + 2 * HOUR_MS
+  await writeHeartbeat(archive, { timeline: name, header }, { ...heartbeat!, savedUntil }, NEVER)
+  const at = new Date(Date.now() + HOUR_MS)
+  shiftClock(3 * HOUR_MS)
+  await client.put('k', '')
+  await newAgent(client, { to: from })
+  await saved(client)
+  await using state = await openBackup({ from, at })
+  expect(state.warnings).toEqual([])
+})
 
 test('an in-place restore requires allowStale if the backup ends before the requested time', async () => {
   const { client, to: from, agent } = await newBackedUp()

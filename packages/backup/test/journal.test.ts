@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
 import type { Event } from '@coracle/etcd-protocol/wire'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { formatName, parseName } from '../src/archive/names.ts'
 import { Journal } from '../src/run/journal.ts'
 import { findExpired } from '../src/run/retention.ts'
@@ -56,4 +56,18 @@ test('retention keeps the files needed to restore the latest state', async () =>
   }
   expect(await expire(4)).toEqual([])
   expect(await expire(1e15)).toEqual(names.slice(0, 2))
+})
+
+test('an aborted save leaves the buffered changes subject to the end time of the next save', async () => {
+  const last = { timeline, name: 'last', revision: 1, time: 0 }
+  const write = vi.fn(async (_metadata: unknown, _content: unknown, signal: AbortSignal) => {
+    signal.throwIfAborted()
+    return last
+  })
+  const context = { now: () => 2, archive: { write } }
+  const journal = new Journal(context as never, { last, header: {} } as never, () => {})
+  journal.recordLeases()
+  await expect(journal.save(AbortSignal.abort())).rejects.toThrow('aborted')
+  await journal.save(NEVER, 1)
+  expect(write).not.toHaveBeenCalled()
 })

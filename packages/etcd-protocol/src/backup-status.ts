@@ -41,6 +41,11 @@ export interface BackupStatus {
   readonly to: string | null
   /** The latest revision that can be restored, or 0 if there is no backup. */
   readonly revision: number
+  /**
+   * Every revision up to this one can be restored, or is an update of this status. Undefined if the
+   * agent's release is older than 0.6.
+   */
+  readonly coveredRevision?: number | undefined
   /** The revision of the latest full backup, or 0 if there is no full backup. */
   readonly fullRevision: number
   /** All writes before this time are archived. Unix time in milliseconds. */
@@ -93,7 +98,8 @@ export function parseBackupStatus(text: string): BackupStatus | null {
  * Returns how far the backup lags behind the cluster, in milliseconds.
  *
  * The status timestamp does not advance while the cluster is idle. The lag is therefore reported as
- * 0 if nothing has been written since the last status update.
+ * 0 if the status update is the cluster's last write, and covers all revisions before its own
+ * `modRevision`.
  *
  * If the backup agent stops, its election key is deleted. That deletion counts as a write, so the
  * reported lag then grows even in an idle cluster.
@@ -101,10 +107,15 @@ export function parseBackupStatus(text: string): BackupStatus | null {
  * @internal
  */
 export function measureBackupAge(
-  { revision, time, problem }: BackupStatus,
-  { isLastWrite, now }: { readonly isLastWrite: boolean; readonly now: number },
+  { revision, coveredRevision = Infinity, time, problem }: BackupStatus,
+  {
+    isLastWrite,
+    modRevision,
+    now,
+  }: { readonly isLastWrite: boolean; readonly modRevision: number; readonly now: number },
 ): number {
+  const hasBacklog = !isLastWrite || coveredRevision < modRevision - 1
   // A result of 0 means that the backup is up to date. Otherwise return at least 1, because clock
   // skew could make the difference zero or negative.
-  return isLastWrite && revision > 0 && problem === null ? 0 : Math.max(1, now - time)
+  return !hasBacklog && revision > 0 && problem === null ? 0 : Math.max(1, now - time)
 }

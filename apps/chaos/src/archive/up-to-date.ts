@@ -38,8 +38,12 @@ export async function checkUpToDate(client: EtcdClient, source: SourceOptions): 
     const { pairs, revision } = await client.range({ prefix: '' })
     const pair = pairs.find(({ keyText }) => keyText === BACKUP_KEYS.status)
     const status = parseBackupStatus(pair?.text ?? '')
-    const isLastWrite = pair?.modRevision === revision
-    if (status === null || measureBackupAge(status, { isLastWrite, now: Date.now() }) > 0)
+    const modRevision = pair?.modRevision ?? 0
+    const isLastWrite = modRevision === revision
+    if (
+      status === null ||
+      measureBackupAge(status, { isLastWrite, modRevision, now: Date.now() }) > 0
+    )
       throw new Error(`the status is ${pair?.text}`)
     const problem = await restore(source).then(
       (state) => (digestData(listPairs(state)) === digestData(pairs) ? null : 'the keys differ'),

@@ -53,6 +53,11 @@ export interface Header {
    * Undefined if release 0.4 started the timeline.
    */
   readonly repeatedTimes?: readonly [earliest: number, latest: number] | null | undefined
+  /**
+   * All writes committed before this time are in this file or an earlier one. The time in the file
+   * name is much later if the agent had a backlog. Undefined in files of releases before 0.6.
+   */
+  readonly savedUntil?: number | undefined
 }
 
 export interface OpenFile extends AsyncDisposable {
@@ -225,8 +230,8 @@ function parseHeader(name: string, line: string): Header {
     throw damaged(name, 'has an unknown format, and may have been written by a newer release')
   if (header.name !== name)
     throw damaged(name, `is misnamed: it was written as ${String(header.name)}`)
-  const { origin, previous, witnesses, usersMark, repeatedTimes } = header
-  return { origin, previous, witnesses, usersMark, repeatedTimes }
+  const { origin, previous, witnesses, usersMark, repeatedTimes, savedUntil } = header
+  return { origin, previous, witnesses, usersMark, repeatedTimes, savedUntil }
 }
 
 /**

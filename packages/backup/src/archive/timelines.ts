@@ -4,7 +4,7 @@
  */
 import { isUnreadable } from '../base/error.ts'
 import type { StoredFile } from '../store/store.ts'
-import type { Archive, Origin } from './archive.ts'
+import type { Archive, Header, Origin } from './archive.ts'
 import { type Heartbeat, readHeartbeat } from './heartbeat.ts'
 import { type ArchiveFile, parseTime } from './names.ts'
 
@@ -107,6 +107,19 @@ export async function scanTimeline(
 /** Returns the last time that a backup agent wrote a file or heartbeat to the timeline. */
 export function lastActiveTime({ last, heartbeat }: Pick<Timeline, 'last' | 'heartbeat'>): number {
   return Math.max(last.time, heartbeat?.time ?? 0)
+}
+
+/**
+ * Returns the time up to which all writes are backed up, assuming that the files up to `last` are
+ * intact. `header` is the header of `last`, or null if it is unreadable.
+ */
+export function coveredUntil(
+  { began, heartbeat, last }: Pick<Timeline, 'began' | 'heartbeat' | 'last'>,
+  header: Header | null,
+): number {
+  const isComplete = heartbeat !== null && heartbeat.revision <= last.revision
+  const savedUntil = header === null ? began : (header.savedUntil ?? last.time)
+  return Math.max(savedUntil, isComplete ? heartbeat.savedUntil : 0)
 }
 
 /**

@@ -12,7 +12,7 @@ import {
   findConcurrent,
   resolveConcurrent,
 } from './concurrent.ts'
-import { coveredUntil, describeLostTail, describeLostTimelines } from './coverage.ts'
+import { describeLostTail, describeLostTimelines, readCoveredUntil } from './coverage.ts'
 import { catchFileError, decodeChanges, readChanges, readFull, type Reader } from './files.ts'
 import { describeForeign, withReader } from './reader.ts'
 import { RevisionConflict } from './replay.ts'
@@ -80,7 +80,9 @@ export async function verifyBackups(options: VerifyOptions): Promise<ArchiveRepo
     const concurrent = await resolveConcurrent(reader, listing.timelines)
     const report = await inspect(reader, listing, verifyUnlessCold)
     const problems = [...report.problems, ...describeConflict(concurrent)]
-    const until = Math.max(...concurrent.map(coveredUntil))
+    const until = Math.max(
+      ...(await Promise.all(concurrent.map((each) => readCoveredUntil(reader, each)))),
+    )
     if (until < oldestTime)
       problems.push(
         `the backup is too old: it ends at ${new Date(until).toISOString()}. Check that a backup agent is running`,

@@ -8,7 +8,13 @@ import { BackupError, type Moment } from '../base/error.ts'
 import { build, type RebuiltState } from './build.ts'
 import { chooseTimeline } from './choose-timeline.ts'
 import { describeSharing } from './concurrent.ts'
-import { coveredUntil, describeLostTail, describeLostTimelines } from './coverage.ts'
+import {
+  describeCoverage,
+  describeLateChanges,
+  describeLostTail,
+  describeLostTimelines,
+  readCoveredUntil,
+} from './coverage.ts'
 import { dropCompacted } from './compact.ts'
 import { catchFileError, type Full, readFull, type Reader } from './files.ts'
 import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
@@ -87,7 +93,12 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
     try {
       const built = await buildToTarget(reader, { timeline, full, fileErrors }, target)
       const staleness = [
-        ...describeStaleness(timeline, built, target),
+        ...(await describeStaleness(reader, timeline, built, target).catch(
+          async (error: unknown) => {
+            await built[Symbol.asyncDispose]()
+            throw error
+          },
+        )),
         ...(isByTime ? describeLostTimelines(listing, target.time) : []),
       ]
       const warnings = [
@@ -185,22 +196,25 @@ function* describeUnneededFiles(
     yield `${message}, but this restore does not need it`
 }
 
-function describeStaleness(
+async function describeStaleness(
+  reader: Reader,
   timeline: Timeline,
   { replay }: RebuiltState,
   target: Target,
-): readonly string[] {
+): Promise<readonly string[]> {
   if (replay.isApproximate)
-    return [
-      `the backup was behind at that time, so revisions after ${replay.revision} may also predate it: restore by revision to include them`,
-    ]
+    return await describeLateChanges(reader, timeline, { ...target, revision: replay.revision })
   if (target.revision !== Infinity || replay.hasPassedTarget) return []
-  if (target.time === Infinity) return describeLostTail(timeline)
-  const until = coveredUntil(timeline)
-  if (until >= target.time) return []
+  const isLatest = target.time === Infinity
+  const lostTail = describeLostTail(timeline)
+  if (!replay.wasLagging && isLatest) return lostTail
+  if (!replay.wasLagging && replay.time >= target.time) return []
+  const until = await readCoveredUntil(reader, timeline)
+  if (!isLatest) return until >= target.time ? [] : [describeCoverage(until), ...lostTail]
+  if (until >= replay.time) return lostTail
   return [
-    `the archive is only known to be complete up to ${new Date(until).toISOString()}: any writes between then and the requested time are missing`,
-    ...describeLostTail(timeline),
+    `the backup agent was still catching up at the end of the archive, so writes since ${new Date(until).toISOString()} may be missing. If the cluster is running, wait for the agent and restore again`,
+    ...lostTail,
   ]
 }
 

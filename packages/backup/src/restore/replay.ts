@@ -46,6 +46,8 @@ export class Replay {
    * may have stopped too early.
    */
   isApproximate = false
+  /** True if the backup was lagging when the agent received the last replayed record. */
+  wasLagging = false
   /** Errors for all missing or corrupt files, including files that the replay did not need. */
   readonly fileErrors: BackupError[] = []
   readonly #timeline: Timeline
@@ -159,6 +161,7 @@ export class Replay {
       this.#end = 'target'
       return
     }
+    if (record.time >= this.time) this.wasLagging = record.since < record.time
     const reached = Math.min(position, revision)
     const isNew = (event: Event): boolean =>
       revisionOf(event) > this.revision && revisionOf(event) <= reached

@@ -11,6 +11,8 @@ export interface TakenSnapshot extends Snapshot {
    * time.
    */
   readonly time: number
+  /** Every write committed before this time is in the snapshot. */
+  readonly savedUntil: number
 }
 
 /**
@@ -22,6 +24,7 @@ export async function takeSnapshot(
   signal: AbortSignal,
 ): Promise<TakenSnapshot> {
   const { client, scratch, now } = context
+  const savedUntil = now()
   // A lagging member can return a stale snapshot. Read the cluster's current revision first, so
   // that the snapshot can be checked against it.
   const minRevision = await fetchRevision(context, signal)
@@ -35,7 +38,7 @@ export async function takeSnapshot(
     }
   }
   const snapshot = await spoolSnapshot(receive(), scratch)
-  if (snapshot.contents.revision >= minRevision) return { ...snapshot, time }
+  if (snapshot.contents.revision >= minRevision) return { ...snapshot, time, savedUntil }
   await snapshot[Symbol.asyncDispose]()
   throw new Error(`the snapshot comes from a member that lacks revision ${minRevision}`)
 }
@@ -53,7 +56,7 @@ export async function writeFull(
   const { revision } = snapshot.contents
   const file = await archive.write(
     toFullMetadata(timeline, snapshot),
-    { header, body: snapshot.read() },
+    { header: { ...header, savedUntil: snapshot.savedUntil }, body: snapshot.read() },
     signal,
   )
   log({

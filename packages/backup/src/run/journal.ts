@@ -17,7 +17,7 @@ interface PendingFile {
   readonly metadata: FileMetadata
   readonly header: Header
   readonly body: Uint8Array
-  readonly currentAt: number
+  readonly savedUntil: number
 }
 
 /**
@@ -50,12 +50,17 @@ export class Journal {
   #sealed: PendingFile | null = null
   #saving: Promise<unknown> = Promise.resolve()
   /**
-   * Set while the backup is lagging behind the cluster. `since` is the last time that the backup
-   * was up to date. The lag ends once all writes up to the `until` timestamp have been received.
+   * All writes committed before this time have been received. It advances only when a linearizable
+   * read proves this, because a write's arrival says nothing about the writes queued behind it.
    */
-  #lag: { readonly since: number; readonly until: number } | null
-  /** The arguments of the most recent `confirm` call. */
-  #confirmed = { time: 0, overdueAt: Infinity }
+  #receivedUntil: number
+  /**
+   * Set while the backup is lagging behind the cluster. The lag ends once all writes up to this
+   * time have been received.
+   */
+  #lagUntil: number | null = 0
+  /** The deadline for the next `confirm` call. */
+  #overdueAt = Infinity
 
   constructor(
     context: AgentContext,
@@ -68,11 +73,25 @@ export class Journal {
     this.last = last
     this.revision = last.revision
     this.savedUntil = savedUntil
-    this.#lag = { since: savedUntil, until: 0 }
+    this.#receivedUntil = savedUntil
   }
 
   get header(): Header {
     return { ...this.#header, previous: this.last.name }
+  }
+
+  get isLagging(): boolean {
+    return this.#lagUntil !== null
+  }
+
+  /** Every revision up to this one is either saved or a backup status update. */
+  get coveredRevision(): number {
+    return this.#isSaved ? this.revision : this.last.revision
+  }
+
+  /** Whether every received change is in the archive. */
+  get #isSaved(): boolean {
+    return !this.#isDirty && this.#sealed === null
   }
 
   /** Appends a batch, blocking while the buffer is full. */
@@ -112,19 +131,27 @@ export class Journal {
    * good estimate of its commit time.
    */
   markLagging(): void {
-    const { since, time } = this.#times()
-    this.#lag = { since, until: time }
+    this.#lagUntil = this.#context.now()
+  }
+
+  /** Records that all writes committed before `time` have been received. */
+  markReceived(time: number): void {
+    this.#receivedUntil = time
+    if (this.#isSaved) this.savedUntil = time
   }
 
   /**
-   * Records that all writes committed before `time` have been received. If this method is not
-   * called again by `overdueAt`, the backup is considered to be lagging.
+   * Records that all writes and lease changes before `time` have been received. If this method is
+   * not called again by `overdueAt`, the backup is considered to be lagging.
    */
   confirm(time: number, overdueAt: number): void {
     this.#detectStall(this.#context.now())
-    this.#confirmed = { time, overdueAt }
-    if (this.#lag !== null && time >= this.#lag.until) this.#lag = null
-    if (!this.#isDirty && this.#sealed === null) this.savedUntil = time
+    this.#overdueAt = overdueAt
+    this.markReceived(time)
+    if (this.#lagUntil === null || time < this.#lagUntil) return
+    this.#lagUntil = null
+    // The timestamps of this record show a restore that the backup has caught up.
+    this.recordLeases()
   }
 
   /** Resolves when there are changes to flush. */
@@ -144,6 +171,8 @@ export class Journal {
   save(signal: AbortSignal, endTime: number = Infinity): Promise<void> {
     const saved = this.#saving.then(async () => {
       await this.#writeSealed(signal)
+      // After an abort, the caller may have been unable to determine `endTime`.
+      if (this.#records.length > 0) signal.throwIfAborted()
       if (this.#time <= endTime) this.#seal()
       return await this.#writeSealed(signal)
     })
@@ -162,7 +191,7 @@ export class Journal {
       metadata: { timeline: last.timeline, kind: 'changes', after: last.revision, revision, time },
       header: this.header,
       body: Buffer.concat(this.#records),
-      currentAt: this.#times().since,
+      savedUntil: this.#receivedUntil,
     }
     this.#records = []
     this.#bytes = 0
@@ -172,11 +201,12 @@ export class Journal {
 
   async #writeSealed(signal: AbortSignal): Promise<void> {
     if (this.#sealed === null) return
-    const { metadata, header, body, currentAt } = this.#sealed
-    const file = await this.#context.archive.write(metadata, { header, body: [body] }, signal)
+    const { metadata, header, body, savedUntil } = this.#sealed
+    const content = { header: { ...header, savedUntil }, body: [body] }
+    const file = await this.#context.archive.write(metadata, content, signal)
     this.last = file
-    this.savedUntil = currentAt
     this.#sealed = null
+    this.savedUntil = this.#isSaved ? this.#receivedUntil : savedUntil
     this.#onSaved(file)
   }
 
@@ -192,7 +222,7 @@ export class Journal {
   #times(): Times {
     const time = this.#context.now()
     this.#detectStall(time)
-    return { since: this.#lag?.since ?? time, time }
+    return { since: this.isLagging ? this.#receivedUntil : time, time }
   }
 
   /**
@@ -200,8 +230,7 @@ export class Journal {
    * network stalls, which do not raise errors.
    */
   #detectStall(now: number): void {
-    const { time, overdueAt } = this.#confirmed
-    if (now > overdueAt) this.#lag = { since: this.#lag?.since ?? time, until: now }
+    if (now > this.#overdueAt) this.#lagUntil = now
   }
 
   /**

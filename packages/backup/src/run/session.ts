@@ -8,6 +8,7 @@ import { describe } from '../base/error.ts'
 import { alongside, sleep, type Task, untilAborted, within } from '../base/tasks.ts'
 import type { Batch } from '../follow/copy.ts'
 import { Follower } from '../follow/follower.ts'
+import { fetchRevision } from '../follow/source.ts'
 import type { StartPoint } from './start-point.ts'
 import { ChainManager } from './chain-manager.ts'
 import { takeSnapshot, writeFull } from './full.ts'
@@ -39,6 +40,8 @@ const SNAPSHOT_PAUSE_FACTOR = 20
  * download.
  */
 const MAX_SNAPSHOT_BACKOFF = 60
+/** Maximum time that a flush waits for the writes that were committed before it began. */
+const CATCH_UP_MS = 500
 /** Timeout for requests during shutdown, when the cluster may have lost its quorum. */
 const SHUTDOWN_REQUEST_MS = 500
 /**
@@ -74,6 +77,8 @@ export class Session {
   /** True until the initial snapshot is uploaded. */
   #isUploading: boolean
   #isPublished = false
+  /** The revision of the last status update, if it followed revisions that it does not cover. */
+  #laggingStatusRevision = Infinity
   #hasPublishedFailure = false
   #hasUnsavedUsers = false
   #quorumWaitMs = SHUTDOWN_REQUEST_MS
@@ -174,7 +179,9 @@ export class Session {
       await this.#follower.reached(revision, timeout)
     }
     const confirm: Task<void> = async (timeout) => {
+      const begun = this.#context.now()
       await this.#follower.surveyLeases(timeout)
+      this.#journal.confirm(begun, Infinity)
       await this.#saveUsers(timeout)
     }
     if (
@@ -228,6 +235,7 @@ export class Session {
     } of batch.revisions ?? [])
       if (event?.kv && FULL_REQUEST_KEY.equals(event.kv.key)) this.#chainManager.requestFull(number)
     await this.#journal.apply(batch, signal)
+    this.#refreshLaggingStatus()
     const bytes = batch.revisions?.reduce((sum, revision) => sum + revision.bytes, 0) ?? Infinity
     if (bytes < BACKLOG_BYTES)
       await sleep(Math.min(BATCH_DELAY_MS, this.#context.intervalMs / 10), signal)
@@ -246,7 +254,7 @@ export class Session {
 
   async #leasePollLoop(signal: AbortSignal): Promise<never> {
     const { intervalMs, now } = this.#context
-    for (let isFirst = true; ; isFirst = false) {
+    for (;;) {
       const begun = now()
       await this.#problems.retry('listing leases', signal, () =>
         this.#follower.surveyLeases(signal),
@@ -256,7 +264,6 @@ export class Session {
       const pauseMs = Math.max(intervalMs / 2, this.#follower.surveyPauseMs)
       this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
       this.#problems.clear(FOLLOWING)
-      if (isFirst) this.#journal.recordLeases()
       await sleep(pauseMs, signal)
     }
   }
@@ -304,10 +311,22 @@ export class Session {
     for (;;) {
       await this.#journal.untilDirty(signal)
       const begun = performance.now()
+      if (!this.#journal.isLagging) await this.#catchUp(signal)
       await this.#save(signal)
       const restMs = this.#context.intervalMs - (performance.now() - begun)
       await within(restMs, signal, (resting) => this.#journal.untilFull(resting))
     }
+  }
+
+  /** Waits briefly for all committed writes, so that the next file covers the present time. */
+  async #catchUp(signal: AbortSignal): Promise<void> {
+    const wait: Task<void> = async (timeout) => {
+      const begun = this.#context.now()
+      await this.#follower.reached(await fetchRevision(this.#context, timeout), timeout)
+      this.#journal.markReceived(begun)
+    }
+    // After a failure, the file covers an earlier time. Other tasks report the outage.
+    await Promise.allSettled([within(CATCH_UP_MS, signal, wait)])
   }
 
   async #save(signal: AbortSignal, hasQuorum = true): Promise<void> {
@@ -380,7 +399,7 @@ export class Session {
   }
 
   async #publish(signal: AbortSignal): Promise<void> {
-    const { header, last, savedUntil } = this.#journal
+    const { header, last, savedUntil, coveredRevision } = this.#journal
     const { chain, damage, intactTime, gapTime } = this.#chainManager
     const { conflict, warnings } = this.#housekeeping
     const [failure = null] = this.#problems.all
@@ -395,19 +414,31 @@ export class Session {
       parent: header.origin.parent,
       to: this.#context.archive.address,
       revision: verified ? last.revision : 0,
+      coveredRevision: verified ? coveredRevision : 0,
       fullRevision: verified?.revision ?? 0,
       fullBytes: verified?.bytes,
-      time: verified ? savedUntil : intactTime,
+      time: verified ? savedUntil : Math.min(intactTime, savedUntil),
       gapTime,
       problem: failure ?? damage ?? conflict,
       failingAgent: failure === null ? undefined : this.#key.token,
       warnings: warnings.length > 0 ? warnings : undefined,
     }
-    await this.#key.write(status, signal)
+    const [, revision] = await this.#key.write(status, signal)
+    this.#laggingStatusRevision = revision > coveredRevision + 1 ? revision : Infinity
+    this.#refreshLaggingStatus()
+  }
+
+  /**
+   * Publishes the status again if the revisions that it did not cover turn out to be status
+   * updates. They trigger no flush, so an idle cluster's reported age would grow indefinitely.
+   */
+  #refreshLaggingStatus(): void {
+    if (this.#journal.coveredRevision >= this.#laggingStatusRevision) this.#invalidateStatus()
   }
 
   #invalidateStatus(): void {
     this.#isPublished = false
+    this.#laggingStatusRevision = Infinity
     this.#events.emit('outdated')
   }
 

@@ -7,7 +7,13 @@ import type { BackupStatus } from '@coracle/etcd-protocol'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
 import { remainingMs } from '../archive/heartbeat.ts'
 import { type ArchiveFile, formatName, formatTimeline } from '../archive/names.ts'
-import { lastActiveTime, readOrigin, scanTimeline, type Timeline } from '../archive/timelines.ts'
+import {
+  coveredUntil,
+  lastActiveTime,
+  readOrigin,
+  scanTimeline,
+  type Timeline,
+} from '../archive/timelines.ts'
 import { BackupError, describe, isUnreadable } from '../base/error.ts'
 import type { ChainFiles } from './chain.ts'
 import { type TakenSnapshot, takeSnapshot, toFullMetadata } from './full.ts'
@@ -189,7 +195,10 @@ async function resume(
   signal: AbortSignal,
 ): Promise<Position> {
   const full = timeline.fulls.at(-1)
-  const savedUntil = Math.max(last.time, status.revision === last.revision ? status.time : 0)
+  const savedUntil = Math.max(
+    coveredUntil({ ...timeline, last }, header),
+    status.revision === last.revision ? status.time : 0,
+  )
   const position = { last, header, savedUntil, previousFull: full, snapshot: null }
   const broken = (damage: string): Position => ({ ...position, chain: null, damage })
   if (full === undefined || full.revision < status.fullRevision)
@@ -265,7 +274,7 @@ async function beginWithSnapshot(
   return {
     last,
     header,
-    savedUntil: last.time,
+    savedUntil: snapshot.savedUntil,
     snapshot,
     chain: null,
     damage: null,

@@ -58,7 +58,11 @@ export async function fetchBackup(
     to,
     timeline,
     revision,
-    ageMs: measureBackupAge(status, { isLastWrite: pair.modRevision === found.revision, now }),
+    ageMs: measureBackupAge(status, {
+      isLastWrite: pair.modRevision === found.revision,
+      modRevision: pair.modRevision,
+      now,
+    }),
     runners: found.pairs.filter(({ keyText }) => keyText.startsWith(AGENTS)).length,
     problem,
     warnings,

@@ -32,9 +32,9 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
   gauge(
     'coracle_backup_age_seconds',
     'Continuous backup lag in seconds.',
-    ({ status, isLastWrite }) => {
+    ({ status, ...position }) => {
       const now = context.options.auth.environment.timeOfDay()
-      return measureBackupAge(status, { isLastWrite, now }) / 1_000
+      return measureBackupAge(status, { ...position, now }) / 1_000
     },
   )
   gauge(
@@ -52,6 +52,7 @@ export function backupMetrics(registry: Registry, context: ServiceContext): void
 interface Found {
   readonly status: BackupStatus
   readonly isLastWrite: boolean
+  readonly modRevision: number
 }
 
 async function readStatus({ options }: ServiceContext): Promise<Found | null> {
@@ -65,5 +66,7 @@ async function readStatus({ options }: ServiceContext): Promise<Found | null> {
   if (result.type === 'failure') return null
   const [pair] = isPlanned(result.kvs) ? await result.kvs.fetchAll() : result.kvs
   const status = pair && parseBackupStatus(Buffer.from(pair.value).toString())
-  return status ? { status, isLastWrite: pair.modRevision === result.revision } : null
+  if (!status) return null
+  const { modRevision } = pair
+  return { status, modRevision, isLastWrite: modRevision === result.revision }
 }
