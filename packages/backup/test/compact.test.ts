@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import { encodeSnapshot, type KvContents, kvStateMachine } from '@coracle/kv-state-machine'
+import { collectGarbage } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { openBackup, toFirstContents } from '../src/index.ts'
 import { dropCompacted } from '../src/restore/compact.ts'
@@ -37,4 +38,31 @@ test('removing compacted history preserves all live keys at any memory limit', a
   const expected = await load(contents)
   for (let maxIndexBytes = 0; maxIndexBytes < 2_000; maxIndexBytes += 60)
     expect(await load(dropCompacted(contents, maxIndexBytes))).toEqual(expected)
+})
+
+test('removing compacted history does not keep the keys on the heap', async () => {
+  const [batches, length] = [100, 1_000]
+  const heapBytes: number[] = []
+  const measureHeap = (): void => {
+    collectGarbage()
+    heapBytes.push(process.memoryUsage().heapUsed)
+  }
+  async function* changes() {
+    measureHeap()
+    for (let at = 0; at < 2 * batches; at++)
+      yield Array.from({ length }, (_, index) => ({
+        kv: {
+          key: Buffer.from(`${at % batches}/${index}`.padStart(100)),
+          version: at < batches ? 1 : 2,
+        },
+        isDeletion: false,
+      }))
+    measureHeap()
+  }
+  const kept = [0, 0, 0]
+  const contents = { revision: 1, compactRevision: 1, changes } as unknown as KvContents
+  for await (const batch of dropCompacted(contents).changes())
+    for (const { kv } of batch) kept[kv.version]!++
+  expect(kept).toEqual([0, 0, batches * length])
+  expect(heapBytes[1]! - heapBytes[0]!).toBeLessThan(40 * batches * length)
 })

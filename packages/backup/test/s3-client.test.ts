@@ -70,6 +70,36 @@ test('container role credentials are refreshed after they expire', async () => {
   expect(keys).toEqual(['role-1', 'role-2'])
 })
 
+test('reads a rotated credentials file when the bucket rejects the previous keys', async () => {
+  const file = join(await newDirectory(), 'credentials')
+  const keys: unknown[] = []
+  let valid = ''
+  const rotate = (id: string) =>
+    writeFile(file, `[default]\naws_access_key_id=${(valid = id)}\naws_secret_access_key=s\n`)
+  const endpoint = await startMock(async (request, response) => {
+    await buffer(request)
+    keys.push(/Credential=([^/]*)/.exec(request.headers.authorization ?? '')?.[1])
+    if (keys.at(-1) === valid) response.end()
+    else response.writeHead(403).end('<Error><Code>InvalidAccessKeyId</Code></Error>')
+  })
+  vi.stubEnv('AWS_ENDPOINT_URL_S3', endpoint).stubEnv('AWS_SHARED_CREDENTIALS_FILE', file)
+  const store = await openBucket(process.env)
+  for (const [id, bytes] of [
+    ['first', 1],
+    ['second', 1 << 20],
+    ['third', 1 << 20],
+    ['fourth', 1],
+  ] as const) {
+    await rotate(id)
+    await store.write('file', [Buffer.alloc(bytes)], NEVER)
+    expect(keys.at(-1)).toBe(id)
+  }
+  valid = 'revoked'
+  keys.length = 0
+  await expect(store.remove('file', NEVER)).rejects.toThrow('InvalidAccessKeyId')
+  expect(keys).toEqual(['fourth'])
+})
+
 test('the error for missing credentials says which variables to set', async () => {
   expect(process.env['AWS_EC2_METADATA_DISABLED']).toBe('true')
   const { store } = await openRecordingBucket({})

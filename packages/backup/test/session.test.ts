@@ -12,7 +12,9 @@ import {
   fetchStatus,
   listFiles,
   NEVER,
+  newAgent,
   newDirectory,
+  newRestored,
   newServer,
   saved,
   untilIdle,
@@ -67,4 +69,16 @@ test('an agent stops writing files once a newer timeline has started', async () 
   await client.put('k', '')
   expect(await ended).toBeInstanceOf(HistoryError)
   expect((await listFiles(to)).filter((name) => parseName(name)!.time > began)).toEqual([])
+})
+
+test("the agent of a restored cluster does not report the previous cluster's agent as active", async () => {
+  // The long interval gives the agent a lease that outlasts the restore.
+  const [{ client }, from] = [await newServer(), await newDirectory()]
+  await newAgent(client, { to: from, intervalMs: 60_000 })
+  await until(async () => ((await fetchStatus(client))?.revision ?? 0) > 0)
+  const agent = await newAgent(await newRestored({ from }), { to: await newDirectory() })
+  expect(await agent.logged('backup-waiting')).toMatchObject({
+    level: 'info',
+    message: expect.stringContaining("the previous cluster's agent"),
+  })
 })

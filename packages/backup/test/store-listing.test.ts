@@ -55,3 +55,35 @@ test('a truncated S3 listing without a continuation token fails', async () => {
   const store = await openBucket({ ...STATIC_KEYS, AWS_ENDPOINT_URL })
   await expect(list(store)).rejects.toThrow('no continuation token')
 })
+
+/** Opens a mock bucket that lists names in the given order, and interprets cursors in that order. */
+async function openUnorderedBucket(names: readonly string[], pageSize: number) {
+  const AWS_ENDPOINT_URL = await startMock(({ url = '' }, response) => {
+    const query = new URLSearchParams(url.split('?')[1])
+    const cursor = query.get('continuation-token') ?? query.get('start-after') ?? ''
+    const start = names.indexOf(cursor.slice('p/'.length)) + 1
+    const page = names.slice(start, start + pageSize)
+    const contents = page.map(
+      (name) => `<Contents><Key>p/${name}</Key><Size>${name.length}</Size></Contents>`,
+    )
+    response.end(
+      `<ListBucketResult><IsTruncated>${start + pageSize < names.length}</IsTruncated><NextContinuationToken>p/${page.at(-1)}</NextContinuationToken>${contents.join('')}</ListBucketResult>`,
+    )
+  })
+  return await openBucket({ ...STATIC_KEYS, AWS_ENDPOINT_URL })
+}
+
+test.each([
+  [{}, ['a', 'b', 'b.full', 'c', 'd.full', 'e']],
+  [{ after: 'b' }, ['b.full', 'c', 'd.full', 'e']],
+  [{ suffix: '.full' }, ['b.full', 'd.full']],
+])('sorts the listing %o of a store that lists in another order', async (options, names) => {
+  const store = await openUnorderedBucket(['e', 'b', 'd.full', 'a', 'c', 'b.full'], 2)
+  expect(await list(store, options)).toEqual(names.map((name) => ({ name, bytes: name.length })))
+})
+
+test('a listing fails once if only a later page is out of order', async () => {
+  const store = await openUnorderedBucket(['b', 'c', 'a'], 2)
+  await expect(list(store)).rejects.toThrow('does not list objects in name order')
+  expect((await list(store)).map(({ name }) => name)).toEqual(['a', 'b', 'c'])
+})

@@ -151,3 +151,10 @@ test('recovers a restored member that was never started', async () => {
   await recoverEmbedded({ location, bumpRevision: 100 })
   expect((await observe(await start({ location }))).revision).toBe(113)
 })
+
+test('recovery leaves a missing or empty directory unchanged', async () => {
+  const empty = await newDirectory()
+  for (const location of [empty, join(empty, 'missing')])
+    await expect(recoverEmbedded({ location })).rejects.toMatchObject({ code: 'RECOVERY_REFUSED' })
+  expect(await readdir(empty)).toEqual([])
+})

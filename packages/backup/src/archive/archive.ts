@@ -2,12 +2,13 @@
  * The storage format of archive files. Each file is a one-line JSON header followed by a body. The
  * file is gzip-compressed and optionally encrypted. A full backup's body is an etcd snapshot.
  */
-import type { KeyObject } from 'node:crypto'
+import { type KeyObject, randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream'
+import { isDeepStrictEqual } from 'node:util'
 import { createGunzip, createGzip } from 'node:zlib'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { ByteReader, type Chunks, concat } from '../base/bytes.ts'
-import { damaged } from '../base/error.ts'
+import { damaged, isRejected } from '../base/error.ts'
 import type { Store, StoredFile } from '../store/store.ts'
 import { decrypt, encrypt } from './encryption.ts'
 import {
@@ -118,7 +119,7 @@ export class Archive implements Disposable {
     const timelines: string[] = []
     for await (const name of this.#store.listTopLevel(signal)) {
       if (isTimelineDirectory(name)) timelines.push(name.slice(0, -1))
-      else if (onForeign !== undefined && name !== PROBE_NAME) {
+      else if (onForeign !== undefined && !name.startsWith(PROBE_NAME)) {
         const foreign = name.endsWith('/') ? (await this.#findFirst(name, signal))?.name : name
         if (foreign !== undefined) onForeign(foreign)
       }
@@ -152,19 +153,34 @@ export class Archive implements Disposable {
    * Tests access to the archive by writing a file, reading it back and listing the root directory.
    */
   async probe(signal: AbortSignal): Promise<void> {
-    await this.#store.write(PROBE_NAME, [Buffer.from('\n')], signal)
-    for await (const _ of this.#store.read(PROBE_NAME, signal));
+    const test = async (name: string): Promise<void> => {
+      await this.#store.write(name, [Buffer.from('\n')], signal)
+      for await (const _ of this.#store.read(name, signal));
+    }
+    await test(PROBE_NAME).catch((error: unknown) => {
+      if (!isRejected(error)) throw error
+      // The bucket may forbid overwrites.
+      return test(`${PROBE_NAME}-${randomUUID()}`)
+    })
     await this.listTimelines(signal)
   }
 
+  /** Writes an immutable file. It is safe to retry, even if the bucket forbids overwrites. */
   async write(metadata: FileMetadata, content: Content, signal: AbortSignal): Promise<ArchiveFile> {
     const name = formatName(metadata)
-    return { ...metadata, name, bytes: await this.writeAs(name, content, signal) }
+    const bytes = await this.writeAs(name, content, signal).catch(async (error: unknown) => {
+      if (!isRejected(error)) throw error
+      // If this check fails too, the rejection is the more useful error.
+      const stored = await this.#findWritten(name, content.header, signal).catch(() => undefined)
+      if (stored === undefined) throw error
+      return stored
+    })
+    return { ...metadata, name, bytes }
   }
 
   /** Writes a file with the given name. Returns the number of bytes stored. */
   async writeAs(name: string, { header, body }: Content, signal: AbortSignal): Promise<number> {
-    const line = Buffer.from(`${JSON.stringify({ format: FORMAT, name, ...header })}\n`)
+    const line = Buffer.from(`${formatHeader(name, header)}\n`)
     const packed = compress(concat(line, body))
     const chunks = this.#key === null ? packed : encrypt(name, packed, this.#key)
     return await this.#store.write(name, chunks, signal)
@@ -203,6 +219,20 @@ export class Archive implements Disposable {
     this.#store[Symbol.dispose]()
   }
 
+  /**
+   * Returns the size of an intact file that has this name and header. Such a file was stored by an
+   * earlier attempt whose response was lost.
+   */
+  async #findWritten(
+    name: string,
+    header: Header,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    const stored = await this.verify(name, signal)
+    const isSame = isDeepStrictEqual(stored, parseHeader(name, formatHeader(name, header)))
+    return isSame ? await this.sizeOf(name, signal) : undefined
+  }
+
   async #findFirst(prefix: string, signal: AbortSignal): Promise<StoredFile | undefined> {
     for await (const file of this.#store.list({ prefix }, signal)) return file
     return undefined
@@ -217,6 +247,10 @@ export function trackClock(header: Header, previous: number, next: number): Head
   if (next >= previous || header.repeatedTimes === undefined) return header
   const [earliest, latest] = header.repeatedTimes ?? [next, previous]
   return { ...header, repeatedTimes: [Math.min(earliest, next), Math.max(latest, previous)] }
+}
+
+function formatHeader(name: string, header: Header): string {
+  return JSON.stringify({ format: FORMAT, name, ...header })
 }
 
 function parseHeader(name: string, line: string): Header {

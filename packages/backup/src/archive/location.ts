@@ -94,7 +94,8 @@ async function findReasonToKeep(store: Store): Promise<string | null> {
 async function openStore(address: string, options: StoreOptions): Promise<Store> {
   const [, scheme] = SCHEME.exec(address) ?? []
   if (scheme === undefined) return directoryStore(address, options.scratch)
-  if (scheme.toLowerCase() === 's3') return await s3Store(resolveS3(address, options.env))
+  if (scheme.toLowerCase() === 's3')
+    return await s3Store({ ...resolveS3(address, options.env), scratch: options.scratch })
   throw new RangeError(
     `an archive must be a directory or s3://BUCKET/PREFIX, not ${scheme}:. For an S3-compatible store, set AWS_ENDPOINT_URL`,
   )

@@ -73,6 +73,13 @@ export function hasStoreCode(error: unknown, code: string): boolean {
   return error instanceof BackupError && (error.cause as Error | undefined)?.name === code
 }
 
+/** Whether S3 rejected the request itself, as opposed to failing, timing out or throttling. */
+export function isRejected(error: unknown): boolean {
+  if (!(error instanceof BackupError)) return false
+  const { status = 0 } = Object(error.cause) as { readonly status?: number }
+  return status >= 400 && status < 500 && status !== 408 && status !== 429
+}
+
 /** Whether the object is in cold storage, such as Glacier, and cannot be read directly. */
 export function isCold(error: unknown): boolean {
   return hasStoreCode(error, 'InvalidObjectState')

@@ -121,6 +121,11 @@ export class Journal {
     this.#add(encodeState({ leases: Array.from(this.leases, String) }, this.#times()), true)
   }
 
+  /** Causes a flush even if nothing has changed, so that a new file shows the backup's coverage. */
+  recordCoverage(): void {
+    this.#add(encodeState({}, this.#times()), true)
+  }
+
   recordUsers(auth: AuthState, usersMark: string): void {
     this.#header = { ...this.#header, usersMark }
     this.#add(encodeState({ auth }, this.#times()), true)

@@ -9,8 +9,9 @@ import {
   readHeartbeat,
   writeHeartbeat,
 } from '../archive/heartbeat.ts'
-import { type ArchiveFile, parseTime } from '../archive/names.ts'
+import { type ArchiveFile, heartbeatName, parseTime } from '../archive/names.ts'
 import { lastActiveTime } from '../archive/timelines.ts'
+import { describe, isRejected } from '../base/error.ts'
 import { fetchVoters, HistoryError } from './history.ts'
 import type { Journal } from './journal.ts'
 import type { AgentContext } from './options.ts'
@@ -37,6 +38,8 @@ export class Ownership {
    * and overwrite this agent's heartbeat.
    */
   #delayed: Heartbeat | null = null
+  /** Whether the bucket rejected the last attempt to overwrite the heartbeat. */
+  #isOverwriteRejected = false
 
   constructor(context: AgentContext, key: StatusKey, journal: Journal) {
     this.#context = context
@@ -64,7 +67,7 @@ export class Ownership {
     if (wasShared || (stored !== null && this.#isForeign(stored))) {
       // Two clusters have written conflicting files to this timeline. Mark it as shared, so that
       // each cluster starts a new timeline.
-      await markShared(archive, { timeline, header: this.#journal.header }, signal)
+      if (!wasShared) await markShared(archive, { timeline, header: this.#journal.header }, signal)
       await this.#key.leaveTimeline(signal)
       throw new HistoryError('shared')
     }
@@ -87,7 +90,13 @@ export class Ownership {
       keepMs: keepMs === Infinity ? null : keepMs,
       voters: await fetchVoters(client, signal),
     }
-    await writeHeartbeat(archive, { timeline, header }, heartbeat, signal)
+    try {
+      await writeHeartbeat(archive, { timeline, header }, heartbeat, signal)
+    } catch (error) {
+      if (stored === null || !isRejected(error)) throw error
+      return this.#replaceHeartbeat(error)
+    }
+    this.#isOverwriteRejected = false
     this.#claimedAtMs = claimedAtMs
   }
 
@@ -102,6 +111,18 @@ export class Ownership {
       if (other !== own && (await this.#isConcurrent(other, signal)))
         return `two clusters have written to ${archive.address}: this one to timeline ${own}, and another to ${other}. A restore must name its timeline. Give each cluster its own archive, and move the timeline that does not belong here`
     return null
+  }
+
+  /**
+   * Writes a change file instead of a heartbeat, for a bucket that forbids overwrites. If the bucket
+   * rejects new files too, the failed flush is reported as a problem.
+   */
+  #replaceHeartbeat(error: unknown): void {
+    this.#journal.recordCoverage()
+    if (this.#isOverwriteRejected) return
+    this.#isOverwriteRejected = true
+    const message = `the heartbeat file cannot be overwritten (${describe(error)}), so the agent writes an empty change file instead. Until ${heartbeatName(this.#timeline)} may be overwritten, the stored retention period cannot change, and a copy of this cluster that writes to the same timeline is not detected`
+    this.#context.log({ level: 'warn', type: 'backup-immutable', message })
   }
 
   /**

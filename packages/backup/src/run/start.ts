@@ -198,8 +198,14 @@ async function campaign(context: AgentContext, state: State): Promise<void> {
   state.statusRevision = before.status === 'fulfilled' ? before.value.modRevision : 0
   if (other.status === 'fulfilled' && other.value !== null) {
     const { value: to } = other.value
-    const level = to === archive.address ? 'info' : 'warn'
-    const message = `another agent is backing up to ${to}; this agent is on standby`
+    const { status, modRevision } =
+      before.status === 'fulfilled' ? before.value : { status: null, modRevision: 0 }
+    // A restore brings back the old cluster's election keys, and clears the status's location.
+    const isRestored = status?.to === null && other.value.token < modRevision
+    const level = isRestored || to === archive.address ? 'info' : 'warn'
+    const message = isRestored
+      ? `the restored data contains the lease of the previous cluster's agent, for ${to}; this agent is on standby until that lease expires`
+      : `another agent holds the lease for backing up to ${to}; this agent is on standby, and can take over when that lease ends`
     log({ level, type: 'backup-waiting', message, fields: { to } })
   }
   await lead(BACKUP_KEYS.election, { signal: closing, value: archive.address }, (grant) => {

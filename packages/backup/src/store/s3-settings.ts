@@ -9,6 +9,8 @@ export interface S3Settings {
   /** The object key prefix. It ends with a slash unless it is empty. */
   readonly prefix: string
   readonly client: S3ClientConfig
+  /** A temporary directory, used to sort large listings if the store does not sort them. */
+  readonly scratch?: string
 }
 
 const ADDRESS = /^s3:\/\/([\w.-]+)(\/[^?#]*)?$/i
@@ -57,7 +59,7 @@ export function resolveS3(address: string, variables: Variables): S3Settings {
 function resolveCredentials(
   address: string,
   variables: Variables,
-): Pick<S3ClientConfig, 'credentials'> {
+): Pick<S3ClientConfig, 'credentials'> & { readonly ignoreCache?: boolean } {
   const [accessKeyId, secretAccessKey, sessionToken] = [
     'ACCESS_KEY_ID',
     'SECRET_ACCESS_KEY',
@@ -68,7 +70,8 @@ function resolveCredentials(
   // Fall back to the SDK's provider chain only if the caller did not pass a custom `env`. The chain
   // reads `process.env`, so it could authenticate as the wrong identity.
   const isAmbient = variables === process.env
-  if (isAmbient && !accessKeyId && !secretAccessKey) return {}
+  // Without `ignoreCache`, the SDK reads each profile file only once per process.
+  if (isAmbient && !accessKeyId && !secretAccessKey) return { ignoreCache: true }
   throw new BackupError(
     'UNAVAILABLE',
     `${address} needs credentials: set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ${isAmbient ? 'neither' : 'omit the env option'} to use an IAM role or a profile`,

@@ -1,9 +1,12 @@
 /** Archive store backed by an S3 bucket prefix. */
 import { createHash } from 'node:crypto'
+import { tmpdir } from 'node:os'
 import { Readable } from 'node:stream'
+import { isDeepStrictEqual } from 'node:util'
 import type * as Library from '@aws-sdk/client-s3'
 import { ByteReader, type Chunks } from '../base/bytes.ts'
-import { BackupError, damaged, describe } from '../base/error.ts'
+import { BackupError, damaged, describe, hasStoreCode, isRejected } from '../base/error.ts'
+import { SortedListing } from './s3-listing.ts'
 import type { S3Settings } from './s3-settings.ts'
 import type { ListOptions, Store, StoredFile } from './store.ts'
 
@@ -21,20 +24,37 @@ const IDLE_TIMEOUT_MS = 15_000
 const LARGE_UPLOAD = { minBytes: 512 << 10, timeoutFactor: 4 }
 const WRITE_BYTES = 64 << 10
 
+/** `uploader` is the client for large uploads. */
+type Clients = Readonly<Record<'s3' | 'uploader', Library.S3>>
+
+/** Creates clients that load their credentials again, and share the connections of `previous`. */
+type Connect = (previous?: Clients) => Clients
+
+type Request<Result> = (
+  clients: Clients,
+  options: { readonly abortSignal: AbortSignal },
+) => Promise<Result>
+
 export async function s3Store(
   settings: S3Settings,
   idleTimeoutMs: number = IDLE_TIMEOUT_MS,
 ): Promise<Store> {
   const { S3 } = await loadLibrary()
-  const configure = (socketTimeout: number): Library.S3ClientConfig => ({
-    ...settings.client,
-    maxAttempts: ATTEMPTS,
-    requestHandler: { connectionTimeout: idleTimeoutMs, socketTimeout },
-  })
-  const s3 = new S3(configure(idleTimeoutMs))
-  const uploader = new S3(configure(LARGE_UPLOAD.timeoutFactor * idleTimeoutMs))
-  streamRequestBodies(uploader)
-  return new S3Store({ s3, uploader }, settings, idleTimeoutMs)
+  const create = (socketTimeout: number, previous: Library.S3 | undefined): Library.S3 =>
+    new S3({
+      ...settings.client,
+      maxAttempts: ATTEMPTS,
+      requestHandler: previous?.config.requestHandler ?? {
+        connectionTimeout: idleTimeoutMs,
+        socketTimeout,
+      },
+    })
+  const connect: Connect = (previous) => {
+    const uploader = create(LARGE_UPLOAD.timeoutFactor * idleTimeoutMs, previous?.uploader)
+    streamRequestBodies(uploader)
+    return { s3: create(idleTimeoutMs, previous?.s3), uploader }
+  }
+  return new S3Store(connect, settings, idleTimeoutMs)
 }
 
 /**
@@ -76,35 +96,31 @@ async function loadLibrary(): Promise<typeof Library> {
 
 class S3Store implements Store {
   readonly address: string
-  readonly #s3: Library.S3
-  readonly #uploader: Library.S3
+  readonly #connect: Connect
+  #clients: Clients
+  readonly #listing: SortedListing
   readonly #bucket: string
   readonly #prefix: string
   readonly #idleTimeoutMs: number
 
   constructor(
-    { s3, uploader }: Readonly<Record<'s3' | 'uploader', Library.S3>>,
-    { bucket, prefix }: S3Settings,
+    connect: Connect,
+    { bucket, prefix, scratch = tmpdir() }: S3Settings,
     idleTimeoutMs: number,
   ) {
     this.address = `s3://${bucket}/${prefix}`.slice(0, -1)
-    this.#s3 = s3
-    this.#uploader = uploader
+    this.#connect = connect
+    this.#clients = connect()
+    this.#listing = new SortedListing(this.address, scratch, (...range) =>
+      this.#listFiles(...range),
+    )
     this.#bucket = bucket
     this.#prefix = prefix
     this.#idleTimeoutMs = idleTimeoutMs
   }
 
-  async *list(
-    { prefix = '', after = '', suffix = '' }: ListOptions,
-    signal: AbortSignal,
-  ): AsyncGenerator<StoredFile> {
-    const StartAfter = after === '' ? undefined : this.#prefix + after
-    for await (const page of this.#listPages({ Prefix: this.#prefix + prefix, StartAfter }, signal))
-      for (const { Key = '', Size = 0 } of page.Contents ?? [])
-        // Skip the empty placeholder objects that S3 web consoles create for directories.
-        if (!Key.endsWith('/') && Key.endsWith(suffix))
-          yield { name: this.#toName(Key), bytes: Size }
+  list(options: ListOptions, signal: AbortSignal): AsyncIterable<StoredFile> {
+    return this.#listing.list(options, signal)
   }
 
   async *listTopLevel(signal: AbortSignal): AsyncGenerator<string> {
@@ -122,8 +138,8 @@ class S3Store implements Store {
   async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     for (let at = 0, failures = 0; ;) {
       const request = { ...this.#locate(name), Range: at === 0 ? undefined : `bytes=${at}-` }
-      const { Body } = await this.#call(signal, (options) =>
-        this.#s3.getObject(request, options),
+      const { Body } = await this.#call(signal, ({ s3 }, options) =>
+        s3.getObject(request, options),
       ).catch((error: Error) => {
         throw (error.cause as Error)?.name === 'NoSuchKey' ? damaged(name, 'is missing') : error
       })
@@ -145,18 +161,31 @@ class S3Store implements Store {
     const first = await reader.take(PART_BYTES)
     if (first.length === PART_BYTES) return await this.#writeParts(name, first, reader, signal)
     const request = { ...this.#locate(name), ...toBody(first) }
-    const client = first.length < LARGE_UPLOAD.minBytes ? this.#s3 : this.#uploader
-    await this.#call(signal, (options) => client.putObject(request, options))
+    const client = first.length < LARGE_UPLOAD.minBytes ? 's3' : 'uploader'
+    await this.#call(signal, (clients, options) => clients[client].putObject(request, options))
     return first.length
   }
 
   async remove(name: string, signal: AbortSignal): Promise<void> {
-    await this.#call(signal, (options) => this.#s3.deleteObject(this.#locate(name), options))
+    await this.#call(signal, ({ s3 }, options) => s3.deleteObject(this.#locate(name), options))
   }
 
   [Symbol.dispose](): void {
-    this.#s3.destroy()
-    this.#uploader.destroy()
+    this.#clients.s3.destroy()
+    this.#clients.uploader.destroy()
+  }
+
+  async *#listFiles(
+    prefix: string,
+    after: string,
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly StoredFile[]> {
+    const StartAfter = after === '' ? undefined : this.#prefix + after
+    for await (const page of this.#listPages({ Prefix: this.#prefix + prefix, StartAfter }, signal))
+      // Skip the empty placeholder objects that S3 web consoles create for directories.
+      yield (page.Contents ?? []).flatMap(({ Key = '', Size = 0 }) =>
+        Key.endsWith('/') ? [] : [{ name: this.#toName(Key), bytes: Size }],
+      )
   }
 
   async *#listPages(
@@ -164,7 +193,7 @@ class S3Store implements Store {
     signal: AbortSignal,
   ): AsyncGenerator<Library.ListObjectsV2Output> {
     for (let request = { ...range, Bucket: this.#bucket }; ;) {
-      const page = await this.#call(signal, (options) => this.#s3.listObjectsV2(request, options))
+      const page = await this.#call(signal, ({ s3 }, options) => s3.listObjectsV2(request, options))
       yield page
       if (page.IsTruncated !== true) return
       if (!page.NextContinuationToken)
@@ -189,8 +218,8 @@ class S3Store implements Store {
     rest: ByteReader,
     signal: AbortSignal,
   ): Promise<number> {
-    const { UploadId } = await this.#call(signal, (options) =>
-      this.#s3.createMultipartUpload(this.#locate(name), options),
+    const { UploadId } = await this.#call(signal, ({ s3 }, options) =>
+      s3.createMultipartUpload(this.#locate(name), options),
     )
     const upload = { ...this.#locate(name), UploadId }
     const Parts: Library.CompletedPart[] = []
@@ -198,21 +227,21 @@ class S3Store implements Store {
     try {
       for (let part = first; part.length > 0; part = await rest.take(PART_BYTES)) {
         const request = { ...upload, ...toBody(part), PartNumber: Parts.length + 1 }
-        const { ETag } = await this.#call(signal, (options) =>
-          this.#uploader.uploadPart(request, options),
+        const { ETag } = await this.#call(signal, ({ uploader }, options) =>
+          uploader.uploadPart(request, options),
         )
         Parts.push({ ETag, PartNumber: request.PartNumber })
         bytes += part.length
       }
-      await this.#call(signal, (options) =>
-        this.#s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } }, options),
+      await this.#call(signal, ({ s3 }, options) =>
+        s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } }, options),
       )
       return bytes
     } catch (error) {
       // Try to abort the multipart upload. If that fails, the uploaded parts remain until a bucket
       // lifecycle rule removes them.
       const abortSignal = AbortSignal.timeout(signal.aborted ? 500 : this.#idleTimeoutMs)
-      await Promise.allSettled([this.#s3.abortMultipartUpload(upload, { abortSignal })])
+      await Promise.allSettled([this.#clients.s3.abortMultipartUpload(upload, { abortSignal })])
       throw error
     }
   }
@@ -221,11 +250,36 @@ class S3Store implements Store {
     return { Bucket: this.#bucket, Key: this.#prefix + name }
   }
 
-  #call<Result>(
-    signal: AbortSignal,
-    request: (options: { readonly abortSignal: AbortSignal }) => Promise<Result>,
-  ): Promise<Result> {
-    return request({ abortSignal: signal }).catch((error: unknown) => this.#fail(error, signal))
+  /** Sends a request. If the store rejects it and the credentials were rotated, sends it again. */
+  async #call<Result>(signal: AbortSignal, request: Request<Result>): Promise<Result> {
+    const send = (clients: Clients): Promise<Result> =>
+      request(clients, { abortSignal: signal }).catch((error: unknown) => this.#fail(error, signal))
+    const used = this.#clients
+    try {
+      return await send(used)
+    } catch (error) {
+      if (!isRejected(error) || hasStoreCode(error, 'NoSuchKey')) throw error
+      // A failure to load the credentials is not reported, because it would hide the rejection.
+      if (used === this.#clients) await Promise.allSettled([this.#reloadCredentials()])
+      if (used === this.#clients) throw error
+      return await send(this.#clients)
+    }
+  }
+
+  /**
+   * Replaces the clients if their credentials have changed. The SDK refreshes only credentials that
+   * have an expiry time, and the keys in a profile file have none.
+   */
+  async #reloadCredentials(): Promise<void> {
+    const before = await this.#clients.s3.config.credentials()
+    if (before.expiration !== undefined) return
+    const clients = this.#connect(this.#clients)
+    const [loaded, uploader] = await Promise.all([
+      clients.s3.config.credentials(),
+      this.#clients.uploader.config.credentials(),
+    ])
+    if (!isDeepStrictEqual(before, loaded) || !isDeepStrictEqual(uploader, loaded))
+      this.#clients = clients
   }
 
   /**
@@ -234,9 +288,9 @@ class S3Store implements Store {
    */
   #fail(error: unknown, signal: AbortSignal): never {
     signal.throwIfAborted()
-    const { name } = error as Error
+    const { name, $metadata } = error as Error & Partial<Library.S3ServiceException>
     const [line] = describe(error).split('\n')
-    const cause = Object.assign(new Error(line), { name })
+    const cause = Object.assign(new Error(line), { name, status: $metadata?.httpStatusCode })
     const kind = name === 'Error' ? '' : ` (${name})`
     const advice =
       name === 'CredentialsProviderError'

@@ -1,4 +1,5 @@
 /** Offline operations: backup verification, restore and quorum-loss recovery. */
+import { readdir } from 'node:fs/promises'
 import {
   bootstrapMembership,
   type DurableStateMachine,
@@ -153,6 +154,13 @@ export async function checkEmpty(options: DataOptions): Promise<void> {
 export async function recoverMember(options: RecoverOptions): Promise<Recovery> {
   checkOptionNames(options, [...DATA_OPTIONS, 'stateMachine'])
   const { environment = systemEnvironment(), stateMachine } = options
+  checkLocationOrStorage(options)
+  // Check before opening the storage, because opening it creates the directory and its files.
+  if (options.location !== undefined && (await isMissingOrEmpty(options.location)))
+    throw new RaftError(
+      'RECOVERY_REFUSED',
+      `the directory has no data: ${options.location} is missing or empty, and is unchanged. Specify the data directory of a surviving member`,
+    )
   return await withData(options, async (data) => {
     if (data.isEmpty) throw new RaftError('RECOVERY_REFUSED', 'the directory has no data')
     const id = await data.identify(environment)
@@ -185,6 +193,14 @@ async function withData<Value>(
   if (options.storage !== undefined) return await work(await MemberData.load(options.storage))
   await using storage = fileStorage({ location: options.location ?? '' })
   return await work(await MemberData.load(storage))
+}
+
+/** Other errors count as false, so that opening the storage reports them. */
+function isMissingOrEmpty(location: string): Promise<boolean> {
+  return readdir(location).then(
+    (names) => names.every((name) => name === 'lost+found'),
+    (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
+  )
 }
 
 function notEmpty(): RaftError {
