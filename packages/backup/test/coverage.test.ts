@@ -110,7 +110,9 @@ test('files that are uploaded from a backlog do not make the backup look recent'
 })
 
 test('a change file covers the time of its flush, without waiting for a lease poll', async () => {
-  shiftableClock()
+  // Stop the clock, so that the lease poll does not become overdue.
+  const now = Date.now()
+  using clock = vi.spyOn(Date, 'now').mockReturnValue(now)
   const { client, to: from } = await newBackedUp()
   await untilIdle(client, () => listFiles(from))
   const leases = await client.leases.list()
@@ -120,12 +122,10 @@ test('a change file covers the time of its flush, without waiting for a lease po
       .mockImplementationOnce(() => new Promise((resolve) => stalled(() => resolve(leases)))),
   )
   onTestFinished(resume)
-  // Stop the clock, so that the lease poll does not become overdue.
-  const now = Date.now() + 1
-  vi.mocked(Date.now).mockReturnValue(now)
+  clock.mockReturnValue(now + 1_000)
   await eventually(async () => {
     await saved(client)
-    expect((await fetchStatus(client))!.time).toBe(now)
+    expect((await fetchStatus(client))!.time).toBe(now + 1_000)
   })
 })
 
