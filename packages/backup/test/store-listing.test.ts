@@ -87,3 +87,8 @@ test('a listing fails once if only a later page is out of order', async () => {
   await expect(list(store)).rejects.toThrow('does not list objects in name order')
   expect((await list(store)).map(({ name }) => name)).toEqual(['a', 'b', 'c'])
 })
+
+test('an unordered listing accepts any order', async () => {
+  const store = await openUnorderedBucket(['b', 'c', 'a'], 2)
+  expect((await list(store, { unordered: true })).map(({ name }) => name)).toEqual(['b', 'c', 'a'])
+})

@@ -27,11 +27,11 @@ export class SortedListing {
 
   /** Streams the store's pages while they are in order, and otherwise sorts the whole listing. */
   async *list(options: ListOptions, signal: AbortSignal): AsyncGenerator<StoredFile> {
-    const { prefix = '', after = '', suffix = '' } = options
-    if (this.#isUnordered) return yield* this.#sort(options, signal)
+    const { prefix = '', after = '', suffix = '', unordered = false } = options
+    if (this.#isUnordered && !unordered) return yield* this.#sort(options, signal)
     let last = after
     for await (const page of this.#listPages(prefix, after, signal)) {
-      if (page.some(({ name }, at) => name <= (page[at - 1]?.name ?? last))) {
+      if (!unordered && page.some(({ name }, at) => name <= (page[at - 1]?.name ?? last))) {
         this.#isUnordered = true
         if (last === after) return yield* this.#sort(options, signal)
         throw new BackupError(
