@@ -236,6 +236,8 @@ export interface Propose extends Header<'propose'> {
    * Retry metadata. Omitted if the batch will never be resent or the sender runs an older release.
    */
   readonly copy?: BatchCopy
+  /** Set if the batch is small and may overtake earlier batches. Older releases omit this field. */
+  readonly urgent?: true
 }
 
 export interface ProposeReply extends Header<'propose-reply'> {

@@ -223,6 +223,8 @@ const COPIES_SINCE = 7
 const PRIORITIES_SINCE = 8
 /** The message format version that added uncommitted cluster ids. */
 const PENDING_IDS_SINCE = 9
+/** The message format version that added urgent proposals. */
+const URGENT_SINCE = 9
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
@@ -463,18 +465,20 @@ function writePropose(writer: Writer, message: Propose): void {
   writer.u32(message.commands.length)
   for (const command of message.commands) writer.bytes(command)
   writer.boolean(message.copy !== undefined)
-  if (message.copy === undefined) return
-  writer.u32(message.copy.number)
-  writer.u64(message.copy.after)
+  if (message.copy !== undefined) {
+    writer.u32(message.copy.number)
+    writer.u64(message.copy.after)
+  }
+  writer.boolean(message.urgent === true)
 }
 
 function readPropose(reader: Reader, { from, to, version }: Source, term: Term): Propose {
   const id = reader.u64()
   const commands = readCommands(reader)
-  if (version < COPIES_SINCE || !reader.boolean())
-    return { type: 'propose', from, to, term, id, commands }
-  const copy = { number: reader.u32(), after: reader.u64() }
-  return { type: 'propose', from, to, term, id, commands, copy }
+  const hasCopy = version >= COPIES_SINCE && reader.boolean()
+  const copy = hasCopy ? { copy: { number: reader.u32(), after: reader.u64() } } : {}
+  const message: Propose = { type: 'propose', from, to, term, id, commands, ...copy }
+  return version >= URGENT_SINCE && reader.boolean() ? { ...message, urgent: true } : message
 }
 
 function readCommands(reader: Reader): readonly Uint8Array[] {

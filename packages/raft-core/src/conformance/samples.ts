@@ -30,6 +30,7 @@ const OPTIONAL_FIELDS: Record<OptionalField<Message>, true> = {
   priority: true,
   receipts: true,
   recognizesCopies: true,
+  urgent: true,
 }
 
 /**
@@ -144,6 +145,7 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
       id,
       commands: [new Uint8Array(0), embedded(seededBytes(900, 1))],
       copy: { number: 300, after: index },
+      urgent: true,
     },
     'propose-reply': { type: 'propose-reply', ...head, id, accepted: 70_000, first: position },
     removed: { type: 'removed', ...head, index, membership },
@@ -162,6 +164,7 @@ const NEVER_ZERO = new Set([
   'pendingClusterId',
   'position',
   'recognizesCopies',
+  'urgent',
 ])
 
 /**

@@ -86,7 +86,7 @@ export type OpenSnapshot = (held: HeldSnapshot) => Promise<SnapshotRest>
 /** Callbacks for incoming messages and peer events. They never throw. */
 export interface TransportHandlers {
   /**
-   * If true, the transport may send bulk messages (`append-entries` and `propose`) on a separate
+   * If true, the transport may send bulk messages (`append-entries`, and `propose` unless it is `urgent`) on a separate
    * channel, so that they do not delay heartbeats, votes and replies. Order must be preserved
    * within each channel. Raft nodes enable this flag, and handler wrappers should forward it.
    * Default false.

@@ -17,8 +17,11 @@ import {
 
 type Options = Pick<NodeOptions, 'maxCommandBytes' | 'electionTicks'>
 
-/** Maximum size of a forwarded batch, to limit head-of-line blocking. */
-const MAX_BATCH_BYTES = 1 << 20
+/**
+ * Maximum size of a forwarded batch. The leader appends a batch all at once, and later entries wait
+ * while it is replicated.
+ */
+const MAX_BATCH_BYTES = 256 << 10
 
 /**
  * Forwards a follower's proposals to the leader in batches (§8). The leader replies with the log
@@ -80,7 +83,11 @@ export class Forwarding<Result> {
     const { term, commitIndex: after } = this.#raft
     const isTraceable = this.#termWithReceipts === term
     const sent = this.#termWithDeduplication === term ? { number: 1, after, tick: now } : null
-    for (const proposals of inBatches(this.#proposals.takeQueue())) {
+    const queue = this.#proposals.takeQueue()
+    const groups = queue.some(isUrgent)
+      ? [queue.filter(isUrgent), queue.filter((proposal) => !isUrgent(proposal))]
+      : [queue]
+    for (const proposals of groups.flatMap((group) => [...inBatches(group)])) {
       const id = this.#proposals.forward(proposals, { term, isTraceable, sent })
       this.#send(leader, id, { proposals, term, sent })
     }
@@ -128,7 +135,8 @@ export class Forwarding<Result> {
       'a batch is resent only to a leader that deduplicates batches',
     )
     const commands = proposals.map((proposal) => proposal.command)
-    const message: Propose = { type: 'propose', from: this.#raft.id, to, term, id, commands }
+    const plain: Propose = { type: 'propose', from: this.#raft.id, to, term, id, commands }
+    const message: Propose = proposals[0]?.isUrgent === true ? { ...plain, urgent: true } : plain
     this.#transport.send(
       sent === null ? message : { ...message, copy: { number: sent.number, after: sent.after } },
     )
@@ -222,6 +230,10 @@ export class Forwarding<Result> {
     const { completeFrom, batches } = this.#receipts.select(message)
     return { ...message, receipts: { completeFrom, batches, recognizesCopies: true } }
   }
+}
+
+function isUrgent<Result>(proposal: Proposal<Result>): boolean {
+  return proposal.isUrgent
 }
 
 function* inBatches<Result>(

@@ -26,6 +26,8 @@ export interface Proposal<Result> {
   settled: boolean
   /** Optional callback that returns false if the caller cancelled the proposal. */
   isWanted: (() => boolean) | undefined
+  /** Whether the proposal is forwarded ahead of the others. */
+  readonly isUrgent: boolean
   resolve: (applied: Applied<Result>) => void
   reject: (reason: unknown) => void
 }

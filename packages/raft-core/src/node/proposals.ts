@@ -34,6 +34,9 @@ export interface Batch<Result> {
   sent: SentCopy | null
 }
 
+/** Urgent commands share a connection with heartbeats, which a larger command could delay. */
+const MAX_URGENT_BYTES = 16 << 10
+
 type Limits = Pick<
   NodeOptions,
   'maxCommandBytes' | 'maxPendingProposals' | 'maxPendingProposalBytes'
@@ -112,7 +115,7 @@ export class Proposals<Result> {
   propose(
     command: Uint8Array,
     deadline: number,
-    { signal, isWanted }: ProposeOptions,
+    { signal, isWanted, isUrgent = false }: ProposeOptions,
   ): Promise<Applied<Result>> {
     const refusal = this.#refusal(command)
     if (refusal !== null) return Promise.reject(refusal)
@@ -126,6 +129,7 @@ export class Proposals<Result> {
         term: 0,
         settled: false,
         isWanted: isWanted && bindContext(isWanted),
+        isUrgent: isUrgent && command.length <= MAX_URGENT_BYTES,
         resolve,
         reject,
       }

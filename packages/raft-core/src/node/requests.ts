@@ -16,6 +16,13 @@ export interface ProposeOptions extends Waiting {
    * not throw. It has less overhead than `signal`, but cancellation is not immediate.
    */
   readonly isWanted?: () => boolean
+  /**
+   * Lets a small command, such as a lease renewal, overtake the commands that this node is still
+   * forwarding to the leader.
+   *
+   * @internal
+   */
+  readonly isUrgent?: boolean
 }
 
 export interface ReadOptions extends Waiting {

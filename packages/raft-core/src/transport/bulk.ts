@@ -7,6 +7,6 @@ import type { Message } from '../messages.ts'
  *
  * @internal
  */
-export function isBulkMessage({ type }: Message): boolean {
-  return type === 'append-entries' || type === 'propose'
+export function isBulkMessage(message: Message): boolean {
+  return message.type === 'append-entries' || (message.type === 'propose' && !message.urgent)
 }

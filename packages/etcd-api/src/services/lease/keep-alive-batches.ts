@@ -41,7 +41,7 @@ interface PendingRenewal {
  * A placeholder call that is never cancelled. A batch contains renewals from many clients, so one
  * client must not be able to cancel it.
  */
-const NO_CLIENT = { cancelled: false }
+const NO_CLIENT = { cancelled: false, isUrgent: true } as const
 
 class LeaseBatches implements KeepAliveBatches {
   readonly #context: ServiceContext
