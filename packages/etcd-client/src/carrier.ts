@@ -15,7 +15,7 @@ export {
   type PendingCall,
   type Stream,
 } from './call/carrier.ts'
-export { Clock } from './call/clock.ts'
+export { Clock, ENVIRONMENT } from './call/clock.ts'
 export {
   findLocalMember,
   type LocalMember,

@@ -31,14 +31,15 @@ export function pairOf(kv: Partial<KeyValue>): Pair {
   return new StoredPair(kv)
 }
 
-const decoder = new TextDecoder()
+/** A key keeps its leading U+FEFF, so that `keyText` names the same key. */
+const DECODERS = { key: new TextDecoder('utf-8', { ignoreBOM: true }), value: new TextDecoder() }
 
 /** A lazy getter, defined as an own property so that object spread copies the value. */
 function textOf(field: 'key' | 'value'): PropertyDescriptor {
   return {
     enumerable: true,
     get(this: Pair) {
-      return decoder.decode(this[field])
+      return DECODERS[field].decode(this[field])
     },
   }
 }

@@ -4,8 +4,8 @@ import * as wire from '@coracle/etcd-protocol/wire'
 import { choice, flag, id64, integer } from '../arguments.ts'
 import { type Bytes, bytesOf, intervalOf, type Keys } from './keys.ts'
 
-/** A lease, or its id. */
-export type LeaseId = bigint | { readonly id: bigint }
+/** A lease, or its id. A string is a decimal id, as in the JSON form of a pair. */
+export type LeaseId = bigint | string | { readonly id: bigint | string }
 
 export interface ReadFields {
   /** Read at this revision. Default: the latest. */
@@ -115,8 +115,6 @@ export function deleteRequest(keys: Keys, fields: DeleteFields): Init<wire.Delet
 }
 
 export function leaseIdOf(lease: LeaseId): Int64 {
-  return id64(
-    'lease',
-    typeof lease === 'object' && lease !== null && 'id' in lease ? lease.id : lease,
-  )
+  const id = typeof lease === 'object' && lease !== null && 'id' in lease ? lease.id : lease
+  return id64('lease', typeof id === 'string' && /^-?\d{1,20}$/.test(id) ? BigInt(id) : id)
 }
