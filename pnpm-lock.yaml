@@ -854,6 +854,9 @@ importers:
         specifier: 'catalog:'
         version: 4.1.0
     devDependencies:
+      '@coracle/kv-state-machine':
+        specifier: workspace:*
+        version: link:../kv-state-machine
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
@@ -888,9 +891,18 @@ importers:
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../etcd-api
+      '@coracle/kv-state-machine':
+        specifier: workspace:*
+        version: link:../kv-state-machine
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../raft-core
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/test-clock':
+        specifier: workspace:*
+        version: link:../test-clock
       '@coracle/test-fixtures':
         specifier: workspace:*
         version: link:../test-fixtures
@@ -900,6 +912,9 @@ importers:
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+      '@coracle/transport-memory':
+        specifier: workspace:*
+        version: link:../transport-memory
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2

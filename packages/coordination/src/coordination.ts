@@ -1,4 +1,4 @@
-import type { EtcdClient } from '@coracle/etcd-client'
+import type { Condition, EtcdClient } from '@coracle/etcd-client'
 import type { Holder } from './grant.ts'
 import { lead } from './lead.ts'
 import { type Leader, readLeader } from './leader.ts'
@@ -13,12 +13,13 @@ import {
 } from './options.ts'
 import type { ScheduledRun } from './run.ts'
 import { schedule, type ScheduleOptions } from './schedule.ts'
+import type { KeyCondition, LocalStore } from './store.ts'
 
 /**
  * Distributed locks, leader election and scheduled jobs. Names must be non-empty and must not
  * contain `/`. Invalid arguments reject with a TypeError or RangeError.
  */
-export interface Coordination {
+export interface Coordination<Held = Condition> {
   /**
    * Acquires the lock, runs the callback, and releases the lock when the callback settles. The lock
    * is not reentrant. Clients acquire the lock in FIFO order. If one client makes several calls, it
@@ -29,13 +30,17 @@ export interface Coordination {
    * client's error without running the callback.
    */
   readonly lock: {
-    <Result>(name: string, callback: Holder<Result>): Promise<Result>
-    <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Result>
+    <Result>(name: string, callback: Holder<Result, Held>): Promise<Result>
+    <Result>(name: string, options: LockOptions, callback: Holder<Result, Held>): Promise<Result>
   }
   /** Like `lock`, but skips the callback if the lock is already held or has waiters. */
   readonly tryLock: {
-    <Result>(name: string, callback: Holder<Result>): Promise<Attempt<Result>>
-    <Result>(name: string, options: LockOptions, callback: Holder<Result>): Promise<Attempt<Result>>
+    <Result>(name: string, callback: Holder<Result, Held>): Promise<Attempt<Result>>
+    <Result>(
+      name: string,
+      options: LockOptions,
+      callback: Holder<Result, Held>,
+    ): Promise<Attempt<Result>>
   }
   /**
    * Joins the leader election and runs the callback each time this process is elected. If
@@ -47,8 +52,8 @@ export interface Coordination {
    * if a request fails permanently.
    */
   readonly lead: {
-    (name: string, callback: Holder<unknown>): Promise<void>
-    (name: string, options: LeadOptions, callback: Holder<unknown>): Promise<void>
+    (name: string, callback: Holder<unknown, Held>): Promise<void>
+    (name: string, options: LeadOptions, callback: Holder<unknown, Held>): Promise<void>
   }
   /** Returns the current leader or lock holder, or null if there is none. */
   readonly leader: (name: string, options?: LockOptions) => Promise<Leader | null>
@@ -60,7 +65,7 @@ export interface Coordination {
   readonly schedule: (
     name: string,
     options: ScheduleOptions,
-    job: (run: ScheduledRun) => unknown,
+    job: (run: ScheduledRun & { readonly held: Held }) => unknown,
   ) => Promise<void>
 }
 
@@ -70,6 +75,14 @@ export type Attempt<Result> =
 
 type Arguments<Result> = [Holder<Result>] | [LeadOptions, Holder<Result>]
 
+/**
+ * Creates the same functions for a `KvStore` of `@coracle/kv-state-machine`. They reject with the
+ * store's errors instead of a client's.
+ */
+export function coordination(
+  kv: LocalStore,
+  options?: CoordinationOptions,
+): Coordination<KeyCondition>
 /**
  * Creates the lock, election and scheduling functions for a client. The returned object needs no
  * cleanup. Wait for all calls to settle before closing the client.
@@ -82,7 +95,11 @@ type Arguments<Result> = [Holder<Result>] | [LeadOptions, Holder<Result>]
  * )
  * ```
  */
-export function coordination(etcd: EtcdClient, options: CoordinationOptions = {}): Coordination {
+export function coordination(etcd: EtcdClient, options?: CoordinationOptions): Coordination
+export function coordination(
+  etcd: EtcdClient | LocalStore,
+  options: CoordinationOptions = {},
+): Coordination {
   const lockOf = locksOf(etcd, options)
   return {
     async lock<Result>(name: string, ...rest: Arguments<Result>) {

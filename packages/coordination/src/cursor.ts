@@ -1,6 +1,7 @@
 /** Reads and updates a schedule's cursor: the key that records the most recent scheduled run. */
-import type { Condition, Pair } from '@coracle/etcd-client'
+import type { Condition } from '@coracle/etcd-client'
 import type { Grant } from './grant.ts'
+import type { Pair } from './store.ts'
 import type { Lock } from './options.ts'
 import { formatProgress, parseProgress, type Progress } from './progress.ts'
 import { afterGrace, pause, retry, RETRY_MS, retryWhileFull } from './waiting.ts'

@@ -20,7 +20,9 @@ export interface Grant {
 }
 
 /** A callback that runs while the lock is held. The lock is released when the callback settles. */
-export type Holder<Result> = (grant: Grant) => Result | PromiseLike<Result>
+export type Holder<Result, Held = Condition> = (
+  grant: Grant & { readonly held: Held },
+) => Result | PromiseLike<Result>
 
 /** Thrown if the lock may have been lost while the callback was running. */
 export class LockLostError extends Error {

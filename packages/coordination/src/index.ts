@@ -1,5 +1,6 @@
 /**
- * Locks with fencing tokens, leader election and scheduled jobs, on etcd or Coracle.
+ * Locks with fencing tokens, leader election and scheduled jobs, on etcd, a Coracle server or a
+ * `KvStore`.
  *
  * @packageDocumentation
  */
@@ -9,4 +10,5 @@ export { type Leader, type ObservedLeader, observeLeader } from './leader.ts'
 export type { CoordinationOptions, LeadOptions, LockOptions, ObserveOptions } from './options.ts'
 export type { Run, ScheduledRun } from './run.ts'
 export type { ScheduleOptions } from './schedule.ts'
+export type { KeyCondition, LocalStore } from './store.ts'
 export type { Missed, Timetable } from './ticks.ts'

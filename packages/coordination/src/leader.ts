@@ -1,6 +1,7 @@
 /** Reads and observes the current leader without joining the election. */
-import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
+import { Code, type EtcdClient } from '@coracle/etcd-client'
 import { checkOptions, type Lock, locksOf, type ObserveOptions } from './options.ts'
+import type { LocalStore, Pair } from './store.ts'
 import { hasCode, isAbortOf, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 export interface Leader {
@@ -37,7 +38,7 @@ interface Head {
  * ```
  */
 export function observeLeader(
-  etcd: EtcdClient,
+  etcd: EtcdClient | LocalStore,
   name: string,
   options: ObserveOptions = {},
 ): AsyncIterable<ObservedLeader | null> {

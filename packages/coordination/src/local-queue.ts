@@ -5,9 +5,10 @@
  * Waiting in the cluster is expensive. Each waiter needs a lease, keep-alives and two watches, and
  * adds a key that other waiters must scan.
  */
-import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { ClientError, Code } from '@coracle/etcd-client'
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import type { Lock } from './options.ts'
+import type { Store } from './store.ts'
 import { isTransient } from './waiting.ts'
 
 const MAX_WAITERS = 100_000
@@ -39,7 +40,7 @@ interface Waiter {
  * The wait queues, indexed by client and then by lock name. A queue is removed when its last
  * request settles.
  */
-const queues = new WeakMap<EtcdClient, Map<string, LocalQueue>>()
+const queues = new WeakMap<Store, Map<string, LocalQueue>>()
 
 /** Whether this client has an in-flight request for the lock. */
 export function isRequested({ etcd, name }: Lock): boolean {

@@ -1,6 +1,7 @@
 /** Option types and runtime argument validation. */
 import type { EtcdClient } from '@coracle/etcd-client'
 import { captureContext, Clock } from '@coracle/etcd-client/carrier'
+import { type LocalStore, type Store, toStore } from './store.ts'
 
 export interface CoordinationOptions {
   /**
@@ -50,7 +51,7 @@ export interface ObserveOptions {
 
 /** The client and settings for a named lock. */
 export interface Lock {
-  readonly etcd: EtcdClient
+  readonly etcd: Store
   readonly clock: Clock
   /** The full name, including the prefix. */
   readonly name: string
@@ -60,10 +61,12 @@ export interface Lock {
 }
 
 /** Validates the options and returns a factory for named locks. */
-export function locksOf(etcd: EtcdClient, options: CoordinationOptions): (name: string) => Lock {
+export function locksOf(
+  client: EtcdClient | LocalStore,
+  options: CoordinationOptions,
+): (name: string) => Lock {
   const { ttl = 10, prefix = '', onError = (error) => process.emitWarning(error) } = options
-  if (typeof etcd?.txn !== 'function')
-    throw new TypeError('etcd must be a client from @coracle/etcd-client')
+  const etcd = toStore(client)
   checkOptions(options, ['ttl', 'prefix', 'onError'])
   checkType('ttl', ttl, 'number')
   checkType('prefix', prefix, 'string')

@@ -2,9 +2,10 @@
  * An entry in a lock's wait queue. Keys use the same layout as etcd's Go client, `name/<lease id>`.
  * The key with the lowest create revision holds the lock.
  */
-import { Code, type Lease, type Pair } from '@coracle/etcd-client'
+import { Code } from '@coracle/etcd-client'
 import { type Grant, LockLostError } from './grant.ts'
 import type { Lock } from './options.ts'
+import type { Pair, StoreLease } from './store.ts'
 import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
 
 const MAX_RELEASE_MS = 10_000
@@ -22,14 +23,14 @@ const SHORT_RELEASE_MS = 1_000
  */
 export class QueueEntry {
   readonly #lock: Lock
-  readonly #lease: Lease
+  readonly #lease: StoreLease
   readonly #key: string
   readonly #ended = new AbortController()
   /** The fencing token, which is the key's create revision. It is 0 until the key is created. */
   #token = 0
   #watching: Promise<void> | undefined
 
-  constructor(lock: Lock, lease: Lease) {
+  constructor(lock: Lock, lease: StoreLease) {
     this.#lock = lock
     this.#lease = lease
     this.#key = `${lock.name}/${lease.id.toString(16)}`

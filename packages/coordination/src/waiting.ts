@@ -24,8 +24,28 @@ export function isTransient(error: unknown): boolean {
   return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)
 }
 
+/** The equivalent status codes of a `KvStore`'s errors. */
+const STORE_CODES = new Map<unknown, number>([
+  ['UNAVAILABLE', Code.UNAVAILABLE],
+  ['PROPOSAL_DROPPED', Code.UNAVAILABLE],
+  ['OUTCOME_UNKNOWN', Code.UNAVAILABLE],
+  ['COMPACTED', Code.OUT_OF_RANGE],
+  ['LEASE_NOT_FOUND', Code.NOT_FOUND],
+])
+
 export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
-  return error instanceof ClientError && codes.includes(error.code)
+  const code = error instanceof ClientError ? error.code : STORE_CODES.get(storeCodeOf(error))
+  return code !== undefined && codes.includes(code)
+}
+
+function storeCodeOf(error: unknown): unknown {
+  const isOfStore = error instanceof Error && ['RaftError', 'KvError'].includes(error.name)
+  return isOfStore ? Reflect.get(error, 'code') : undefined
+}
+
+function isFull(error: unknown): boolean {
+  if (error instanceof ClientError) return error.message.endsWith('database space exceeded')
+  return storeCodeOf(error) === 'NO_SPACE'
 }
 
 /** Retries an idempotent request on transient errors. */
@@ -59,8 +79,7 @@ export async function retryWhileFull<Result>(
     try {
       return await retry(clock, request, signal)
     } catch (error) {
-      if (!(error instanceof ClientError && error.message.endsWith('database space exceeded')))
-        throw error
+      if (!isFull(error)) throw error
       if (!isReported) report('waiting for free space in the database', error)
     }
     await pause(clock, FULL_RETRY_MS, signal)

@@ -1,5 +1,5 @@
 /**
- * Lease expiry and automatic compaction, which the etcd API shares with `startKvStore`.
+ * Lease expiry, automatic compaction and the quota, which the etcd API shares with `startKvStore`.
  *
  * @internal
  * @packageDocumentation
@@ -13,3 +13,4 @@ export {
   type TimedLease,
 } from './maintenance/lease-deadlines.ts'
 export { leaseExpiry, MAX_LEASE_TTL, minLeaseTtl } from './maintenance/lease-expiry.ts'
+export { exceedsQuota, LEASE_COST_BYTES, putCost } from './maintenance/quota.ts'

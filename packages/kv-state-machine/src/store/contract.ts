@@ -1,7 +1,15 @@
 /** The typed key-value API. Its names and request shapes follow `@coracle/etcd-client`. */
-import type { Closable, StartedNode, StartOptions, Waiting } from '@coracle/raft-core'
+import type {
+  Closable,
+  Environment,
+  RaftNode,
+  StartedNode,
+  StartOptions,
+  Waiting,
+} from '@coracle/raft-core'
 import type { KeyValue, KvResult } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
+import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
 import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
 
 /** The options of `startNode`, with a key-value state machine. */
@@ -13,6 +21,38 @@ export interface KvStoreOptions extends StartOptions<KvResult> {
    * minutes.
    */
   readonly autoCompaction?: AutoCompaction | false | undefined
+  /**
+   * Limits the size of the keys, values and history, in bytes. At the limit, puts and lease grants
+   * on this member reject with `NO_SPACE` until a compaction frees space. Default 0: no limit.
+   */
+  readonly quotaBackendBytes?: number | undefined
+}
+
+/** A started cluster member, such as the result of `startMember` from `@coracle/cluster`. */
+export interface KvClusterMember extends AsyncDisposable {
+  readonly node: RaftNode<KvResult>
+}
+
+/** The options for a store whose node is started by the caller. */
+export interface ClusteredKvStoreOptions<Member extends KvClusterMember> extends Pick<
+  KvStoreOptions,
+  'stateMachine' | 'autoCompaction' | 'quotaBackendBytes' | 'environment'
+> {
+  /**
+   * Starts the member with the given options and any of your own, as in
+   * `(parts) => startMember({ ...parts, location })`. Closing the store closes the member.
+   */
+  readonly cluster: (parts: {
+    readonly stateMachine: CooperativeKvStateMachine
+    readonly environment?: Environment
+  }) => Promise<Member>
+}
+
+/** A store that runs on a cluster member. */
+export interface ClusteredKvStore<Member extends KvClusterMember> extends Omit<KvStore, 'node'> {
+  readonly node: RaftNode<KvResult>
+  /** The result of `cluster`. Use it for health checks, backups and leaving the cluster. */
+  readonly member: Member
 }
 
 /**
@@ -36,10 +76,13 @@ export interface KvStore extends Closable {
   put(
     key: KvBytes,
     value: KvBytes,
-    options?: Waiting & { readonly lease?: KvLease | bigint | undefined },
+    options?: Waiting & { readonly lease?: KvLeaseId | undefined },
   ): Promise<{ readonly revision: number }>
   /** Reads a key, and returns null if it does not exist. The read is linearizable by default. */
-  get(key: KvBytes, options?: Omit<KvRangeOptions, 'limit' | 'after'>): Promise<KvPair | null>
+  get(
+    key: KvBytes,
+    options?: Omit<KvRangeOptions, 'limit' | 'after' | 'order'>,
+  ): Promise<KvPair | null>
   /**
    * Reads a range of keys at a single revision, sorted bytewise. The read is linearizable by
    * default.
@@ -64,6 +107,18 @@ export interface KvStore extends Closable {
     keys: KvKeys,
     options?: Waiting & { readonly startRevision?: number | undefined },
   ): AsyncIterableIterator<KvEvent>
+  /**
+   * Like `watch`, but yields batches of complete revisions, so that a watch can be resumed at a
+   * batch's `revision + 1`. The first batch is empty, and reports the revision before the start.
+   */
+  watchBatches(
+    keys: KvKeys,
+    options?: Waiting & { readonly startRevision?: number | undefined },
+  ): AsyncIterableIterator<KvWatchBatch>
+  /** Loads the keys into a Map with a linearizable read, and keeps it in sync until it is closed. */
+  mirror(keys: KvKeys, options?: KvMirrorOptions): Promise<KvMirror>
+  /** Like `leases.grant`, but renews the lease until it is closed. The signal aborts only the grant. */
+  lease(ttlSeconds: number, options?: Waiting): Promise<KvRenewedLease>
   readonly leases: {
     /**
      * Creates a lease. `ttlSeconds` must be a positive integer. A TTL shorter than 1.5 election
@@ -71,19 +126,31 @@ export interface KvStore extends Closable {
      */
     grant(ttlSeconds: number, options?: Waiting): Promise<KvLease>
     /** Renews a lease and returns its TTL. Rejects with `LEASE_NOT_FOUND` if it has expired. */
-    renew(lease: KvLease | bigint, options?: Waiting): Promise<number>
+    renew(lease: KvLeaseId, options?: Waiting): Promise<number>
     /** Deletes the lease and its keys. Succeeds even if the lease no longer exists. */
-    revoke(lease: KvLease | bigint, options?: Waiting): Promise<void>
+    revoke(lease: KvLeaseId, options?: Waiting): Promise<void>
   }
-  /** Closes the node and all watches. Close the storage and the transport afterwards. */
+  /**
+   * The store's clock, for packages that build on the store.
+   *
+   * @internal
+   */
+  readonly environment?: Environment
+  /** Closes the node, and ends all watches, mirrors and lease renewals. Close the storage and the transport afterwards. */
   close(): Promise<void>
 }
 
 /** A key or a value. Strings are encoded as UTF-8. A key must not be empty. */
 export type KvBytes = string | Uint8Array
 
-/** A single key, or all keys with a prefix. The empty prefix selects every key. */
-export type KvKeys = KvBytes | { readonly prefix: KvBytes }
+/**
+ * A single key, all keys with a prefix, or the range [`from`, `to`). The empty prefix selects every
+ * key. The range is unbounded if `to` is omitted, and empty unless `to` is greater than `from`.
+ */
+export type KvKeys =
+  | KvBytes
+  | { readonly prefix: KvBytes }
+  | { readonly from: KvBytes; readonly to?: KvBytes }
 
 /**
  * A key-value pair with its metadata. The byte arrays are copies, so they are safe to modify.
@@ -106,7 +173,9 @@ export interface KvRangeOptions extends Waiting {
   readonly consistency?: 'linearizable' | { readonly maxLagMs: number }
   /** The maximum number of pairs, at least 1. Default: no limit. */
   readonly limit?: number | undefined
-  /** Returns only keys after this key. For pagination, pass the last key of the previous page. */
+  /** The key order. Default `ascending`. */
+  readonly order?: 'ascending' | 'descending' | undefined
+  /** Returns only the keys that follow this key in that order. For pagination, pass the last key of the previous page. */
   readonly after?: KvBytes | undefined
   /**
    * The revision to read at, which must be at least 1. If it is unavailable, the read rejects with
@@ -149,7 +218,7 @@ export type KvOperation =
   | {
       readonly put: KvBytes
       readonly value: KvBytes
-      readonly lease?: KvLease | bigint | undefined
+      readonly lease?: KvLeaseId | undefined
     }
   | { readonly delete: KvKeys }
   | { readonly get: KvKeys }
@@ -168,6 +237,66 @@ export interface KvEvent {
   readonly pair: KvPair
 }
 
+export interface KvWatchBatch {
+  /** Events in revision order. A revision is never split across batches. */
+  readonly events: readonly KvEvent[]
+  /** All events up to this revision have been delivered. To resume, watch from `revision + 1`. */
+  readonly revision: number
+}
+
+/** A change to a mirror. */
+export interface KvChange extends KvEvent {
+  /** The pair that the mirror had before, or null. */
+  readonly previous: KvPair | null
+}
+
+/** Aborting the signal closes the mirror. */
+export interface KvMirrorOptions extends Waiting {
+  /**
+   * Called after each update, excluding the initial load. After a compaction, the events describe
+   * the difference from the old contents. If the callback throws, the mirror stops with that error.
+   */
+  readonly onChange?:
+    | ((batch: { readonly events: readonly KvChange[]; readonly revision: number }) => void)
+    | undefined
+}
+
+export interface KvMirror extends Closable {
+  /**
+   * The key-value pairs at `revision`, indexed by key string. In keys that are not valid UTF-8, each
+   * byte above 0x7f maps to the code unit 0xdc00 + byte. The Map is stale while this member is
+   * partitioned.
+   */
+  readonly pairs: ReadonlyMap<string, KvPair>
+  readonly revision: number
+  /** Aborts when the mirror stops syncing, for example because it or its store was closed. */
+  readonly ended: AbortSignal
+  /**
+   * Waits until the mirror reaches `revision`, which should come from a write to the mirrored range.
+   * Rejects with `UNAVAILABLE` after the request timeout.
+   */
+  reached(revision: number, options?: Waiting): Promise<void>
+}
+
+/** A lease or its id. The id may be a decimal string, as in the JSON form of a lease or pair. */
+export type KvLeaseId = KvLease | bigint | string | { readonly id: string }
+
+/** A lease that renews itself after a third of its TTL. */
+export interface KvRenewedLease extends KvLease, Closable {
+  /**
+   * Aborts before the cluster can expire the lease. The reason has the code `UNAVAILABLE` if no
+   * renewal was confirmed in time, `LEASE_NOT_FOUND` after a revocation, or `STOPPED` if the store
+   * has stopped. A revocation elsewhere is noticed at the next renewal. A blocked event loop delays
+   * the abort.
+   */
+  readonly ended: AbortSignal
+  /** Revokes the lease and deletes its keys. On failure, the keys remain until the lease expires. */
+  revoke(options?: Waiting): Promise<void>
+  /** Like `revoke`, but never rejects. Idempotent. */
+  close(): Promise<void>
+}
+
+/** In JSON, the id is a decimal string. */
 export interface KvLease {
   readonly id: bigint
   /** The granted time to live, in seconds. */

@@ -6,6 +6,8 @@ const MESSAGES: Partial<Record<KvErrorCode, string>> = {
   FUTURE_REVISION: 'the revision does not exist yet: request an earlier revision',
   LEASE_NOT_FOUND:
     'the lease expired or does not exist, and nothing was changed: grant a new lease',
+  NO_SPACE:
+    'the store has reached its quota, and nothing was changed: delete keys, and retry after the next compaction',
 }
 
 /** A request that the state machine rejected. It had no effect. */

@@ -3,6 +3,7 @@ import type { KeyValue } from '../commands/types.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
 import { isBatchEnd } from '../tasks/task.ts'
 import type { KvPair } from './contract.ts'
+import { nextIteration } from './timers.ts'
 
 /** Preserve a leading byte order mark. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
@@ -15,6 +16,18 @@ export function toPair(kv: KeyValue): KvPair {
   return new Pair(kv)
 }
 
+/** Returns the pair that a watch would report for a deleted key. */
+export function toDeletedPair(key: Uint8Array, modRevision: number): KvPair {
+  const value = new Uint8Array(0)
+  return new Pair({ key, value, createRevision: 0, modRevision, version: 0, lease: 0n })
+}
+
+/** Converts a key to a string losslessly, unlike `keyText`. */
+export function nameOf({ key }: KvPair): string {
+  const toUnit = (byte: number): string => String.fromCharCode(byte > 0x7f ? 0xdc00 + byte : byte)
+  return tryDecode(key) ?? Array.from(key, toUnit).join('')
+}
+
 /** Reads a large result in batches, so that it does not delay the node's heartbeats. */
 export async function fetchPairs(
   kvs: Pairs,
@@ -22,9 +35,8 @@ export async function fetchPairs(
   { signal }: Waiting,
 ): Promise<KvPair[]> {
   const pairs: KvPair[] = []
-  const pause = (): Promise<void> => new Promise((resolve) => environment.schedule(resolve))
   if (!isPlanned(kvs)) {
-    for (const kv of kvs) if (isBatchEnd(pairs.push(toPair(kv)))) await pause()
+    for (const kv of kvs) if (isBatchEnd(pairs.push(toPair(kv)))) await nextIteration(environment)
     return pairs
   }
   let unpin = (): void => {}
@@ -34,7 +46,7 @@ export async function fetchPairs(
       signal?.throwIfAborted()
       await batch.fetch()
       for (const kv of batch.pairs()) pairs.push(toPair(kv))
-      await pause()
+      await nextIteration(environment)
     }
     return pairs
   } catch (cause) {
@@ -84,19 +96,35 @@ class Pair implements KvPair {
   }
 
   toJSON(): object {
-    const { key, value, createRevision, modRevision, version, lease } = this
-    const contents = {
-      ...toJsonField(key, 'keyText', 'key'),
-      ...toJsonField(value, 'text', 'value'),
-    }
-    return { ...contents, createRevision, modRevision, version, lease: String(lease) }
+    const toBase64 = (bytes: Uint8Array): string =>
+      btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
+    return { ...toPrintable(this, toBase64), lease: String(this.lease) }
+  }
+
+  /** Makes `console.log` print strings instead of byte arrays and `[Getter]`. */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return toPrintable(this, (bytes) => bytes)
   }
 }
 
-function toJsonField(bytes: Uint8Array, textName: string, base64Name: string): object {
+function toPrintable(pair: KeyValue, formatBytes: (bytes: Uint8Array) => unknown): object {
+  const { key, value, createRevision, modRevision, version, lease } = pair
+  const [keyText, text] = [tryDecode(key), tryDecode(value)]
+  return {
+    ...(keyText === null ? { key: formatBytes(key) } : { keyText }),
+    ...(text === null ? { value: formatBytes(value) } : { text }),
+    createRevision,
+    modRevision,
+    version,
+    lease,
+  }
+}
+
+/** Returns null if the bytes are not valid UTF-8. */
+function tryDecode(bytes: Uint8Array): string | null {
   try {
-    return { [textName]: strictDecoder.decode(bytes) }
+    return strictDecoder.decode(bytes)
   } catch {
-    return { [base64Name]: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) }
+    return null
   }
 }

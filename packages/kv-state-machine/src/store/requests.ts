@@ -17,7 +17,7 @@ import type {
   KvBytes,
   KvCondition,
   KvKeys,
-  KvLease,
+  KvLeaseId,
   KvOperation,
   KvRangeOptions,
   KvTxn,
@@ -29,6 +29,7 @@ const TARGETS = ['value', 'version', 'createRevision', 'modRevision']
 /** The smallest possible key. When used as a range end, it means "no upper bound". */
 const ZERO = Uint8Array.of(0)
 const EMPTY = new Uint8Array(0)
+const NO_KEYS: KeyInterval = { key: Uint8Array.of(1), rangeEnd: Uint8Array.of(1) }
 
 const encoder = new TextEncoder()
 
@@ -60,36 +61,66 @@ export function encodeKey(key: KvBytes): Uint8Array {
 export function toInterval(keys: KvKeys): KeyInterval {
   if (typeof keys !== 'object' || keys === null || ArrayBuffer.isView(keys))
     return { key: encodeKey(keys), rangeEnd: EMPTY }
+  if ('from' in keys && !('prefix' in keys)) {
+    checkFields('keys', keys, ['from', 'to'])
+    const from = new Uint8Array(encode('from', keys.from))
+    const unbounded = { key: from.length > 0 ? from : ZERO, rangeEnd: ZERO }
+    // `to: undefined` is rejected, because a missing variable would otherwise select every later key.
+    return 'to' in keys ? endingAt(unbounded, encode('to', keys.to as KvBytes)) : unbounded
+  }
   checkFields('keys', keys, ['prefix'])
-  const prefix = new Uint8Array(encode('prefix', keys.prefix))
+  const prefix = new Uint8Array(encode('prefix', keys.prefix as KvBytes))
   const last = prefix.findLastIndex((byte) => byte < 0xff)
   const end = prefix.subarray(0, last + 1).map((byte, at) => (at === last ? byte + 1 : byte))
   return { key: prefix.length > 0 ? prefix : ZERO, rangeEnd: end.length > 0 ? end : ZERO }
 }
 
+/** Limits an interval to the keys before `end`. */
+function endingAt({ key, rangeEnd }: KeyInterval, end: Uint8Array): KeyInterval {
+  // As a range end, an empty array or a zero byte would have a special meaning.
+  if (compareBytes(end, key) <= 0) return NO_KEYS
+  const isEarlier = compareBytes(rangeEnd, ZERO) === 0 || compareBytes(end, rangeEnd) < 0
+  return { key, rangeEnd: isEarlier ? new Uint8Array(end) : rangeEnd }
+}
+
 export function toRange(keys: KvKeys, options: KvRangeOptions): RangeInit {
-  const { limit, after, revision, consistency = 'linearizable' } = options
+  const { limit, after, revision, order = 'ascending', consistency = 'linearizable' } = options
   // Do not accept the Raft node's `atLeast` option here. It expects a log index, and a caller who
   // passed a revision by mistake would get stale reads.
   if (consistency !== 'linearizable') checkFields('consistency', consistency, ['maxLagMs'])
   if (limit !== undefined) checkInteger('limit', limit, 1)
   if (revision !== undefined) checkInteger('revision', revision, 1)
-  const request = { ...toInterval(keys), limit: limit ?? 0, revision: revision ?? 0 }
+  requireOneOf('order', order, ['ascending', 'descending'])
+  const sortOrder = order === 'descending' ? 'descend' : 'none'
+  const request = {
+    ...toInterval(keys),
+    limit: limit ?? 0,
+    revision: revision ?? 0,
+    sortOrder,
+  } as const
   if (after === undefined) return request
-  if (request.rangeEnd.length === 0) throw new TypeError('after requires { prefix }')
+  if (request.rangeEnd.length === 0)
+    throw new TypeError('after requires { prefix } or { from, to }')
   const previous = encode('after', after)
+  if (order === 'descending') return { ...request, ...endingAt(request, previous) }
   const next = new Uint8Array(previous.length + 1)
   next.set(previous)
   return compareBytes(next, request.key) > 0 ? { ...request, key: next } : request
 }
 
-export function toPut(key: KvBytes, value: KvBytes, lease: KvLease | bigint = 0n): PutInit {
+export function toPut(key: KvBytes, value: KvBytes, lease: KvLeaseId = 0n): PutInit {
   return { key: encodeKey(key), value: encode('value', value), lease: toLeaseId(lease) }
 }
 
-export function toLeaseId(lease: KvLease | bigint): bigint {
-  const id = typeof lease === 'bigint' ? lease : lease?.id
-  if (typeof id !== 'bigint') throw wrongType('lease', 'a granted lease or its bigint id', lease)
+export function toLeaseId(lease: KvLeaseId): bigint {
+  const given = typeof lease === 'object' ? lease?.id : lease
+  const id = typeof given === 'string' && /^-?\d{1,19}$/.test(given) ? BigInt(given) : given
+  if (typeof id !== 'bigint')
+    throw wrongType(
+      'lease',
+      'a granted lease or its bigint id, which may be a decimal string',
+      lease,
+    )
   if (BigInt.asIntN(64, id) !== id)
     throw new RangeError('a lease id must be a signed 64-bit integer')
   return id

@@ -2,10 +2,12 @@
 import type { Environment } from '@coracle/raft-core'
 import type { KeyInterval } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
-import type { WatchEvent } from '../watch/watch.ts'
-import type { KvEvent } from './contract.ts'
+import { isBatchEnd } from '../tasks/task.ts'
+import type { WatchBatch, WatchEvent } from '../watch/watch.ts'
+import type { KvEvent, KvWatchBatch } from './contract.ts'
 import { KvError } from './kv-error.ts'
 import { toPair } from './pair.ts'
+import { nextIteration } from './timers.ts'
 
 /**
  * A watch pauses when it has buffered this many bytes, and catches up from history later. The
@@ -36,21 +38,14 @@ export class Watches {
   }
 
   open(request: Request, signal: AbortSignal | undefined): AsyncIterableIterator<KvEvent> {
-    const consumer: Consumer = { signal, hasReturned: false, wake: () => {} }
-    const events = this.#events(request, consumer)
-    return {
-      next: () => events.next(),
-      // Wake the generator first. Otherwise, `return()` would hang until a pending `next()` call
-      // receives an event.
-      return() {
-        consumer.hasReturned = true
-        consumer.wake()
-        return events.return()
-      },
-      [Symbol.asyncIterator]() {
-        return this
-      },
-    }
+    return iterate(signal, (consumer) => this.#events(request, consumer))
+  }
+
+  openBatches(
+    request: Request,
+    signal: AbortSignal | undefined,
+  ): AsyncIterableIterator<KvWatchBatch> {
+    return iterate(signal, (consumer) => this.#batches(request, consumer))
   }
 
   /** Closes all watches. Their iterators throw `error`, or finish normally if `error` is null. */
@@ -67,7 +62,32 @@ export class Watches {
   }
 
   async *#events(request: Request, consumer: Consumer): AsyncGenerator<KvEvent, void> {
+    let count = 0
+    for await (const { events } of this.#receive(request, consumer))
+      for (const { type, kv } of events) {
+        // One revision can have so many events that delivering them would delay heartbeats.
+        if (isBatchEnd(++count)) await nextIteration(this.#environment)
+        if (!this.#shouldContinue(consumer)) return
+        yield { type, pair: toPair(kv) }
+      }
+  }
+
+  async *#batches(request: Request, consumer: Consumer): AsyncGenerator<KvWatchBatch, void> {
+    if (this.#shouldContinue(consumer)) yield { events: [], revision: request.startRevision - 1 }
+    for await (const batch of this.#receive(request, consumer)) {
+      const events: KvEvent[] = []
+      for (const { type, kv } of batch.events)
+        if (isBatchEnd(events.push({ type, pair: toPair(kv) })))
+          await nextIteration(this.#environment)
+      if (!this.#shouldContinue(consumer)) return
+      yield { events, revision: batch.revision }
+    }
+  }
+
+  /** Yields all buffered events at once. They always form complete revisions. */
+  async *#receive(request: Request, consumer: Consumer): AsyncGenerator<WatchBatch, void> {
     const buffer: WatchEvent[] = []
+    let revision = 0
     const errors: unknown[] = []
     let bufferedBytes = 0
     const wake = (): void => consumer.wake()
@@ -82,8 +102,9 @@ export class Watches {
     consumer.signal?.addEventListener('abort', wake)
     try {
       stream.watch(request, {
-        events({ events }) {
-          for (const event of events) {
+        events(batch) {
+          revision = batch.revision
+          for (const event of batch.events) {
             buffer.push(event)
             bufferedBytes += event.kv.key.length + event.kv.value.length + EVENT_OVERHEAD_BYTES
           }
@@ -98,18 +119,36 @@ export class Watches {
           if (errors.length > 0) throw errors[0]
           await new Promise<void>((resolve) => (consumer.wake = resolve))
         }
-        const events = buffer.splice(0)
+        const batch = { events: buffer.splice(0), revision }
         bufferedBytes = 0
         stream.resume()
-        for (const { type, kv } of events) {
-          if (!this.#shouldContinue(consumer)) return
-          yield { type, pair: toPair(kv) }
-        }
+        if (batch.events.length > 0) yield batch
       }
     } finally {
       stream[Symbol.dispose]()
       this.#consumers.delete(consumer)
       consumer.signal?.removeEventListener('abort', wake)
     }
+  }
+}
+
+function iterate<Item>(
+  signal: AbortSignal | undefined,
+  start: (consumer: Consumer) => AsyncGenerator<Item, void>,
+): AsyncIterableIterator<Item> {
+  const consumer: Consumer = { signal, hasReturned: false, wake: () => {} }
+  const items = start(consumer)
+  return {
+    next: () => items.next(),
+    // Wake the generator first. Otherwise, `return()` would hang until a pending `next()` call
+    // receives an event.
+    return() {
+      consumer.hasReturned = true
+      consumer.wake()
+      return items.return()
+    },
+    [Symbol.asyncIterator]() {
+      return this
+    },
   }
 }

@@ -23,6 +23,9 @@ import {
 import type { EtcdNode } from '../options/node.ts'
 import type { ResolvedOptions } from '../options/options.ts'
 
+/** Marks a command that may overtake the writes that this member is still forwarding. */
+type Urgency = { readonly isUrgent?: true }
+
 export interface ServiceContext extends AsyncDisposable {
   readonly options: ResolvedOptions
   readonly leadership: Leadership
@@ -49,7 +52,7 @@ export interface ServiceContext extends AsyncDisposable {
    * Proposes a command on behalf of the calling user, and resolves once this member has applied it.
    * Rejects with an EtcdError.
    */
-  propose(command: Uint8Array, call: Cancellable): Promise<KvResult>
+  propose(command: Uint8Array, call: Cancellable & Urgency): Promise<KvResult>
   /** Proposes an internal command, bypassing authorization. */
   proposeOwn(command: Uint8Array): Promise<KvResult>
   /**
@@ -120,7 +123,7 @@ class Context implements ServiceContext {
     }
   }
 
-  propose(command: Uint8Array, call: Cancellable): Promise<KvResult> {
+  propose(command: Uint8Array, call: Cancellable & Urgency): Promise<KvResult> {
     const identity = this.authorizer.findIdentity(call)
     if (identity === null) return this.#propose(command, call)
     return this.#propose(attributeCommand(command, identity), call).then((result) => {
@@ -133,12 +136,15 @@ class Context implements ServiceContext {
     return this.#propose(this.authorizer.isDisabled ? command : ownCommand(command), NO_CLIENT)
   }
 
-  #propose(command: Uint8Array, call: Cancellable): Promise<KvResult> {
+  #propose(command: Uint8Array, call: Cancellable & Urgency): Promise<KvResult> {
     if (command.length > this.options.limits.maxRequestBytes) throw errors.requestTooLarge
     return this.#pending.run({
       call,
       bytes: command.length,
-      send: (isWanted) => this.#node.propose(command, { isWanted }).then(({ result }) => result),
+      send: (isWanted) =>
+        this.#node
+          .propose(command, call.isUrgent ? { isWanted, isUrgent: true } : { isWanted })
+          .then(({ result }) => result),
       toError: errors.proposalError,
       counts: this.proposals,
     })

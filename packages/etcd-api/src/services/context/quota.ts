@@ -1,8 +1,6 @@
-/**
- * The storage quota. Only data that is in use counts towards it, so compaction is enough to get
- * below the quota. Defragmentation is not required.
- */
-import type { PutRequest, RequestOp, TxnRequest } from '@coracle/etcd-protocol/wire'
+/** Enforces the storage quota, and raises the NOSPACE alarm. */
+import type { RequestOp, TxnRequest } from '@coracle/etcd-protocol/wire'
+import { exceedsQuota, putCost } from '@coracle/kv-state-machine/maintenance'
 import type { ServiceContext } from './context.ts'
 import type { EtcdLimits } from '../options/limits.ts'
 import * as errors from '../../protocol/errors.ts'
@@ -24,8 +22,8 @@ export function quota(context: ServiceContext): Quota {
       // When the disk is full, reject writes that add data. The remaining log space is reserved for
       // elections, leases and deletes.
       if (costBytes > 0 && isDiskFull()) throw errors.noSpace
-      if (costBytes === 0 || limits.quotaBackendBytes === 0) return
-      if (stateMachine.sizeInUse + costBytes < limits.quotaBackendBytes) return
+      if (costBytes === 0 || !exceedsQuota(stateMachine, costBytes, limits.quotaBackendBytes))
+        return
       raiseAlarm(context, 'no-space')
       throw errors.noSpace
     },
@@ -50,7 +48,7 @@ export function monitorQuota(context: ServiceContext): Disposable {
   const stop = environment.every(CHECK_INTERVAL_MS, () => {
     if (counts.puts === checkedPuts || limits.quotaBackendBytes === 0) return
     checkedPuts = counts.puts
-    if (stateMachine.sizeInUse >= limits.quotaBackendBytes) raiseAlarm(context, 'no-space')
+    if (exceedsQuota(stateMachine, 0, limits.quotaBackendBytes)) raiseAlarm(context, 'no-space')
   })
   return { [Symbol.dispose]: stop }
 }
@@ -72,13 +70,6 @@ const MIN_REPORTED_BYTES = 4_096
  */
 export function reportedSize(bytes: number): number {
   return Math.max(bytes, MIN_REPORTED_BYTES)
-}
-
-/** The overhead per key in etcd's quota calculation. */
-const KEY_OVERHEAD_BYTES = 256
-
-export function putCost(request: PutRequest): number {
-  return KEY_OVERHEAD_BYTES + request.key.length + request.value.length
 }
 
 /**

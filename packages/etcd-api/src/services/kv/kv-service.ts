@@ -7,13 +7,14 @@ import {
   taskScheduler,
   type TxnRequest,
 } from '@coracle/kv-state-machine'
+import { putCost } from '@coracle/kv-state-machine/maintenance'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { checkWritable } from '../context/following.ts'
 import { type Method, serverStream, unary } from '../context/method.ts'
 import { outcome, succeeded } from '../call/outcome.ts'
 import { yieldToEventLoop } from '../call/sleep.ts'
-import { putCost, type Quota, quota, txnCost } from '../context/quota.ts'
+import { type Quota, quota, txnCost } from '../context/quota.ts'
 import { withPairs } from './deferred-pairs.ts'
 import {
   deleteRangeRequest,

@@ -5,6 +5,7 @@ import { encodeCommand, isLeaseHeld, migrationOf } from '@coracle/kv-state-machi
 import {
   leaseDeadlines,
   type LeaseDeadlines,
+  LEASE_COST_BYTES,
   leaseExpiry,
   MAX_LEASE_TTL,
   minLeaseTtl,
@@ -53,9 +54,6 @@ export function leaseService(context: ServiceContext): LeaseService {
     },
   }
 }
-
-/** The size of a lease in etcd's quota calculation. */
-const LEASE_COST_BYTES = 64
 
 /** Handles LeaseGrant. As in etcd, a TTL below the minimum is increased to the minimum. */
 function grant(context: ServiceContext, ids: LeaseIds) {

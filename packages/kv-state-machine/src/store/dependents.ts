@@ -1,0 +1,23 @@
+import { RaftError } from '@coracle/raft-core'
+
+/** The leases and mirrors that end when their store stops. */
+export class Dependents {
+  /** Why the store has stopped, or null while it is running. */
+  stopped: RaftError | null = null
+  readonly #running = new Set<AbortController>()
+
+  add(dependent: AbortController): void {
+    if (this.stopped !== null) return dependent.abort(this.stopped)
+    this.#running.add(dependent)
+    dependent.signal.addEventListener('abort', () => this.#running.delete(dependent))
+  }
+
+  /** `cause` is null if the store was closed. */
+  stop(cause: Error | null): void {
+    this.stopped =
+      cause === null
+        ? new RaftError('STOPPED', 'the store is closed')
+        : new RaftError('STOPPED', `the node has stopped: ${cause.message}`, { cause })
+    for (const dependent of this.#running) dependent.abort(this.stopped)
+  }
+}

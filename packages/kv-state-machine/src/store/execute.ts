@@ -1,0 +1,56 @@
+/** Admits and proposes the writes of a store. */
+import { RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
+import { encodeCommand } from '../commands/command-codec.ts'
+import type { CommandInit, OperationInit } from '../commands/inits.ts'
+import type { KvResult } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import { exceedsQuota, LEASE_COST_BYTES, putCost } from '../maintenance/quota.ts'
+import { KvError } from './kv-error.ts'
+
+/** Proposes a command and returns its result, or throws if it fails. */
+export type Execute = <Command extends CommandInit>(
+  command: Command,
+  options: Waiting,
+) => Promise<Extract<KvResult, Pick<Command, 'type'>>>
+
+export function createExecute(options: {
+  readonly node: RaftNode<KvResult>
+  readonly stateMachine: KvStateMachine
+  readonly maxPendingWrites: number
+  readonly quotaBackendBytes: number
+}): Execute {
+  const { node, stateMachine, maxPendingWrites, quotaBackendBytes } = options
+  let pending = 0
+  let pendingBytes = 0
+  return async (command, { signal }) => {
+    // A holder must not lose its lease because of its own writes.
+    const isUrgent = command.type === 'lease-renew'
+    if (pending >= maxPendingWrites && !isUrgent)
+      throw new RaftError('PROPOSAL_DROPPED', `${pending} writes are already pending: retry later`)
+    const bytes = quotaBackendBytes === 0 ? 0 : costOf(command)
+    if (bytes > 0 && exceedsQuota(stateMachine, pendingBytes + bytes, quotaBackendBytes))
+      throw new KvError('NO_SPACE')
+    pending += 1
+    pendingBytes += bytes
+    try {
+      const how = signal ? { signal, isUrgent } : { isUrgent }
+      const { result } = await node.propose(encodeCommand(command), how)
+      if (result.type === 'failure') throw new KvError(result.code)
+      return result as Extract<KvResult, Pick<typeof command, 'type'>>
+    } finally {
+      pending -= 1
+      pendingBytes -= bytes
+    }
+  }
+}
+
+/** Estimates how many bytes a command adds to the store. Only one branch of a transaction runs. */
+function costOf(command: CommandInit | OperationInit): number {
+  if (command.type === 'lease-grant') return LEASE_COST_BYTES
+  if (command.type === 'put') return putCost(command.request)
+  if (command.type !== 'txn') return 0
+  const { success = [], failure = [] } = command.request
+  const sum = (branch: readonly OperationInit[]): number =>
+    branch.reduce((bytes, operation) => bytes + costOf(operation), 0)
+  return Math.max(sum(success), sum(failure))
+}

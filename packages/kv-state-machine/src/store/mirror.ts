@@ -1,0 +1,172 @@
+/** Keeps a Map in sync with a key range. Lists the range again if the history was compacted. */
+import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { checkInteger, checkOptional } from '@coracle/raft-core/checks'
+import { isBatchEnd } from '../tasks/task.ts'
+import type {
+  KvChange,
+  KvEvent,
+  KvKeys,
+  KvMirror,
+  KvMirrorOptions,
+  KvPair,
+  KvRangeOptions,
+  KvStore,
+  KvWatchBatch,
+} from './contract.ts'
+import type { Dependents } from './dependents.ts'
+import { KvError } from './kv-error.ts'
+import { nameOf, toDeletedPair } from './pair.ts'
+import { checkOptions } from './requests.ts'
+import { after, nextIteration } from './timers.ts'
+
+/** This member has applied the compaction, so its own state is recent enough, even without a quorum. */
+const LOCAL = { maxLagMs: Number.POSITIVE_INFINITY }
+
+interface Context {
+  readonly store: Pick<KvStore, 'range' | 'watchBatches'>
+  readonly environment: Environment
+  readonly dependents: Dependents
+  readonly requestTimeoutMs: number
+}
+
+export async function startMirror(
+  context: Context,
+  keys: KvKeys,
+  options: KvMirrorOptions,
+): Promise<KvMirror> {
+  checkOptions(options, 'onChange')
+  checkOptional(options, { onChange: 'function' })
+  const mirror = new Mirror(context, keys)
+  await mirror.start(options)
+  return mirror
+}
+
+class Mirror implements KvMirror {
+  readonly pairs = new Map<string, KvPair>()
+  revision = 0
+  readonly #end = new AbortController()
+  readonly ended = this.#end.signal
+  readonly #context: Context
+  readonly #keys: KvKeys
+  /** Called after every update, and when the mirror ends. */
+  readonly #waiting = new Set<() => void>()
+  #following = Promise.resolve()
+
+  constructor(context: Context, keys: KvKeys) {
+    this.#context = context
+    this.#keys = structuredClone(keys)
+  }
+
+  async start({ signal, onChange }: KvMirrorOptions): Promise<void> {
+    await this.#apply(await this.#list(signal ? { signal } : {}))
+    signal?.throwIfAborted()
+    const abort = (): void => this.#end.abort(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    this.#context.dependents.add(this.#end)
+    this.#following = this.#follow(onChange)
+      .catch((error: unknown) => this.#end.abort(error))
+      .finally(() => {
+        signal?.removeEventListener('abort', abort)
+        for (const check of this.#waiting) check()
+      })
+  }
+
+  async reached(revision: number, options: Waiting = {}): Promise<void> {
+    checkOptions(options)
+    checkInteger('revision', revision)
+    const { environment, requestTimeoutMs } = this.#context
+    const { signal } = options
+    let isLate = false
+    let wake = (): void => {}
+    const check = (): void => wake()
+    const cancel = after(environment, requestTimeoutMs, () => {
+      isLate = true
+      wake()
+    })
+    this.#waiting.add(check)
+    signal?.addEventListener('abort', check)
+    try {
+      while (this.revision < revision) {
+        signal?.throwIfAborted()
+        this.ended.throwIfAborted()
+        if (isLate)
+          throw new RaftError(
+            'UNAVAILABLE',
+            `the mirror is at revision ${this.revision}, and did not reach ${revision} within the request timeout`,
+          )
+        await new Promise<void>((resolve) => (wake = resolve))
+      }
+    } finally {
+      cancel()
+      this.#waiting.delete(check)
+      signal?.removeEventListener('abort', check)
+    }
+  }
+
+  close(): Promise<void> {
+    this.#end.abort(new RaftError('STOPPED', 'the mirror is closed'))
+    return this.#following
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async #follow(onChange: KvMirrorOptions['onChange']): Promise<void> {
+    for await (const batch of this.#changes()) {
+      const events = await this.#apply(batch)
+      if (events.length > 0 && !this.ended.aborted) onChange?.({ events, revision: batch.revision })
+    }
+  }
+
+  async *#changes(): AsyncGenerator<KvWatchBatch, void> {
+    const { store, environment } = this.#context
+    const signal = this.ended
+    for (let isCompacted = false; ; isCompacted = true)
+      try {
+        if (isCompacted) yield await this.#list({ signal, consistency: LOCAL })
+        return yield* store.watchBatches(this.#keys, { signal, startRevision: this.revision + 1 })
+      } catch (error) {
+        // A snapshot or another compaction can also interrupt the list.
+        const isKnown = error instanceof KvError || error instanceof RaftError
+        if (!isKnown || (error.code !== 'COMPACTED' && error.code !== 'UNAVAILABLE')) throw error
+        await nextIteration(environment)
+      }
+  }
+
+  /** Lists the range, and returns its differences from the Map. */
+  async #list(options: KvRangeOptions): Promise<KvWatchBatch> {
+    const { store, environment } = this.#context
+    const { pairs, revision } = await store.range(this.#keys, options)
+    const events: KvEvent[] = []
+    const listed = new Set<string>()
+    for (const pair of pairs) {
+      const name = nameOf(pair)
+      if (this.pairs.get(name)?.modRevision !== pair.modRevision) events.push({ type: 'put', pair })
+      if (isBatchEnd(listed.add(name).size)) await nextIteration(environment)
+    }
+    for (const [name, { key }] of this.pairs) {
+      if (listed.has(name)) continue
+      const count = events.push({ type: 'delete', pair: toDeletedPair(key, revision) })
+      if (isBatchEnd(count)) await nextIteration(environment)
+    }
+    return { events, revision }
+  }
+
+  /** Updates the Map in one step, so that it never shows part of a revision. */
+  async #apply({ events, revision }: KvWatchBatch): Promise<readonly KvChange[]> {
+    const names: string[] = []
+    for (const { pair } of events)
+      if (isBatchEnd(names.push(nameOf(pair)))) await nextIteration(this.#context.environment)
+    const changes = events.map(({ type, pair }, at) => {
+      const name = names[at] as string
+      const previous = this.pairs.get(name) ?? null
+      if (type === 'put') this.pairs.set(name, pair)
+      else this.pairs.delete(name)
+      return { type, pair, previous }
+    })
+    this.revision = revision
+    for (const check of this.#waiting) check()
+    return changes
+  }
+}

@@ -1,0 +1,126 @@
+/** Implements the methods of a store on a running node. */
+import type { Environment, RaftNode } from '@coracle/raft-core'
+import { checkInteger } from '@coracle/raft-core/checks'
+import type { KvResult } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+import type { CooperativeKvStateMachine } from '../machine/cooperative-state-machine.ts'
+import { autoCompactor } from '../maintenance/auto-compaction.ts'
+import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
+import { leaseDeadlines } from '../maintenance/lease-deadlines.ts'
+import { leaseExpiry } from '../maintenance/lease-expiry.ts'
+import type { KvKeys, KvPair, KvStore } from './contract.ts'
+import { Dependents } from './dependents.ts'
+import { createExecute } from './execute.ts'
+import { grantWithKeepAlive } from './keep-alive.ts'
+import { KvError } from './kv-error.ts'
+import { createLeases } from './leases.ts'
+import { startMirror } from './mirror.ts'
+import { fetchPairs } from './pair.ts'
+import { checkOptions, encodeKey, toInterval, toPut, toRange, toTxn } from './requests.ts'
+import { Watches } from './watches.ts'
+
+export interface StoreParts {
+  readonly node: RaftNode<KvResult>
+  readonly stateMachine: KvStateMachine
+  readonly cooperative: CooperativeKvStateMachine
+  readonly environment: Environment
+  readonly autoCompaction: AutoCompaction | false
+  readonly quotaBackendBytes: number
+  readonly maxPendingWrites: number
+  readonly electionTimeoutMs: number
+  readonly requestTimeoutMs: number
+}
+
+type StoreApi = Omit<KvStore, 'node'>
+type WatchOptions = NonNullable<Parameters<KvStore['watch']>[1]>
+
+/** Starts lease expiry and compaction. Closing the store disposes `owner`, which stops the node. */
+export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi {
+  const { node, stateMachine, cooperative, environment } = parts
+  const execute = createExecute(parts)
+  const leases = createLeases(execute, parts)
+  const watches = new Watches(stateMachine, environment)
+  const dependents = new Dependents()
+  const maintenance = startMaintenance(parts)
+
+  const stop = (cause: Error | null): void => {
+    dependents.stop(cause)
+    for (const task of maintenance) task[Symbol.dispose]()
+    watches.close(cause === null ? null : dependents.stopped)
+  }
+  node.stopped.then(stop, stop)
+  const close = async (): Promise<void> => await owner[Symbol.asyncDispose]()
+
+  const range: KvStore['range'] = async (keys, options = {}) => {
+    checkOptions(options, 'limit', 'after', 'order', 'revision', 'consistency')
+    const request = toRange(keys, options)
+    await node.read(options)
+    const result = await cooperative.range(request)
+    if (result.type === 'failure') throw new KvError(result.code)
+    const pairs = await fetchPairs(result.kvs, environment, options)
+    return { pairs, more: result.more, revision: request.revision || result.revision }
+  }
+
+  const toWatch = (keys: KvKeys, options: WatchOptions): Parameters<Watches['open']> => {
+    checkOptions(options, 'startRevision')
+    const { startRevision = stateMachine.revision + 1, signal } = options
+    checkInteger('startRevision', startRevision, 1)
+    if (dependents.stopped !== null) throw dependents.stopped
+    return [{ ...toInterval(keys), startRevision }, signal]
+  }
+
+  const store: StoreApi = {
+    async put(key, value, options = {}) {
+      checkOptions(options, 'lease')
+      const request = toPut(key, value, options.lease)
+      const { revision } = await execute({ type: 'put', request }, options)
+      return { revision }
+    },
+    async get(key, options = {}) {
+      checkOptions(options, 'revision', 'consistency')
+      return (await range(encodeKey(key), options)).pairs[0] ?? null
+    },
+    range,
+    async delete(keys, options = {}) {
+      checkOptions(options)
+      const request = toInterval(keys)
+      const { deleted, revision } = await execute({ type: 'delete-range', request }, options)
+      return { deleted, revision }
+    },
+    async txn(txn, options = {}) {
+      checkOptions(options)
+      const request = toTxn(txn)
+      const { succeeded, results, revision } = await execute({ type: 'txn', request }, options)
+      const pairs: KvPair[][] = []
+      // Ignore the abort signal while loading results, because the transaction was already applied.
+      for (const kvs of results.map((result) => (result.type === 'range' ? result.kvs : [])))
+        pairs.push(await fetchPairs(kvs, environment, {}))
+      return { succeeded, results: pairs, revision }
+    },
+    watch: (keys, options = {}) => watches.open(...toWatch(keys, options)),
+    watchBatches: (keys, options = {}) => watches.openBatches(...toWatch(keys, options)),
+    mirror: (keys, options = {}) => startMirror({ ...parts, store, dependents }, keys, options),
+    lease: (ttlSeconds, options = {}) =>
+      grantWithKeepAlive({ leases, environment, dependents }, ttlSeconds, options),
+    leases,
+    environment,
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+  return store
+}
+
+function startMaintenance(options: StoreParts): readonly Disposable[] {
+  const { node, stateMachine, environment, autoCompaction } = options
+  const deadlines = leaseDeadlines(stateMachine, environment)
+  const tasks = [leaseExpiry(options, deadlines), deadlines]
+  if (autoCompaction === false) return tasks
+  const compactorOptions = {
+    ...options,
+    // Fall back to 0 if there is no wall clock. The monotonic clock cannot be used, because its
+    // values are not comparable across processes.
+    timeOfDay: () => environment.timeOfDay?.() ?? 0,
+    propose: (command: Uint8Array) => node.propose(command),
+  }
+  return [...tasks, autoCompactor(compactorOptions, autoCompaction)]
+}
