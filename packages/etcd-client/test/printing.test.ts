@@ -4,6 +4,7 @@ import { fromBigInt } from '@coracle/etcd-protocol'
 import { expect, test } from 'vitest'
 import type { EtcdClient } from '../src/index.ts'
 import { pairOf } from '../src/kv/pair.ts'
+import { leaseIdOf } from '../src/kv/requests.ts'
 import { scripted } from './scripted.ts'
 
 const printed = (value: Uint8Array): string =>
@@ -68,4 +69,13 @@ test.each<[string, (etcd: EtcdClient) => Promise<unknown>, object, object]>([
   const result = call(etcd)
   await (await next()).answer(response)
   expect(JSON.parse(JSON.stringify(await result))).toMatchObject(expected)
+})
+
+test('keyText keeps a leading U+FEFF, so that it names the same key', () => {
+  expect(pairOf({ key: Buffer.from('\uFEFFkey') }).keyText).toBe('\uFEFFkey')
+})
+
+test('a lease id from JSON is accepted', () => {
+  expect([leaseIdOf(digits), leaseIdOf({ id: digits })]).toEqual([id, id])
+  expect(() => leaseIdOf('0x10')).toThrow(TypeError)
 })

@@ -13,48 +13,10 @@ import {
   type KvStoreOptions,
   startKvStore,
 } from '../src/index.ts'
+import { startCluster } from './kv-cluster.ts'
 
 const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
 const SHORT_HISTORY = { autoCompaction: { mode: 'periodic', retentionMs: 1_000 } } as const
-
-/**
- * Starts three members with a simulated clock and a 2 s election timeout. The returned `kv` is a
- * follower's store.
- */
-async function startCluster(
-  options: Partial<KvStoreOptions> = {},
-  create: () => KvStateMachine = kvStateMachine,
-) {
-  const { environment } = virtualWorld()
-  const network = memoryNetwork({ environment })
-  const membership = bootstrapMembership(['a', 'b', 'c'].map((id) => ({ id, address: '' })))
-  const members = await Promise.all(
-    membership.voters.map(async (id) => {
-      const stateMachine = create()
-      const layers = { stateMachine, storage: memoryStorage(), transport: network.transport(id) }
-      const kv = await startKvStore({
-        id,
-        membership,
-        environment,
-        tickMs: 200,
-        keepEntries: 0,
-        ...layers,
-        ...options,
-      })
-      onTestFinished(() => kv.close())
-      return { id, node: kv.node, stateMachine, kv }
-    }),
-  )
-  await members[0]!.node.read()
-  const leader = members.find(({ node }) => node.status().role === 'leader')!
-  const follower = members.find((member) => member !== leader)!
-  const isolate = (id: string): void =>
-    network.partition(
-      [id],
-      membership.voters.filter((other) => other !== id),
-    )
-  return { ...follower, leader, network, isolate }
-}
 
 async function take(watch: AsyncIterator<KvEvent>, count: number): Promise<string[]> {
   const events: string[] = []

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { isBulkMessage } from '../../src/transport/bulk.ts'
 import { only, text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
@@ -323,4 +324,15 @@ test('a command that the transport could not send is rejected', async () => {
   world.transportTraits = { maxMessageBytes: 1_000 }
   await world.start('a', { membership: voters('a') })
   await expect(world.at('a').node.propose(new Uint8Array(1_000))).rejects.toThrow(/875/)
+})
+
+test('a small urgent proposal is forwarded first, in a message that is not bulk', async () => {
+  await using world = await World.of(ids)
+  const { node, machine } = world.at('b')
+  watchOutcome(node.propose(text('data')))
+  watchOutcome(node.propose(new Uint8Array(20_000).fill(120), { isUrgent: true }))
+  watchOutcome(node.propose(text('renewal'), { isUrgent: true }))
+  await world.settle()
+  expect(machine.state.map((words) => words.slice(0, 7))).toEqual(['renewal', 'data', 'xxxxxxx'])
+  expect(world.sent.filter(({ type }) => type === 'propose').map(isBulkMessage)).toEqual([false, true])
 })

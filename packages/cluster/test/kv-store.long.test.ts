@@ -1,0 +1,51 @@
+import { join } from 'node:path'
+import { durableKvStateMachine, kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
+import { RaftError } from '@coracle/raft-core'
+import { fileStateFiles } from '@coracle/storage-file'
+import { testDeployments } from '@coracle/tooling-test-support/deployments'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { describe } from 'vitest'
+import { inProcessNetwork, recoverMember, restoreBackup, startMember } from '../src/index.ts'
+
+describe.each([false, true])('a key-value store (on disk: %s)', (isOnDisk) => {
+  const logIn = (location: string) => ({ location: join(location, 'raft') })
+
+  function openState(location: string) {
+    const files = fileStateFiles({ location: join(location, 'state') })
+    const stateMachine = durableKvStateMachine(files)
+    return { stateMachine, close: () => stateMachine.close().then(() => files.close()) }
+  }
+
+  testDeployments({
+    network: () => inProcessNetwork(memoryNetwork()),
+    async start(options) {
+      const state = isOnDisk ? openState(options.location) : null
+      const kv = await startKvStore({
+        stateMachine: state?.stateMachine ?? kvStateMachine(),
+        cluster: (parts) => startMember({ ...parts, ...options, ...logIn(options.location) }),
+      }).catch(async (error: unknown) => {
+        await state?.close()
+        throw error
+      })
+      const { member } = kv
+      return {
+        member: {
+          health: () => member.health(),
+          lead: (work) => member.lead(work),
+          backup: () => member.backup(),
+          close: () => kv.close().then(state?.close),
+        },
+        write: (word) => kv.put(word, ''),
+        readAll: async () => (await kv.range({ prefix: '' })).pairs.map(({ keyText }) => keyText),
+      }
+    },
+    restore: (backup, { location }) => restoreBackup(backup, logIn(location)),
+    async recover({ location }) {
+      if (!isOnDisk) return await recoverMember(logIn(location))
+      const { stateMachine, close } = openState(location)
+      return await recoverMember({ ...logIn(location), stateMachine }).finally(close)
+    },
+    isRefusal: (error) =>
+      error instanceof RaftError && ['NOT_LEADER', 'PROPOSAL_DROPPED'].includes(error.code),
+  })
+})

@@ -1,0 +1,78 @@
+import { kvStateMachine, type KvStore, startKvStore } from '@coracle/kv-state-machine'
+import { bootstrapMembership } from '@coracle/raft-core'
+import { memoryStorage } from '@coracle/storage-memory'
+import { until, virtualWorld } from '@coracle/test-clock'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { expect, onTestFinished, test } from 'vitest'
+import { coordination, type KeyCondition } from '../src/index.ts'
+
+const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
+const ids = ['a', 'b', 'c']
+const quiet = { onError() {} }
+
+async function startStores() {
+  const { environment } = virtualWorld()
+  const network = memoryNetwork({ environment })
+  const membership = bootstrapMembership(ids.map((id) => ({ id, address: '' })))
+  const start = async (id: string): Promise<KvStore> => {
+    const layers = { storage: memoryStorage(), transport: network.transport(id) }
+    const stateMachine = kvStateMachine()
+    const kv = await startKvStore({ id, membership, environment, stateMachine, ...layers })
+    onTestFinished(() => kv.close())
+    return kv
+  }
+  return { network, stores: (await Promise.all(ids.map(start))) as [KvStore, KvStore, KvStore] }
+}
+
+test('a lock excludes the callers of all members, with increasing tokens', async () => {
+  const { stores } = await startStores()
+  const tokens: number[] = []
+  const increment = (kv: KvStore) =>
+    coordination(kv).lock('counter', async ({ token }) => {
+      const count = Number((await kv.get('count'))?.text ?? 0)
+      tokens.push(token)
+      await sleep(100)
+      await kv.put('count', `${count + 1}`)
+    })
+  await Promise.all([...stores, ...stores, ...stores].map(increment))
+  expect((await stores[0].get('count'))?.text).toBe('9')
+  expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b))
+})
+
+test('a partitioned leader is told before its successor starts, and is fenced', async () => {
+  const { network, stores } = await startStores()
+  const stop = new AbortController()
+  const events: string[] = []
+  const conditions: KeyCondition[] = []
+  const lead = (kv: KvStore) =>
+    coordination(kv, quiet).lead('job', { signal: stop.signal }, async ({ signal, held }) => {
+      events.push(`${kv.node.id} starts`)
+      conditions.push(held)
+      await new Promise((resolve) => signal.addEventListener('abort', resolve))
+      events.push(`${kv.node.id} stops`)
+    })
+  const first = lead(stores[0])
+  await until('a leads', () => events.length > 0)
+  const second = lead(stores[1])
+  network.partition(['a'], ['b', 'c'])
+  await sleep(30_000)
+  expect(events).toEqual(['a starts', 'a stops', 'b starts'])
+  network.heal()
+  const outcomes = await Promise.all(conditions.map((held) => stores[2].txn({ compare: [held] })))
+  expect(outcomes.map(({ succeeded }) => succeeded)).toEqual([false, true])
+  stop.abort()
+  await Promise.all([first, second])
+})
+
+test('tryLock and leader see the holder, and a waiter rejects when its store closes', async () => {
+  const { stores } = await startStores()
+  const [a, b] = [coordination(stores[0]), coordination(stores[1], quiet)]
+  await a.lock('name', async ({ token }) => {
+    expect(await b.tryLock('name', () => {})).toEqual({ acquired: false })
+    expect(await b.leader('name')).toMatchObject({ token })
+    const waiting = b.lock('name', () => {}).catch((error: unknown) => error)
+    await sleep(1_000)
+    await stores[1].close()
+    expect(await waiting).toMatchObject({ code: 'STOPPED' })
+  })
+})

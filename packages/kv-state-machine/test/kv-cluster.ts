@@ -1,0 +1,45 @@
+import { bootstrapMembership } from '@coracle/raft-core'
+import { memoryStorage } from '@coracle/storage-memory'
+import { virtualWorld } from '@coracle/test-clock'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { onTestFinished } from 'vitest'
+import { type KvStateMachine, kvStateMachine, type KvStoreOptions, startKvStore } from '../src/index.ts'
+
+/**
+ * Starts three members with a simulated clock and a 2 s election timeout. The returned `kv` is a
+ * follower's store.
+ */
+export async function startCluster(
+  options: Partial<KvStoreOptions> = {},
+  create: () => KvStateMachine = kvStateMachine,
+) {
+  const { environment } = virtualWorld()
+  const network = memoryNetwork({ environment })
+  const membership = bootstrapMembership(['a', 'b', 'c'].map((id) => ({ id, address: '' })))
+  const members = await Promise.all(
+    membership.voters.map(async (id) => {
+      const stateMachine = create()
+      const layers = { stateMachine, storage: memoryStorage(), transport: network.transport(id) }
+      const kv = await startKvStore({
+        id,
+        membership,
+        environment,
+        tickMs: 200,
+        keepEntries: 0,
+        ...layers,
+        ...options,
+      })
+      onTestFinished(() => kv.close())
+      return { id, node: kv.node, stateMachine, kv }
+    }),
+  )
+  await members[0]!.node.read()
+  const leader = members.find(({ node }) => node.status().role === 'leader')!
+  const follower = members.find((member) => member !== leader)!
+  const isolate = (id: string): void =>
+    network.partition(
+      [id],
+      membership.voters.filter((other) => other !== id),
+    )
+  return { ...follower, leader, network, isolate }
+}

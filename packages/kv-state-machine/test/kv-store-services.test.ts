@@ -1,0 +1,200 @@
+import { inspect } from 'node:util'
+import { until, virtualWorld } from '@coracle/test-clock'
+import { describe, expect, test } from 'vitest'
+import {
+  type KvKeys,
+  type KvMirror,
+  type KvRangeOptions,
+  kvStateMachine,
+  type KvStore,
+  startKvStore,
+} from '../src/index.ts'
+import { startCluster } from './kv-cluster.ts'
+
+const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
+const SHORT_HISTORY = { autoCompaction: { mode: 'periodic', retentionMs: 1_000 } } as const
+const putAll = (kv: KvStore, keys: readonly string[], value = '') =>
+  kv.txn({ success: keys.map((put) => ({ put, value })) })
+const contents = ({ pairs }: KvMirror) => [...pairs].map(([key, { text }]) => `${key}=${text}`)
+
+describe('a renewed lease', () => {
+  test('outlives its TTL and a leader change, and deletes its keys when closed', async () => {
+    const { kv, leader, isolate } = await startCluster()
+    const lease = await kv.lease(15)
+    await kv.put('key', '', { lease })
+    await sleep(20_000)
+    isolate(leader.id)
+    await sleep(30_000)
+    expect([lease.ended.aborted, (await kv.get('key'))?.lease]).toEqual([false, lease.id])
+    await lease.close()
+    expect([lease.ended.aborted, await kv.get('key')]).toEqual([true, null])
+  })
+
+  test('ends on a partitioned member before the cluster expires it', async () => {
+    const { id, kv, leader, isolate } = await startCluster()
+    const lease = await kv.lease(5)
+    await kv.put('key', '', { lease })
+    await sleep(2_000)
+    isolate(id)
+    await new Promise((resolve) => lease.ended.addEventListener('abort', resolve))
+    expect(lease.ended.reason).toMatchObject({ code: 'UNAVAILABLE' })
+    expect(await leader.kv.get('key')).not.toBeNull()
+    await sleep(3_000)
+    expect(await leader.kv.get('key')).toBeNull()
+  })
+
+  test('ends when it is revoked elsewhere, or when the store closes', async () => {
+    const { kv, leader } = await startCluster()
+    const [revoked, other] = [await kv.lease(6), await kv.lease(6)]
+    await leader.kv.leases.revoke(revoked.id)
+    await sleep(2_500)
+    await kv.close()
+    expect([revoked, other].map(({ ended }) => ended.reason)).toMatchObject([
+      { code: 'LEASE_NOT_FOUND' },
+      { code: 'STOPPED' },
+    ])
+  })
+})
+
+describe('a mirror', () => {
+  test('never shows part of a transaction', async () => {
+    const { kv } = await startCluster()
+    const keys = Array.from({ length: 1_000 }, (_, n) => `m/${n}`)
+    await putAll(kv, ['m/0', 'other'], 'old')
+    const mirror = await kv.mirror({ prefix: 'm/' })
+    const sizes = new Set<number>()
+    const written = putAll(kv, keys, 'new')
+    while (mirror.pairs.size < keys.length) {
+      sizes.add(mirror.pairs.size)
+      await new Promise<void>((resolve) => virtualWorld().environment.schedule(resolve))
+    }
+    expect([...sizes, mirror.revision]).toEqual([1, (await written).revision])
+  })
+
+  test('reports the difference after its history was compacted', async () => {
+    const { id, kv, leader, network, isolate } = await startCluster(SHORT_HISTORY)
+    await putAll(kv, ['kept', 'changed', 'deleted'], '1')
+    const changes: string[] = []
+    const mirror = await kv.mirror(
+      { prefix: '' },
+      {
+        onChange({ events }) {
+          for (const { type, pair, previous } of events)
+            changes.push(`${type} ${pair.keyText} was ${previous?.text}`)
+        },
+      },
+    )
+    isolate(id)
+    await leader.kv.delete('deleted')
+    await leader.kv.put('changed', '2')
+    const { revision } = await leader.kv.put('changed', '3')
+    await sleep(5_000)
+    await leader.node.snapshot()
+    await expect(mirror.reached(revision)).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    network.heal()
+    await mirror.reached(revision)
+    expect(contents(mirror).sort()).toEqual(['changed=3', 'kept=1'])
+    await until('the callback has run', () => changes.length > 0)
+    expect(changes).toEqual(['put changed was 1', 'delete deleted was 1'])
+  })
+
+  test('keeps keys apart that are not valid UTF-8, and ends with its store', async () => {
+    const { kv } = await startCluster()
+    for (const byte of [0xfe, 0xff]) await kv.put(Uint8Array.of(byte), '')
+    const mirror = await kv.mirror({ prefix: '' })
+    await kv.close()
+    expect([mirror.pairs.size, mirror.ended.reason]).toMatchObject([2, { code: 'STOPPED' }])
+  })
+
+  test('ends with the error of its callback', async () => {
+    const { kv } = await startCluster()
+    const error = new Error('bug')
+    const mirror = await kv.mirror('key', {
+      onChange() {
+        throw error
+      },
+    })
+    await kv.put('key', '')
+    await until('the mirror has ended', () => mirror.ended.aborted)
+    expect(mirror.ended.reason).toBe(error)
+  })
+})
+
+describe('watches', () => {
+  test('a batch contains whole revisions, and tells where to resume', async () => {
+    const { kv } = await startCluster()
+    const batches = kv.watchBatches({ prefix: '' })
+    expect((await batches.next()).value).toEqual({ events: [], revision: 1 })
+    await putAll(kv, ['a', 'b', 'c'])
+    const { events, revision } = (await batches.next()).value
+    expect([events.length, revision]).toEqual([3, 2])
+  })
+
+  test('a bulk delete is delivered over several event-loop iterations', async () => {
+    const { kv } = await startCluster()
+    for (let n = 0; n < 5; n++)
+      await putAll(
+        kv,
+        Array.from({ length: 1_000 }, (_, at) => `${n}/${at}`),
+      )
+    const watch = kv.watch({ prefix: '' })
+    await kv.delete({ prefix: '' })
+    await watch.next()
+    let hasYielded = false
+    virtualWorld().environment.schedule(() => (hasYielded = true))
+    for (let count = 1; count < 5_000; count++) await watch.next()
+    expect(hasYielded).toBe(true)
+  })
+})
+
+test.each<[KvKeys, KvRangeOptions, string]>([
+  [{ from: 'b', to: 'd' }, {}, 'bc'],
+  [{ from: 'c' }, {}, 'cd'],
+  [{ from: '', to: 'b' }, {}, 'a'],
+  [{ from: 'c', to: 'c' }, {}, ''],
+  [{ from: 'a', to: '' }, {}, ''],
+  [{ from: '', to: '\0' }, {}, ''],
+  [{ from: 'b' }, { order: 'descending', limit: 2 }, 'dc'],
+  [{ prefix: '' }, { order: 'descending', after: 'c' }, 'ba'],
+  [{ from: 'b', to: 'd' }, { order: 'descending', after: 'z' }, 'cb'],
+  [{ from: 'b', to: 'd' }, { after: 'b' }, 'c'],
+  ['b', { order: 'descending', after: 'c' }, 'b'],
+  ['b', { order: 'descending', after: 'b' }, ''],
+])('the range %j with %j is "%s"', async (keys, options, expected) => {
+  const { kv } = await startCluster()
+  await putAll(kv, [...'abcd'])
+  expect((await kv.range(keys, options)).pairs.map(({ keyText }) => keyText).join('')).toBe(expected)
+})
+
+test('an undefined bound does not delete every later key', async () => {
+  const { kv } = await startCluster()
+  await expect(kv.delete({ from: 'a', to: undefined } as never)).rejects.toThrow(TypeError)
+})
+
+test('the quota rejects puts and grants, but not deletes, until a compaction', async () => {
+  const { kv } = await startCluster({ ...SHORT_HISTORY, quotaBackendBytes: 250_000 })
+  const value = new Uint8Array(100_000)
+  for (let n = 0; n < 2; n++) await kv.put('key', value)
+  await expect(kv.put('key', value)).rejects.toMatchObject({ code: 'NO_SPACE' })
+  const txn = kv.txn({ failure: [{ put: 'key', value }] })
+  await expect(txn).rejects.toMatchObject({ code: 'NO_SPACE' })
+  await kv.delete('key')
+  await sleep(5_000)
+  expect(await kv.put('key', value)).toEqual({ revision: 5 })
+})
+
+test('results survive JSON and logging', async () => {
+  const { kv } = await startCluster()
+  const lease = await kv.leases.grant(10)
+  await kv.put('key', 'value', { lease: JSON.parse(JSON.stringify(lease)) })
+  const pair = await kv.get('key')
+  expect(await kv.leases.renew(JSON.parse(JSON.stringify(pair)).lease)).toBe(10)
+  expect(inspect(pair)).toMatch(/keyText: 'key',\s+text: 'value'/)
+  expect(JSON.parse(JSON.stringify(await kv.lease(10)))).toEqual({ id: expect.any(String), ttl: 10 })
+})
+
+test("with cluster, a node's option is rejected instead of being ignored", async () => {
+  const cluster = () => Promise.reject(new Error('started'))
+  const options = { stateMachine: kvStateMachine(), cluster, tickMs: 50 }
+  await expect(startKvStore(options)).rejects.toThrow(/tickMs.*startMember/)
+})

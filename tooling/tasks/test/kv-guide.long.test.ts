@@ -1,0 +1,105 @@
+/** Runs the service from "Running the key-value store in production" as separate processes. */
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { freeAddresses, freePorts } from '@coracle/tooling-test-support'
+import { certify } from '@coracle/tooling-test-support/certificates'
+import { expect, onTestFinished, test } from 'vitest'
+import { findBlocks } from '../markdown.js'
+import { installedBy, projectWith, readPage, root } from './example-projects.ts'
+
+const run = promisify(execFile)
+const PATIENCE = { timeout: 90_000, interval: 200 }
+
+async function compileService(): Promise<string> {
+  const page = readPage('apps/docs/operate/key-value-store.md')
+  const cwd = await projectWith([...installedBy(page), '@types/node'])
+  await writeFile(join(cwd, 'service.mts'), findBlocks(page, ['ts'])[0] as string)
+  const flags = '--strict --module nodenext --target es2022 --types node service.mts'.split(' ')
+  await run(join(root, 'node_modules/.bin/tsc'), flags, { cwd })
+  return cwd
+}
+
+async function createMachines(project: string) {
+  const [addresses, ports] = [await freeAddresses(3), await freePorts(3)]
+  const { key, cert } = certify('kv', '127.0.0.1')
+  return await Promise.all(
+    addresses.map(async (address, at) => {
+      const cwd = join(project, `machine-${at}`)
+      await mkdir(join(cwd, 'tls'), { recursive: true })
+      for (const [name, pem] of Object.entries({ key, cert, ca: cert }))
+        await writeFile(join(cwd, `tls/${name}.pem`), pem)
+      const request = (path: string, init?: RequestInit) =>
+        fetch(`http://127.0.0.1:${ports[at]}${path}`, init)
+      const machine = {
+        address,
+        request,
+        state: async () => (await (await request('/')).json()) as Record<string, string>,
+        metrics: async () => await (await request('/metrics')).text(),
+        wipe: () => rm(join(cwd, 'data'), { recursive: true }),
+        stop: (_: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),
+        start(founders: readonly string[]) {
+          const env = { ADDRESS: address, FOUNDERS: founders.join(), PORT: `${ports[at]}` }
+          const child = spawn(process.execPath, ['../service.mjs'], { cwd, env, stdio: 'ignore' })
+          const exited = once(child, 'exit')
+          machine.stop = (signal) => (child.kill(signal), exited)
+          onTestFinished(async () => void (await machine.stop('SIGKILL')))
+        },
+      }
+      return machine
+    }),
+  )
+}
+
+test(
+  'the service grows from one member to three, and survives a killed leader and a wiped disk',
+  { timeout: 400_000 },
+  async () => {
+    const machines = await createMachines(await compileService())
+    const addresses = machines.map(({ address }) => address)
+    type Machine = (typeof machines)[number]
+    const flags: Record<string, string> = {}
+    async function setFlag({ request }: Machine, name: string): Promise<void> {
+      const put = async () => (await request(`/flags/${name}`, { method: 'PUT', body: 'on' })).ok
+      await expect.poll(put, PATIENCE).toBe(true)
+      flags[`app/flags/${name}`] = 'on'
+    }
+    async function expectServing(running: readonly Machine[]): Promise<void> {
+      const instances = running.map(({ address }) => [
+        `app/instances/${address}`,
+        expect.any(String),
+      ])
+      const expected = {
+        ...flags,
+        ...Object.fromEntries(instances),
+        'app/reporter': expect.toBeOneOf(running.map(({ address }) => address)),
+      }
+      for (const { state } of running) await expect.poll(state, PATIENCE).toEqual(expected)
+    }
+    const expectTolerant = ({ metrics }: Machine) =>
+      expect.poll(metrics, PATIENCE).toMatch(/^\S*tolerance\S* 1$/m)
+
+    const [first, ...others] = machines as [Machine, Machine, Machine]
+    first.start([first.address])
+    await setFlag(first, 'alone')
+    await expectServing([first])
+    for (const machine of others) machine.start([first.address])
+    await expectServing(machines)
+    await expectTolerant(first)
+
+    // The first member is the Raft leader, and holds the lock.
+    await first.stop('SIGKILL')
+    await setFlag(others[0], 'after-kill')
+    await expectServing(others)
+
+    await first.wipe()
+    first.start(addresses)
+    await expectServing(machines)
+    await expectTolerant(first)
+    expect(await others[0].stop('SIGTERM')).toEqual([0, null])
+    await setFlag(first, 'after-wipe')
+    await expectServing([first, others[1]])
+  },
+)
