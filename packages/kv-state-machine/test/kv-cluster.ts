@@ -3,7 +3,12 @@ import { memoryStorage } from '@coracle/storage-memory'
 import { virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { onTestFinished } from 'vitest'
-import { type KvStateMachine, kvStateMachine, type KvStoreOptions, startKvStore } from '../src/index.ts'
+import {
+  type KvStateMachine,
+  kvStateMachine,
+  type KvStoreOptions,
+  startKvStore,
+} from '../src/index.ts'
 
 /**
  * Starts three members with a simulated clock and a 2 s election timeout. The returned `kv` is a

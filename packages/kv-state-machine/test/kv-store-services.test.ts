@@ -163,7 +163,9 @@ test.each<[KvKeys, KvRangeOptions, string]>([
 ])('the range %j with %j is "%s"', async (keys, options, expected) => {
   const { kv } = await startCluster()
   await putAll(kv, [...'abcd'])
-  expect((await kv.range(keys, options)).pairs.map(({ keyText }) => keyText).join('')).toBe(expected)
+  expect((await kv.range(keys, options)).pairs.map(({ keyText }) => keyText).join('')).toBe(
+    expected,
+  )
 })
 
 test('an undefined bound does not delete every later key', async () => {
@@ -190,7 +192,10 @@ test('results survive JSON and logging', async () => {
   const pair = await kv.get('key')
   expect(await kv.leases.renew(JSON.parse(JSON.stringify(pair)).lease)).toBe(10)
   expect(inspect(pair)).toMatch(/keyText: 'key',\s+text: 'value'/)
-  expect(JSON.parse(JSON.stringify(await kv.lease(10)))).toEqual({ id: expect.any(String), ttl: 10 })
+  expect(JSON.parse(JSON.stringify(await kv.lease(10)))).toEqual({
+    id: expect.any(String),
+    ttl: 10,
+  })
 })
 
 test("with cluster, a node's option is rejected instead of being ignored", async () => {

@@ -86,7 +86,7 @@ export class CheckedRaft extends Raft {
     return this.#checked(super.planMembership(changes, expectedIndex))
   }
 
-  override pollMembers(): () => readonly NodeId[] {
+  override pollMembers(): ReturnType<Raft['pollMembers']> {
     return this.#checked(super.pollMembers())
   }
 

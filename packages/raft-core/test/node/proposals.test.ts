@@ -334,5 +334,8 @@ test('a small urgent proposal is forwarded first, in a message that is not bulk'
   watchOutcome(node.propose(text('renewal'), { isUrgent: true }))
   await world.settle()
   expect(machine.state.map((words) => words.slice(0, 7))).toEqual(['renewal', 'data', 'xxxxxxx'])
-  expect(world.sent.filter(({ type }) => type === 'propose').map(isBulkMessage)).toEqual([false, true])
+  expect(world.sent.filter(({ type }) => type === 'propose').map(isBulkMessage)).toEqual([
+    false,
+    true,
+  ])
 })

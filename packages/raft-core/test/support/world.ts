@@ -181,7 +181,7 @@ type Options = Partial<StartOptions<string>>
  * such as `tick` or `settle`.
  */
 export class World implements AsyncDisposable {
-  readonly strangers = new Map<string, readonly string[]>()
+  readonly strangers: Map<NodeId, readonly NodeId[]> = new Map()
   /** Added to the transport of each node that starts. */
   transportTraits: Partial<Transport> = {}
   readonly members: Map<NodeId, Member> = new Map()

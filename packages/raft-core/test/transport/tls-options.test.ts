@@ -25,9 +25,11 @@ test.each<[object, string]>([
   [{ certificate: '' }, 'did you mean cert?'],
   [{ ca: ['pki/ca.crt'] }, 'tls.ca is not in PEM format'],
 ])('%j causes a warning', (tls, warning) => {
+  const { process } = globalThis as unknown as { process: { emitWarning(): void } }
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
-  checkTlsTypes({ ...tls, ciphers: 'any', key: '-----BEGIN PRIVATE KEY-----' })
+  const valid = { ciphers: 'any', key: '-----BEGIN PRIVATE KEY-----' }
+  checkTlsTypes({ ...tls, ...valid })
   expect(warn.mock.calls).toEqual([[expect.stringContaining(warning), 'CoracleWarning']])
 })
 

@@ -118,7 +118,11 @@ function propose<Result>(
   const { leader, term } = status.read()
   const maySend = leader !== null && command.length <= requests.options.maxCommandBytes
   return approvals.run(options, maySend ? term : 0, async (approval) => {
-    const proposal = { command: new Uint8Array(command), approval }
+    const proposal = {
+      command: new Uint8Array(command),
+      approval,
+      isUrgent: options.isUrgent === true,
+    }
     const position = await worker.call('propose', proposal, options.signal)
     return { index: position.index, term: position.term, result: machine.resultAt(position.index) }
   })

@@ -45,12 +45,15 @@ export async function startInWorker<Result>(
   lifetime.own(thread)
   const space = openSpace(options, settings, lifetime)
   const requests = new Requests(settings.node)
+  let detach: (() => void) | undefined
   try {
+    detach = stateMachine.attach?.()
     serveEvents(worker, options, settings.log)
     serveSpace(worker, space)
     if (wrapNetwork) serveNetwork(worker, requests, heartbeat, wrapNetwork)
     await worker.call('start', setup, signal)
   } catch (error) {
+    detach?.()
     lifetime.end((signal?.aborted ? signal.reason : error) as Error)
     throw (await lifetime.stopped) ?? error
   }
