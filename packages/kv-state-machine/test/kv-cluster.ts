@@ -6,9 +6,23 @@ import { onTestFinished } from 'vitest'
 import {
   type KvStateMachine,
   kvStateMachine,
+  type KvStore,
   type KvStoreOptions,
   startKvStore,
 } from '../src/index.ts'
+
+interface Member {
+  readonly id: string
+  readonly node: KvStore['node']
+  readonly stateMachine: KvStateMachine
+  readonly kv: KvStore
+}
+
+interface Cluster extends Member {
+  readonly leader: Member
+  readonly network: ReturnType<typeof memoryNetwork>
+  readonly isolate: (id: string) => void
+}
 
 /**
  * Starts three members with a simulated clock and a 2 s election timeout. The returned `kv` is a
@@ -17,7 +31,7 @@ import {
 export async function startCluster(
   options: Partial<KvStoreOptions> = {},
   create: () => KvStateMachine = kvStateMachine,
-) {
+): Promise<Cluster> {
   const { environment } = virtualWorld()
   const network = memoryNetwork({ environment })
   const membership = bootstrapMembership(['a', 'b', 'c'].map((id) => ({ id, address: '' })))

@@ -1,18 +1,7 @@
-import { bootstrapMembership, memoryStateFiles } from '@coracle/raft-core'
-import { memoryStorage } from '@coracle/storage-memory'
+import { memoryStateFiles } from '@coracle/raft-core'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { memoryNetwork } from '@coracle/transport-memory'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import {
-  durableKvStateMachine,
-  encodeCommand,
-  type KvEvent,
-  type KvStateMachine,
-  kvStateMachine,
-  type KvStore,
-  type KvStoreOptions,
-  startKvStore,
-} from '../src/index.ts'
+import { describe, expect, test, vi } from 'vitest'
+import { durableKvStateMachine, encodeCommand, type KvEvent, type KvStore } from '../src/index.ts'
 import { startCluster } from './kv-cluster.ts'
 
 const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)

@@ -61,6 +61,10 @@ const NODE_LAYERS = `
   declare const membership: Membership, storage: Storage, transport: Transport`
 
 const GUIDES = {
+  'apps/docs/operate/key-value-store.md': `
+    import { createWriteStream } from 'node:fs'
+    import { pipeline } from 'node:stream/promises'
+    declare const kv: { member: import('@coracle/cluster').Member<unknown> }`,
   'apps/docs/build/jobs.md': HELP_DESK,
   'apps/docs/build/observing-tables.md': HELP_DESK,
   'apps/docs/build/tables.md': SHOP,

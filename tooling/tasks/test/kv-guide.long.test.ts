@@ -36,7 +36,10 @@ async function createMachines(project: string) {
       const machine = {
         address,
         request,
-        state: async () => (await (await request('/')).json()) as Record<string, string>,
+        async state() {
+          const pairs = (await (await request('/')).json()) as { keyText: string; text: string }[]
+          return Object.fromEntries(pairs.map(({ keyText, text }) => [keyText, text]))
+        },
         metrics: async () => await (await request('/metrics')).text(),
         wipe: () => rm(join(cwd, 'data'), { recursive: true }),
         stop: (_: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),

@@ -136,7 +136,10 @@ export interface KvStore extends Closable {
    * @internal
    */
   readonly environment?: Environment
-  /** Closes the node, and ends all watches, mirrors and lease renewals. Close the storage and the transport afterwards. */
+  /**
+   * Closes the node, and ends all watches, mirrors and lease renewals. Close the storage and the
+   * transport afterwards.
+   */
   close(): Promise<void>
 }
 
@@ -175,7 +178,7 @@ export interface KvRangeOptions extends Waiting {
   readonly limit?: number | undefined
   /** The key order. Default `ascending`. */
   readonly order?: 'ascending' | 'descending' | undefined
-  /** Returns only the keys that follow this key in that order. For pagination, pass the last key of the previous page. */
+  /** Returns only later keys in that order. For pagination, pass the previous page's last key. */
   readonly after?: KvBytes | undefined
   /**
    * The revision to read at, which must be at least 1. If it is unavailable, the read rejects with

@@ -54,7 +54,7 @@ interface Cancellable {
 
 export interface SentProposal extends Cancellable {
   readonly command: Uint8Array
-  readonly isUrgent: boolean
+  readonly isUrgent?: boolean
 }
 
 export type Event =

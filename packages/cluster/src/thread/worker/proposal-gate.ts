@@ -47,7 +47,10 @@ export class ProposalGate {
     context.lifetime.spawn(this.#renewEveryTick())
   }
 
-  propose({ command, approval, isUrgent }: SentProposal, waiting: Waiting): Promise<Position> {
+  propose(
+    { command, approval, isUrgent = false }: SentProposal,
+    waiting: Waiting,
+  ): Promise<Position> {
     if (approval === null) return this.#node.propose(command, { ...waiting, isUrgent })
     return this.#track(approval, (isWanted) =>
       this.#node.propose(command, { ...waiting, isWanted, isUrgent }),
