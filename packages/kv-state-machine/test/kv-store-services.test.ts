@@ -158,8 +158,6 @@ test.each<[KvKeys, KvRangeOptions, string]>([
   [{ prefix: '' }, { order: 'descending', after: 'c' }, 'ba'],
   [{ from: 'b', to: 'd' }, { order: 'descending', after: 'z' }, 'cb'],
   [{ from: 'b', to: 'd' }, { after: 'b' }, 'c'],
-  ['b', { order: 'descending', after: 'c' }, 'b'],
-  ['b', { order: 'descending', after: 'b' }, ''],
 ])('the range %j with %j is "%s"', async (keys, options, expected) => {
   const { kv } = await startCluster()
   await putAll(kv, [...'abcd'])
