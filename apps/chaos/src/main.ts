@@ -21,7 +21,7 @@ Exits with code 1 if an invariant is violated.
   --embedded MODE       run embedded members, with Raft in the main or worker thread, or mixed;
                         also blocks main threads, fills and hangs disks, and restores the cluster
   --store TRANSPORT     run startKvStore members on LevelDB, over tcp or grpc;
-                        checks linearizability, watches and leases
+                        checks linearizability, watches, leases and locks
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
   --other FILE          run a different server version on the first member
   --upgrade-from FILE   start on an earlier release and perform a rolling upgrade`

@@ -30,6 +30,7 @@ import { type Report, Violation } from './report.ts'
 import { expectGivenBack, type Resources, resourcesOf } from './resources.ts'
 import { startStoreCluster, type TransportName } from './store/cluster.ts'
 import { replaceInOneChange, STORE_COMBINATIONS } from './store/faults.ts'
+import { newLockWorkload } from './store/locks.ts'
 import { finishes, until, WaitTimeout } from './until.ts'
 
 export interface RunOptions extends ClusterOptions {
@@ -52,6 +53,8 @@ interface Scenario<Context> {
   readonly upgrades?: readonly Fault<Context>[]
   /** Starts workloads in addition to registers, watchers and leases. */
   readonly workloads?: (checker: WatchChecker, signal: AbortSignal) => readonly Promise<void>[]
+  /** Checks after each fault that the additional workloads have recovered. */
+  readonly expectProgress?: () => Promise<void>
 }
 
 /** Runs until the time limit or the first violation, which is recorded in `report`. */
@@ -65,10 +68,13 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
   } else {
     await using cluster = await startStoreCluster(store, size, report)
     const context = { cluster, report, random }
+    const locks = newLockWorkload(cluster, report)
     await supervise(context, () =>
       loadUnderFaults(context, options, {
         combinations: STORE_COMBINATIONS,
         finalFaults: [leaveBehind, replaceInOneChange],
+        workloads: (_, signal) => [locks.run(signal)],
+        expectProgress: () => locks.expectProgress(),
       }),
     )
   }
@@ -118,7 +124,13 @@ async function testServers(context: ServerContext, options: RunOptions): Promise
 async function loadUnderFaults<Context extends FaultContext>(
   context: Context,
   options: RunOptions,
-  { combinations, finalFaults, upgrades = [], workloads = () => [] }: Scenario<Context>,
+  {
+    combinations,
+    finalFaults,
+    upgrades = [],
+    workloads = () => [],
+    expectProgress,
+  }: Scenario<Context>,
 ): Promise<void> {
   const { cluster, report } = context
   const load = new AbortController()
@@ -136,6 +148,7 @@ async function loadUnderFaults<Context extends FaultContext>(
     await expectSame(context)
     await expectWatchersCurrent(context, checker)
     await expectNoneOverdue(leases, report, OVERDUE_MS)
+    await expectProgress?.()
     report.signal.throwIfAborted()
   }
   const injectFor = async (seconds: number): Promise<void> => {

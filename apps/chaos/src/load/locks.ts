@@ -4,45 +4,35 @@ import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Cluster } from '../cluster.ts'
 import type { Report } from '../report.ts'
 import { backOff } from './back-off.ts'
+import { newExclusionChecker } from './exclusion.ts'
 
 const CONTENDERS = 3
 const TTL_SECONDS = 5
 const NAME = new TextEncoder().encode('lock')
-
-/** The lock holder and the earliest time its lease can expire. */
-interface Holder {
-  readonly contender: number
-  readonly until: number
-}
 
 export async function contendForLock(
   cluster: Cluster,
   report: Report,
   signal: AbortSignal,
 ): Promise<void> {
-  let holder: Holder | null = null
+  const recordPeriod = newExclusionChecker(report)
 
   const lockOnce = async (contender: number): Promise<void> => {
     const sentAt = performance.now()
     const { id: lease } = await cluster.anyClient().leases.grant(TTL_SECONDS)
-    const until = sentAt + TTL_SECONDS * 1_000
+    const expiresAt = sentAt + TTL_SECONDS * 1_000
     try {
       const wait = { timeoutMs: TTL_SECONDS * 1_000 }
       const { key } = await cluster
         .anyClient()
         .raw.call('v3lockpb.Lock/Lock', { name: NAME, lease: fromBigInt(lease) }, wait)
-      const now = performance.now()
-      if (holder !== null && now < holder.until) {
-        const details = `contender ${contender} acquired it while contender ${holder.contender} held it`
-        report.violation('mutual exclusion', details)
-      }
-      if (now >= until) return
+      const from = performance.now()
+      const holder = `contender ${contender}`
+      if (from >= expiresAt) return recordPeriod(holder, { from, until: from })
       report.count('locks acquired')
-      const mine = { contender, until }
-      holder = mine
-      await setTimeout(Math.min(Math.random() * 200, until - now))
-      // Clear the holder first, because another client may acquire the lock before Unlock returns.
-      if (holder === mine) holder = null
+      await setTimeout(Math.min(Math.random() * 200, expiresAt - from))
+      // End the period first, because another client may acquire the lock before Unlock returns.
+      recordPeriod(holder, { from, until: Math.min(performance.now(), expiresAt) })
       await cluster.anyClient().raw.call('v3lockpb.Lock/Unlock', { key })
     } finally {
       await cluster.anyClient().leases.revoke(lease).catch(backOff)

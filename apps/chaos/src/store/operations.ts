@@ -1,6 +1,7 @@
 /** The requests that a store member serves. Each calls only the public `KvStore` API. */
 import type { KvLease, KvPair, KvStore, KvTxn, KvTxnOutcome } from '@coracle/kv-state-machine'
 import type { Membership, Peer, RaftErrorCode } from '@coracle/raft-core'
+import { type Increment, incrementUnderLock } from './lock-holder.ts'
 
 export interface Operations {
   get(key: string, revision?: number): Promise<KvPair | null>
@@ -10,6 +11,7 @@ export interface Operations {
   txn(txn: KvTxn): Promise<KvTxnOutcome>
   grant(ttlSeconds: number): Promise<KvLease>
   renew(lease: bigint): Promise<number>
+  increment(delayMs: number): Promise<Increment>
   snapshot(): Promise<unknown>
   membership(): Promise<Membership>
   addMember(peer: Peer): Promise<Membership>
@@ -34,6 +36,7 @@ export function operationsOf(kv: KvStore, signal: AbortSignal): Operations {
     txn: (txn) => kv.txn(txn, { signal }),
     grant: (ttlSeconds) => leases.grant(ttlSeconds, { signal }),
     renew: (lease) => leases.renew(lease, { signal }),
+    increment: (delayMs) => incrementUnderLock(kv, delayMs, signal),
     snapshot: () => node.snapshot({ signal }),
     membership: async () => node.status().membership,
     addMember: (peer) => node.addMember(peer, { signal }),
