@@ -267,10 +267,10 @@ describe('cancelling a proposal with the isWanted callback', () => {
 })
 
 describe('forwarding', () => {
-  test('a follower forwards proposals in batches of up to 1 MiB', async () => {
+  test('a follower forwards proposals in batches of up to 256 KiB', async () => {
     await using world = await World.of(ids)
     const before = world.sent.length
-    for (let i = 0; i < 3; i++) watchOutcome(world.at('b').node.propose(new Uint8Array(500_000)))
+    for (let i = 0; i < 3; i++) watchOutcome(world.at('b').node.propose(new Uint8Array(125_000)))
     await world.settle()
     const batches = only(world.sent.slice(before), 'propose')
     expect(batches.map(({ commands }) => commands.length)).toEqual([2, 1])
