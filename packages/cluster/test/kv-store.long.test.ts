@@ -1,21 +1,23 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { durableKvStateMachine, kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import { fileStateFiles } from '@coracle/storage-file'
 import { testDeployments } from '@coracle/tooling-test-support/deployments'
 import { memoryNetwork } from '@coracle/transport-memory'
-import { describe } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { inProcessNetwork, recoverMember, restoreBackup, startMember } from '../src/index.ts'
 
+const logIn = (location: string) => ({ location: join(location, 'raft') })
+
+function openState(location: string) {
+  const files = fileStateFiles({ location: join(location, 'state') })
+  const stateMachine = durableKvStateMachine(files)
+  return { stateMachine, close: () => stateMachine.close().then(() => files.close()) }
+}
+
 describe.each([false, true])('a key-value store (on disk: %s)', (isOnDisk) => {
-  const logIn = (location: string) => ({ location: join(location, 'raft') })
-
-  function openState(location: string) {
-    const files = fileStateFiles({ location: join(location, 'state') })
-    const stateMachine = durableKvStateMachine(files)
-    return { stateMachine, close: () => stateMachine.close().then(() => files.close()) }
-  }
-
   testDeployments({
     network: () => inProcessNetwork(memoryNetwork()),
     async start(options) {
@@ -43,9 +45,27 @@ describe.each([false, true])('a key-value store (on disk: %s)', (isOnDisk) => {
     async recover({ location }) {
       if (!isOnDisk) return await recoverMember(logIn(location))
       const { stateMachine, close } = openState(location)
-      return await recoverMember({ ...logIn(location), stateMachine }).finally(close)
+      await using _ = { [Symbol.asyncDispose]: close }
+      return await recoverMember({ ...logIn(location), stateMachine })
     },
     isRefusal: (error) =>
       error instanceof RaftError && ['NOT_LEADER', 'PROPOSAL_DROPPED'].includes(error.code),
   })
+})
+
+test.each([false, true])('a lost log is detected (workerThread: %s)', async (workerThread) => {
+  const location = await mkdtemp(join(tmpdir(), 'kv-store-'))
+  onTestFinished(() => rm(location, { recursive: true }))
+  async function run(): Promise<void> {
+    const { stateMachine, close } = openState(location)
+    await using _ = { [Symbol.asyncDispose]: close }
+    await using kv = await startKvStore({
+      stateMachine,
+      cluster: (parts) => startMember({ ...parts, ...logIn(location), workerThread }),
+    })
+    await expect.poll(() => kv.node.status().snapshotIndex, { timeout: 30_000 }).toBeGreaterThan(0)
+  }
+  await run()
+  await rm(logIn(location).location, { recursive: true })
+  await expect(run()).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
 })

@@ -1,14 +1,14 @@
 /** The argument passed to a lock or leadership callback. */
 import { type Condition, recognizeCopies } from '@coracle/etcd-client'
 
-export interface Grant {
+export interface Grant<Held = Condition> {
   /**
    * The fencing token, which increases with each new lock holder. Include it in every write to an
    * external system. That system must reject tokens lower than the highest it has seen.
    */
   readonly token: number
   /** A `txn` condition that is true if and only if the lock is still held. */
-  readonly held: Condition
+  readonly held: Held
   /**
    * Aborts when the lock is lost or released. The abort can arrive late: while this process is
    * paused, another process may acquire the lock. To protect data, guard writes with `token` or
@@ -20,9 +20,7 @@ export interface Grant {
 }
 
 /** A callback that runs while the lock is held. The lock is released when the callback settles. */
-export type Holder<Result, Held = Condition> = (
-  grant: Grant & { readonly held: Held },
-) => Result | PromiseLike<Result>
+export type Holder<Result, Held = Condition> = (grant: Grant<Held>) => Result | PromiseLike<Result>
 
 /** Thrown if the lock may have been lost while the callback was running. */
 export class LockLostError extends Error {

@@ -160,7 +160,7 @@ test.each<[KvKeys, KvRangeOptions, string]>([
   [{ from: 'b', to: 'd' }, { after: 'b' }, 'c'],
 ])('the range %j with %j is "%s"', async (keys, options, expected) => {
   const { kv } = await startCluster()
-  await putAll(kv, [...'abcd'])
+  await putAll(kv, ['a', 'b', 'c', 'd'])
   expect((await kv.range(keys, options)).pairs.map(({ keyText }) => keyText).join('')).toBe(
     expected,
   )
@@ -181,6 +181,11 @@ test('the quota rejects puts and grants, but not deletes, until a compaction', a
   await kv.delete('key')
   await sleep(5_000)
   expect(await kv.put('key', value)).toEqual({ revision: 5 })
+})
+
+test('a quota is rejected if no compaction could ever free space', async () => {
+  const options = { quotaBackendBytes: 1_000, autoCompaction: false } as const
+  await expect(startCluster(options)).rejects.toThrow(/requires periodic/)
 })
 
 test('results survive JSON and logging', async () => {

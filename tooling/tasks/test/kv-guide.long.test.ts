@@ -11,6 +11,12 @@ import { findBlocks } from '../markdown.js'
 import { installedBy, projectWith, readPage, root } from './example-projects.ts'
 
 const run = promisify(execFile)
+/** A signal that has only weak listeners would be collected, and never abort. */
+const COLLECT_GARBAGE = [
+  '--expose-gc',
+  '--import',
+  'data:text/javascript,setInterval(gc,1000).unref()',
+]
 const PATIENCE = { timeout: 90_000, interval: 200 }
 
 async function compileService(): Promise<string> {
@@ -42,10 +48,14 @@ async function createMachines(project: string) {
         },
         metrics: async () => await (await request('/metrics')).text(),
         wipe: () => rm(join(cwd, 'data'), { recursive: true }),
-        stop: (_: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),
+        stop: (_signal: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),
         start(founders: readonly string[]) {
           const env = { ADDRESS: address, FOUNDERS: founders.join(), PORT: `${ports[at]}` }
-          const child = spawn(process.execPath, ['../service.mjs'], { cwd, env, stdio: 'ignore' })
+          const child = spawn(process.execPath, [...COLLECT_GARBAGE, '../service.mjs'], {
+            cwd,
+            env,
+            stdio: 'ignore',
+          })
           const exited = once(child, 'exit')
           machine.stop = (signal) => (child.kill(signal), exited)
           onTestFinished(async () => void (await machine.stop('SIGKILL')))

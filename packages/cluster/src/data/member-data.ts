@@ -109,6 +109,7 @@ export class MemberData {
     const attach = machine.attach?.bind(machine)
     return {
       ...(attach === undefined ? {} : { attach }),
+      needsInitialSnapshot: machine.needsInitialSnapshot === true,
       loadSnapshot: async () => own,
       apply: machine.apply.bind(machine),
       persist: machine.persist.bind(machine),

@@ -22,6 +22,8 @@ export class Links {
     this.#inner = inner
     this.#environment = environment
     this.transport = {
+      // `reportsPeerStatus` is omitted, because this package decides when to bootstrap.
+      ...(inner.maxMessageBytes !== undefined && { maxMessageBytes: inner.maxMessageBytes }),
       start: (handlers) =>
         inner.start({
           ...handlers,

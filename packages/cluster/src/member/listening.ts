@@ -18,6 +18,7 @@ export async function startListening(transport: Transport): Promise<Transport> {
       Promise.reject(new RaftError('UNAVAILABLE', 'the node has not started yet')),
   })
   return {
+    ...(transport.maxMessageBytes !== undefined && { maxMessageBytes: transport.maxMessageBytes }),
     async start(handlers) {
       node = handlers
     },

@@ -24,8 +24,9 @@ export function createExecute(options: {
   let pendingBytes = 0
   return async (command, { signal }) => {
     // A holder must not lose its lease because of its own writes.
-    const isUrgent = command.type === 'lease-renew'
-    if (pending >= maxPendingWrites && !isUrgent)
+    const isRenewal = command.type === 'lease-renew'
+    const isUrgent = isRenewal || command.type === 'lease-grant'
+    if (pending >= maxPendingWrites && !isRenewal)
       throw new RaftError('PROPOSAL_DROPPED', `${pending} writes are already pending: retry later`)
     const bytes = quotaBackendBytes === 0 ? 0 : costOf(command)
     if (bytes > 0 && exceedsQuota(stateMachine, pendingBytes + bytes, quotaBackendBytes))
@@ -49,7 +50,7 @@ function costOf(command: CommandInit | OperationInit): number {
   if (command.type === 'lease-grant') return LEASE_COST_BYTES
   if (command.type === 'put') return putCost(command.request)
   if (command.type !== 'txn') return 0
-  const { success = [], failure = [] } = command.request
+  const { success, failure } = command.request
   const sum = (branch: readonly OperationInit[]): number =>
     branch.reduce((bytes, operation) => bytes + costOf(operation), 0)
   return Math.max(sum(success), sum(failure))

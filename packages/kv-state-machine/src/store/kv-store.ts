@@ -70,7 +70,7 @@ export async function startKvStore(
   // A program may spread the options of its transport, whose `cluster` is a name.
   const isClustered =
     'cluster' in options && (typeof options.cluster === 'function' || !('storage' in options))
-  return await (isClustered ? startOnMember(options) : startOnNode(options as KvStoreOptions))
+  return await (isClustered ? startOnMember(options) : startOnNode(options))
 }
 
 async function startOnNode(options: KvStoreOptions): Promise<KvStore> {
@@ -137,6 +137,9 @@ function prepare(
   checkMethods('stateMachine', stateMachine, ['cooperative', 'watchStream', 'followLeases'])
   if (autoCompaction !== false) checkAutoCompaction(autoCompaction)
   checkInteger('quotaBackendBytes', quotaBackendBytes)
+  // Revisions stop advancing at the quota, so only periodic compaction can free space.
+  if (quotaBackendBytes > 0 && (autoCompaction === false || autoCompaction.mode !== 'periodic'))
+    throw new RangeError('quotaBackendBytes requires periodic autoCompaction')
   const environment = options.environment ?? systemEnvironment()
   stateMachine.stopAtUnknownCommandByDefault?.()
   // Use cooperative scheduling, or a large delete could delay heartbeats and trigger an election.

@@ -114,7 +114,7 @@ class Mirror implements KvMirror {
 
   async #follow(onChange: KvMirrorOptions['onChange']): Promise<void> {
     for await (const batch of this.#changes()) {
-      const events = await this.#apply(batch)
+      const events = await this.#apply(batch, onChange !== undefined)
       if (events.length > 0 && !this.ended.aborted) onChange?.({ events, revision: batch.revision })
     }
   }
@@ -154,16 +154,19 @@ class Mirror implements KvMirror {
   }
 
   /** Updates the Map in one step, so that it never shows part of a revision. */
-  async #apply({ events, revision }: KvWatchBatch): Promise<readonly KvChange[]> {
+  async #apply(
+    { events, revision }: KvWatchBatch,
+    isObserved = false,
+  ): Promise<readonly KvChange[]> {
     const names: string[] = []
     for (const { pair } of events)
       if (isBatchEnd(names.push(nameOf(pair)))) await nextIteration(this.#context.environment)
-    const changes = events.map(({ type, pair }, at) => {
+    const changes: KvChange[] = []
+    events.forEach(({ type, pair }, at) => {
       const name = names[at] as string
-      const previous = this.pairs.get(name) ?? null
+      if (isObserved) changes.push({ type, pair, previous: this.pairs.get(name) ?? null })
       if (type === 'put') this.pairs.set(name, pair)
       else this.pairs.delete(name)
-      return { type, pair, previous }
     })
     this.revision = revision
     for (const check of this.#waiting) check()

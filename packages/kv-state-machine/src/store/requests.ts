@@ -61,12 +61,12 @@ export function encodeKey(key: KvBytes): Uint8Array {
 export function toInterval(keys: KvKeys): KeyInterval {
   if (typeof keys !== 'object' || keys === null || ArrayBuffer.isView(keys))
     return { key: encodeKey(keys), rangeEnd: EMPTY }
-  if ('from' in keys && !('prefix' in keys)) {
+  if (!('prefix' in keys) && ('from' in keys || 'to' in keys)) {
     checkFields('keys', keys, ['from', 'to'])
     const from = new Uint8Array(encode('from', keys.from))
     const unbounded = { key: from.length > 0 ? from : ZERO, rangeEnd: ZERO }
     // `to: undefined` is rejected, because a missing variable would otherwise select every later key.
-    return 'to' in keys ? endingAt(unbounded, encode('to', keys.to as KvBytes)) : unbounded
+    return 'to' in keys ? endingAt(unbounded, encode('to', keys.to)) : unbounded
   }
   checkFields('keys', keys, ['prefix'])
   const prefix = new Uint8Array(encode('prefix', keys.prefix as KvBytes))

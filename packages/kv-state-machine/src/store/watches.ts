@@ -84,7 +84,7 @@ export class Watches {
     }
   }
 
-  /** Yields all buffered events at once. They always form complete revisions. */
+  /** Yields all buffered events together. They always form complete revisions. */
   async *#receive(request: Request, consumer: Consumer): AsyncGenerator<WatchBatch, void> {
     const buffer: WatchEvent[] = []
     let revision = 0

@@ -15,7 +15,7 @@ import {
   type Placement,
 } from './retransmission.ts'
 
-type Options = Pick<NodeOptions, 'maxCommandBytes' | 'electionTicks'>
+type Options = Pick<NodeOptions, 'maxCommandBytes' | 'maxMessageBytes' | 'electionTicks'>
 
 /**
  * Maximum size of a forwarded batch. The leader appends a batch all at once, and later entries wait
@@ -87,7 +87,8 @@ export class Forwarding<Result> {
     const groups = queue.some(isUrgent)
       ? [queue.filter(isUrgent), queue.filter((proposal) => !isUrgent(proposal))]
       : [queue]
-    for (const proposals of groups.flatMap((group) => [...inBatches(group)])) {
+    const maxBytes = Math.min(MAX_BATCH_BYTES, this.#options.maxMessageBytes)
+    for (const proposals of groups.flatMap((group) => [...inBatches(group, maxBytes)])) {
       const id = this.#proposals.forward(proposals, { term, isTraceable, sent })
       this.#send(leader, id, { proposals, term, sent })
     }
@@ -238,11 +239,12 @@ function isUrgent<Result>(proposal: Proposal<Result>): boolean {
 
 function* inBatches<Result>(
   proposals: readonly Proposal<Result>[],
+  maxBytes: number,
 ): Iterable<readonly Proposal<Result>[]> {
   let start = 0
   let bytes = 0
   for (const [at, { command }] of proposals.entries()) {
-    if (at > start && bytes + command.length > MAX_BATCH_BYTES) {
+    if (at > start && bytes + command.length > maxBytes) {
       yield proposals.slice(start, at)
       start = at
       bytes = 0

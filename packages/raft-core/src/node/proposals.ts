@@ -2,6 +2,7 @@ import { bindContext } from '../async-context.ts'
 import { assert, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
+import { Pacing } from './pacing.ts'
 import {
   enterStage,
   fail,
@@ -39,7 +40,7 @@ const MAX_URGENT_BYTES = 16 << 10
 
 type Limits = Pick<
   NodeOptions,
-  'maxCommandBytes' | 'maxPendingProposals' | 'maxPendingProposalBytes'
+  'maxCommandBytes' | 'maxPendingProposals' | 'maxPendingProposalBytes' | 'electionTicks'
 >
 
 /**
@@ -76,6 +77,8 @@ export class Proposals<Result> {
   #isPaused = false
   #batchId: number
   #forwardedCount = 0
+  readonly #pacing = new Pacing()
+  #mayHaveUrgent = false
 
   constructor(options: Limits, firstId: number) {
     this.#options = options
@@ -87,7 +90,12 @@ export class Proposals<Result> {
    * until all proposals from earlier terms are resolved.
    */
   canSend(term: Term): boolean {
-    return this.#queue.length > 0 && !this.#isPaused && this.#maySendIn(term)
+    if (this.#queue.length === 0 || this.#isPaused || !this.#maySendIn(term)) return false
+    return this.#mayHaveUrgent || this.#roomBytes > 0
+  }
+
+  get #roomBytes(): number {
+    return this.#pacing.windowBytes - this.#forwardedBytes - this.#appendedBytes
   }
 
   #maySendIn(term: Term): boolean {
@@ -115,10 +123,12 @@ export class Proposals<Result> {
   propose(
     command: Uint8Array,
     deadline: number,
-    { signal, isWanted, isUrgent = false }: ProposeOptions,
+    { signal, isWanted, isUrgent: wantsUrgent }: ProposeOptions,
   ): Promise<Applied<Result>> {
-    const refusal = this.#refusal(command)
+    const isUrgent = wantsUrgent === true && command.length <= MAX_URGENT_BYTES
+    const refusal = this.#refusal(command, isUrgent)
     if (refusal !== null) return Promise.reject(refusal)
+    if (isUrgent) this.#mayHaveUrgent = this.#pacing.isEnabled = true
     this.#queuedBytes += command.length
     return new Promise((resolve, reject) => {
       const proposal: Proposal<Result> = {
@@ -129,7 +139,7 @@ export class Proposals<Result> {
         term: 0,
         settled: false,
         isWanted: isWanted && bindContext(isWanted),
-        isUrgent: isUrgent && command.length <= MAX_URGENT_BYTES,
+        isUrgent,
         resolve,
         reject,
       }
@@ -140,22 +150,23 @@ export class Proposals<Result> {
   /**
    * Returns an error if the command is too large or too many proposals are pending, otherwise null.
    * A single command may exceed `maxPendingProposalBytes`, since it could otherwise never be
-   * proposed.
+   * proposed. Urgent proposals have twice the limits, so that other proposals cannot exclude them.
    */
-  #refusal({ length: size }: Uint8Array): RaftError | null {
+  #refusal({ length: size }: Uint8Array, isUrgent: boolean): RaftError | null {
     const { maxCommandBytes, maxPendingProposals, maxPendingProposalBytes } = this.#options
     if (size > maxCommandBytes)
       return new RaftError(
         'PROPOSAL_TOO_LARGE',
         `a command of ${size} bytes exceeds the limit of ${maxCommandBytes}`,
       )
-    if (this.#count >= maxPendingProposals)
+    const factor = isUrgent ? 2 : 1
+    if (this.#count >= factor * maxPendingProposals)
       return new RaftError(
         'PROPOSAL_DROPPED',
         `${maxPendingProposals} proposals are already pending: retry later`,
       )
     const bytes = this.#queuedBytes + this.#forwardedBytes
-    if (bytes > 0 && bytes + size > maxPendingProposalBytes)
+    if (bytes > 0 && bytes + size > factor * maxPendingProposalBytes)
       return new RaftError(
         'PROPOSAL_DROPPED',
         `${bytes} bytes of proposals are already pending: retry later`,
@@ -164,15 +175,25 @@ export class Proposals<Result> {
   }
 
   /**
-   * Removes and returns all queued proposals. The caller must `requeue` any that it does not
-   * forward or append.
+   * Removes and returns the queued proposals that are urgent or fit into the window. The caller must
+   * `requeue` any that it does not forward or append.
    */
   takeQueue(): readonly Proposal<Result>[] {
-    const queue = this.#queue.filter(isStillWanted)
-    for (const proposal of queue) leaveStage(proposal, 'queued')
+    let taken = this.#queue
     this.#queue = []
-    this.#queuedBytes = 0
-    return queue
+    let room = this.#roomBytes
+    if (this.#queuedBytes >= room)
+      taken = taken.filter((proposal) => {
+        const isTaken = room > 0 || proposal.isUrgent
+        room -= proposal.command.length
+        if (!isTaken) this.#queue.push(proposal)
+        return isTaken
+      })
+    this.#queuedBytes = bytesOf(this.#queue)
+    this.#mayHaveUrgent = false
+    const wanted = taken.filter(isStillWanted)
+    for (const proposal of wanted) leaveStage(proposal, 'queued')
+    return wanted
   }
 
   requeue(proposals: readonly Proposal<Result>[]): void {
@@ -180,6 +201,7 @@ export class Proposals<Result> {
     for (const proposal of proposals) {
       assert(proposal.command !== NO_COMMAND, 'a queued proposal has its command')
       enterStage(proposal, 'queued')
+      this.#mayHaveUrgent ||= proposal.isUrgent
     }
     this.#queue = [...proposals, ...this.#queue].sort((a, b) => a.serial - b.serial)
     this.#queuedBytes += bytesOf(proposals)
@@ -311,6 +333,7 @@ export class Proposals<Result> {
     const proposal = this.#appendedByIndex.get(index)
     if (proposal === undefined) return
     this.#removeAppended(index, proposal)
+    this.#pacing.completed(proposal.command.length)
     if (proposal.term === term) fulfill(proposal, { index, term, result: result as Result })
     else this.#overwritten.push(proposal)
   }
@@ -372,9 +395,10 @@ export class Proposals<Result> {
     }
   }
 
-  /** Rejects expired proposals. Assumes that proposals are stored oldest first. */
+  /** Called on every tick. Rejects expired proposals, which are stored oldest first. */
   expire(now: number, leader: NodeId | null): void {
     this.#checkQuotas()
+    this.#pacing.tick(this.#options.electionTicks)
     const isDue = (proposal: Proposal<Result>): boolean => proposal.deadline <= now
     if (this.#queue.some(isDue)) {
       for (const proposal of this.#queue)

@@ -18,7 +18,7 @@ export interface ProposeOptions extends Waiting {
   readonly isWanted?: () => boolean
   /**
    * Lets a small command, such as a lease renewal, overtake the commands that this node is still
-   * forwarding to the leader.
+   * sending. From then on, the node also paces its other commands.
    *
    * @internal
    */

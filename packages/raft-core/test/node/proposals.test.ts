@@ -339,3 +339,25 @@ test('a small urgent proposal is forwarded first, in a message that is not bulk'
     true,
   ])
 })
+
+test.each(['a', 'b'])('after an urgent proposal, node %s paces its other proposals', async (id) => {
+  await using world = await World.of(ids, { maxPendingProposals: 20 })
+  const { node, machine } = world.at(id)
+  const urgent = (words: string) => watchOutcome(node.propose(text(words), { isUrgent: true }))
+  urgent('grant')
+  for (const other of ['b', 'c']) world.at(other).storage.appends.isShut = true
+  for (let n = 0; n < 19; n++) watchOutcome(node.propose(new Uint8Array(200_000).fill(120)))
+  await world.settle()
+  urgent('renewal')
+  await world.settle()
+  for (const other of ['b', 'c']) world.at(other).storage.appends.open()
+  await world.tick(1)
+  expect([machine.state.indexOf('renewal'), machine.state.length]).toEqual([4, 21])
+})
+
+test("a forwarded batch fits into the transport's messages", async () => {
+  await using world = await World.of(ids, { maxMessageBytes: 1_000 })
+  for (let n = 0; n < 3; n++) watchOutcome(world.at('b').node.propose(new Uint8Array(600)))
+  await world.settle()
+  expect(only(world.sent, 'propose')).toHaveLength(3)
+})

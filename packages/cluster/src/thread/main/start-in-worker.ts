@@ -87,6 +87,7 @@ function describe(
     options: cloneOptions(options),
     durableIndex: 'persist' in stateMachine ? null : (stateMachine.durableIndex ?? 0),
     has: {
+      needsInitialSnapshot: 'persist' in stateMachine && stateMachine.needsInitialSnapshot === true,
       snapshotBase: 'persist' in stateMachine && stateMachine.snapshotBase !== undefined,
       trace: options.trace !== undefined,
       onWrite: options.onWrite !== undefined,

@@ -27,7 +27,9 @@ export interface WorkerSetup {
   /** The `durableIndex` of an in-memory state machine, or null for a durable state machine. */
   readonly durableIndex: LogIndex | null
   /** Flags that indicate which optional callbacks the application provided. */
-  readonly has: Readonly<Record<'snapshotBase' | 'trace' | 'onWrite' | 'wrapNetwork', boolean>>
+  readonly has: Readonly<
+    Record<'snapshotBase' | 'needsInitialSnapshot' | 'trace' | 'onWrite' | 'wrapNetwork', boolean>
+  >
   readonly status: StatusMemory
   readonly health: SharedArrayBuffer
   /** The worker writes the time on its own clock here, once every `tickMs`. */

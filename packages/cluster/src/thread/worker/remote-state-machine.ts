@@ -18,7 +18,10 @@ export function remoteStateMachine(
   { durableIndex, has }: WorkerSetup,
 ): StateMachine<null> | DurableStateMachine<null> {
   return durableIndex === null
-    ? durable(main, streams, has.snapshotBase)
+    ? {
+        ...durable(main, streams, has.snapshotBase),
+        needsInitialSnapshot: has.needsInitialSnapshot,
+      }
     : inMemory(main, streams, durableIndex)
 }
 
