@@ -65,7 +65,7 @@ test('a pause of the entire process is not reported as a stalled worker', async 
 })
 
 /** Sends one proposal through a gate, to a node that never completes it. */
-function proposeThroughGate(term: number) {
+function proposeThroughGate(term: number, ageMs = 0) {
   const context = newContext()
   const { environment } = context
   const caller = { isWaiting: true }
@@ -76,7 +76,7 @@ function proposeThroughGate(term: number) {
   const propose = vi.fn<RaftNode['propose']>(() => new Promise(() => {}))
   const node = { propose, async reconfigure() {} } as unknown as RaftNode
   const gate = new ProposalGate(node, { call } as unknown as ToMain, context)
-  const approval = { id: 1, term, atMs: environment.now() }
+  const approval = { id: 1, term, atMs: environment.now() - ageMs }
   context.lifetime.spawn(gate.propose({ command: COMMAND, approval }, {}))
   return { ...context, gate, caller, call, isWanted: propose.mock.calls[0]![1]!.isWanted! }
 }
@@ -97,6 +97,14 @@ test('after a stall, a proposal is not sent or retransmitted until it is approve
   expect([gate.isOpen(1), isWanted()]).toEqual([false, false])
   await lifetime.sleep(1)
   expect([gate.isOpen(1), isWanted()]).toEqual([true, true])
+})
+
+test('a proposal that waited during a short stall is approved again', async () => {
+  const { lifetime, gate, caller, isWanted } = proposeThroughGate(1, 500)
+  caller.isWaiting = false
+  expect(gate.isOpen(1)).toBe(false)
+  await lifetime.sleep(1)
+  expect(isWanted()).toBe(false)
 })
 
 test('renewal does not call isWanted for a proposal that is waiting for a leader', async () => {

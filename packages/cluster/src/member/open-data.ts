@@ -29,7 +29,7 @@ export async function openData(
   { storage, location = '' }: Pick<ClusterOptions, 'storage' | 'location'>,
   settings: Settings,
   lifetime: Lifetime,
-  how: { readonly waitForSpace: DiskSpace; readonly hasOwnThread: boolean },
+  options: { readonly waitForSpace: DiskSpace; readonly hasOwnThread: boolean },
 ): Promise<MemberData> {
   if (storage !== undefined) return await MemberData.load(storage)
   const { address, environment, lockTimeoutMs } = settings
@@ -41,7 +41,7 @@ export async function openData(
   const onError = ({ message }: Error): void =>
     settings.log({ level: 'warn', type: 'disk-fault', message })
   for (;;) {
-    const files = fileStorage({ location: path, onError, ...how })
+    const files = fileStorage({ location: path, onError, ...options })
     try {
       const data = await MemberData.load(files)
       lifetime.own(files)

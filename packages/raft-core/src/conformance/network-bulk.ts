@@ -62,7 +62,10 @@ function deliveryTests(test: PairTest): void {
     'control messages are delivered while the log replication connection is blocked',
     NO_KEEPALIVE,
     async ({ a, b, newest }) => {
-      const messages = sampleMessages().filter(({ type }) => type !== 'install-snapshot')
+      // A transport may send an urgent proposal on either connection.
+      const messages = sampleMessages().filter(
+        (message) => message.type !== 'install-snapshot' && !('urgent' in message),
+      )
       const bulk = messages.filter(({ type }) => type === 'append-entries' || type === 'propose')
       const control = messages.filter((message) => !bulk.includes(message))
       newest().toServer.bytesPerMs = 0

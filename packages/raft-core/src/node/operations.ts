@@ -144,7 +144,10 @@ export class Operations {
   ): Promise<Membership> {
     signal?.throwIfAborted()
     let { deadline } = this.#ticker
-    const shrinks = changes.some(({ type }) => type === 'remove' || type === 'demote-voter')
+    const count = (...types: string[]): number =>
+      changes.filter(({ type }) => types.includes(type)).length
+    // Only a working learner can be promoted, so it makes up for one lost voter.
+    const shrinks = count('remove', 'demote-voter') > count('promote-learner')
     const change = (): Term => {
       if (isWanted?.() === false) throw new RaftError('PROPOSAL_DROPPED', 'the caller has given up')
       const outcome = this.#raft.changeMembership(changes, expectedIndex ?? null)

@@ -56,6 +56,10 @@ export class CheckedRaft extends Raft {
     this.#checked(super.peerDown(id))
   }
 
+  override awaitInitialMembers(): void {
+    this.#checked(super.awaitInitialMembers())
+  }
+
   override peerUp(id: NodeId): void {
     this.#checked(super.peerUp(id))
   }

@@ -21,7 +21,19 @@ export function spawnWorker(): Worker {
   const execArgv = workerFlags(NODE_OPTIONS, process.execArgv)
   // Use an inline script, because some bundlers try to compile the file that `Worker` is given.
   const script = `import(${JSON.stringify(pathToFileURL(entry).href)})`
-  return new Worker(script, { eval: true, name: 'coracle-raft', env, execArgv })
+  const options = { eval: true, name: 'coracle-raft', env }
+  try {
+    return new Worker(script, { ...options, execArgv })
+  } catch (error) {
+    // In some Node.js versions, a flag such as `--use-system-ca` is process-wide. The error names it.
+    const { code, message } = error as NodeJS.ErrnoException
+    if (code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error
+    const rejected = message.split(/[\s,]+/)
+    return new Worker(script, {
+      ...options,
+      execArgv: execArgv.filter((flag) => !rejected.includes(flag)),
+    })
+  }
 }
 
 function locateEntry(): string {

@@ -64,7 +64,7 @@ export class ProposalGate {
   ): Promise<Value> {
     if (approval === null) return start({})
     return this.#track(approval, async (isWanted) => {
-      if (this.#isExpired(approval.atMs)) await this.#renew([approval.id])
+      if (this.#isDue(approval)) await this.#renew([approval.id])
       if (isWanted()) return await start({ isWanted })
       throw new RaftError('PROPOSAL_DROPPED', 'the request was cancelled before it was started')
     })
@@ -82,9 +82,11 @@ export class ProposalGate {
   }
 
   async #track<Value>(
-    approval: Approval,
+    sent: Approval,
     work: (isWanted: () => boolean) => Promise<Value>,
   ): Promise<Value> {
+    // A request that waited in the channel, even during a short stall, is checked again.
+    const approval = this.#isDue(sent) ? { ...sent, term: 0 } : sent
     const { id, term, atMs } = approval
     if (term !== this.#openIn) this.#openIn = null
     this.#oldestMs = Math.min(this.#oldestMs, atMs)
@@ -106,6 +108,11 @@ export class ProposalGate {
     return approval !== undefined && !this.#isExpired(approval.atMs + graceMs)
   }
 
+  #isDue({ atMs }: Approval): boolean {
+    const { environment, node } = this.#context.settings
+    return environment.now() - atMs > RENEWAL_TICKS * node.tickMs
+  }
+
   #isExpired(atMs: number): boolean {
     const { environment, electionMs } = this.#context.settings
     return environment.now() - atMs >= electionMs
@@ -124,11 +131,9 @@ export class ProposalGate {
   /** Renews approvals before they expire, so that a slow request does not close the gate. */
   async #renewEveryTick(): Promise<never> {
     const { settings, lifetime } = this.#context
-    const { environment, node } = settings
     for (;;) {
-      await lifetime.sleep(node.tickMs)
-      const dueMs = environment.now() - RENEWAL_TICKS * node.tickMs
-      const due = [...this.#approvals.values()].filter(({ term, atMs }) => term > 0 && atMs < dueMs)
+      await lifetime.sleep(settings.node.tickMs)
+      const due = [...this.#approvals.values()].filter((each) => each.term > 0 && this.#isDue(each))
       if (due.length > 0) await this.#renew(due.map(({ id }) => id))
     }
   }
