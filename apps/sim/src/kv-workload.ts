@@ -22,8 +22,6 @@ const SMALL = {
   sweepAtOnce: 2,
   sweepPerCommand: 1,
   segmentBytes: 256,
-  fileBytes: 512,
-  cacheBytes: 256,
 }
 /** Compaction interval, in log entries. */
 const COMPACT_EVERY = 16
@@ -41,7 +39,7 @@ export function kvWorkload(): Workload<KeyValueInput, KeyValueOutput> {
   return {
     open: () => subjectOf(kvStateMachine(SMALL)),
     openOnFiles(files, environment) {
-      const machine = durableKvStateMachine(files, SMALL)
+      const machine = durableKvStateMachine(files, { ...SMALL, fileBytes: 512, cacheBytes: 256 })
       const cooperative = machine.cooperative(environment)
       return { ...cooperative, ...subjectOf(machine, cooperative) }
     },

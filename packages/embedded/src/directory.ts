@@ -3,7 +3,7 @@
  * is in `state`.
  */
 import { existsSync, readdirSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { type DurableKvStateMachine, durableKvStateMachine } from '@coracle/kv-state-machine'
 import { RaftError, systemEnvironment } from '@coracle/raft-core'
 import { checkString } from '@coracle/raft-core/checks'
@@ -33,6 +33,8 @@ export async function locateLog(location: string): Promise<string> {
     new RaftError('WRONG_STORAGE', `${location} ${what}, and is unchanged: ${advice}`)
   if (['member.json', 'member'].some((name) => existsSync(join(location, name))))
     throw refuse('is the data directory of a server, Coracle or etcd', 'choose another')
+  if ([LOG, KEYS].includes(basename(location)) && (await isFileStorage(location)))
+    throw refuse("is part of a member's data", `use ${dirname(location)}`)
   if (await isFileStorage(location))
     throw refuse(
       'has the log of another member',
@@ -41,7 +43,8 @@ export async function locateLog(location: string): Promise<string> {
   if (hasKeys(location) && !(await isFileStorage(log)))
     throw refuse(
       'has keys but no log',
-      'use an empty directory, to join the cluster again or to restore a backup',
+      'use an empty directory, to join the cluster again or to restore a backup. If the log is in ' +
+        'a custom storage, keep this directory, and use the functions of @coracle/cluster',
     )
   return log
 }
@@ -61,6 +64,11 @@ export function openKeys(location: string, waitForSpace?: WaitForSpace): Keys {
       await stateMachine[Symbol.asyncDispose]()
     },
   }
+}
+
+/** False for a member that has never started, or that kept its keys in memory. */
+export function hasStateDirectory(location: string): boolean {
+  return existsSync(join(location, KEYS))
 }
 
 function hasKeys(location: string): boolean {

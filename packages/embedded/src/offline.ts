@@ -23,7 +23,7 @@ import { checkObject } from '@coracle/raft-core/checks'
 import { fileStorage, isFileStorage } from '@coracle/storage-file'
 import { openBackupFile } from './backups/file.ts'
 import { skipRevisions } from './backups/skip-revisions.ts'
-import { locateLog, openKeys, resolveLocation } from './directory.ts'
+import { hasStateDirectory, locateLog, openKeys, resolveLocation } from './directory.ts'
 
 export interface RecoverEmbeddedOptions {
   readonly location: string
@@ -132,12 +132,18 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
   checkBumps({ bumpRevision })
   const directory = resolveLocation(options.location)
   const location = await locateLog(directory)
+  const hadState = hasStateDirectory(directory)
   const recover = async (): Promise<Recovery> => {
     await using keys = openKeys(directory)
     return await recoverMember({ ...others, location, stateMachine: keys.stateMachine })
   }
   const recovery = await recover()
   if (bumpRevision === 0) return recovery
+  if (!hadState)
+    process.emitWarning(
+      `the recovered keys are in ${directory}/state: start the member with startEmbedded or durableKvStateMachine, not in memory`,
+      'CoracleWarning',
+    )
   await using keys = openKeys(directory)
   await using log = fileStorage({ location })
   await skipRevisions(log, keys.stateMachine, recovery, (revision) =>

@@ -4,9 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { startMember } from '@coracle/cluster'
-import { durableKvStateMachine, type KvStore, startKvStore } from '@coracle/kv-state-machine'
+import {
+  durableKvStateMachine,
+  kvStateMachine,
+  type KvStore,
+  startKvStore,
+} from '@coracle/kv-state-machine'
 import { fileStateFiles } from '@coracle/storage-file'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { recoverEmbedded, restoreEmbedded } from '../src/index.ts'
 
 async function withStore<Result>(
@@ -40,4 +45,21 @@ test('a store on cluster never reuses a revision after a restore or a recovery',
       expect((await kv.get('key'))?.text).toBe(text)
       expect((await kv.put('key', 'new')).revision).toBeGreaterThan(lost.revision + 1_000)
     })
+})
+
+test('a recovery says where the keys of an in-memory store are, and rejects a subdirectory', async () => {
+  const location = await mkdtemp(join(tmpdir(), 'kv-store-'))
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  onTestFinished(() => rm(location, { recursive: true }))
+  const log = { location: join(location, 'raft') }
+  const inMemory = await startKvStore({
+    stateMachine: kvStateMachine(),
+    cluster: (parts) => startMember({ ...parts, ...log }),
+  })
+  await inMemory.put('key', 'value').then(() => inMemory.close())
+  await expect(recoverEmbedded(log)).rejects.toThrow("is part of a member's data")
+  await recoverEmbedded({ location })
+  expect(warn.mock.calls.join()).toContain('durableKvStateMachine')
+  expect(await withStore(location, (kv) => kv.get('key'))).toMatchObject({ text: 'value' })
 })

@@ -62,8 +62,6 @@ const NODE_LAYERS = `
 
 const GUIDES = {
   'apps/docs/operate/key-value-store.md': `
-    import { createWriteStream } from 'node:fs'
-    import { pipeline } from 'node:stream/promises'
     declare const kv: { member: { backup(): AsyncIterable<Uint8Array> } }`,
   'apps/docs/build/jobs.md': HELP_DESK,
   'apps/docs/build/observing-tables.md': HELP_DESK,
