@@ -112,6 +112,30 @@ test.for([
   expect(code).toBe('resolved')
 })
 
+test.for(['same', 'another'])(
+  'an overdue callback does not let writers starve a transaction on another row (process: %s)',
+  async (which) => {
+    const bench = await startBench()
+    const { clock, open } = bench
+    const db = open(TABLES)
+    const writer = which === 'same' ? db : open(TABLES)
+    // The second attempt holds a reservation, and becomes overdue.
+    let otherAttempts = 0
+    await increment(writer, 'other', async () => {
+      await clock.sleep(otherAttempts === 1 ? 1_600 : 100)
+      if (otherAttempts++ === 0) await increment(writer, 'other')
+    })
+    const writes = repeat(bench, clock.now + 2_000, () =>
+      increment(writer, 'hot').then(() => clock.sleep(100)),
+    )
+    let attempts = 0
+    // Each attempt is slightly slower than the previous attempt, which must not count as a hang.
+    await increment(db, 'hot', () => clock.sleep(300 + 10 * attempts++))
+    await writes
+    expect(attempts).toBeLessThanOrEqual(3)
+  },
+)
+
 test('a hot row delays unrelated writes for a bounded time at a 250 ms round trip', async () => {
   const bench = await startBench()
   const processes = range(5).map(() => bench.open(TABLES, { delayMs: 125 }))

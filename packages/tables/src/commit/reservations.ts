@@ -30,10 +30,15 @@ const POLL_MS = 20
 const OVERDUE_FACTOR = 2
 const OVERDUE_MARGIN_MS = 1_000
 /**
- * How long writers ignore all reservations after a callback becomes overdue. Otherwise the writers
- * in a shared queue would block that queue again for each reservation in turn.
+ * How long writers ignore this process's reservations after a callback becomes overdue. Otherwise
+ * the writers in a shared queue would block that queue again for each reservation in turn.
  */
 const BYPASS_MS = 5_000
+/**
+ * A callback is steady if it takes at most this multiple of its previous duration while holding a
+ * reservation. It is then unlikely to be waiting for a blocked writer, and is exempt from the bypass.
+ */
+const STEADY_FACTOR = 1.5
 const TOO_LATE = 'more slow transactions wait for the same rows than can commit within timeoutMs'
 
 interface Reservation {
@@ -49,6 +54,8 @@ interface Reservation {
   hasRun: boolean
   /** Whether the callback is running and has exceeded its time limit. */
   isOverdue: boolean
+  /** Whether the callback's latest run under this reservation was within `STEADY_FACTOR`. */
+  isSteady: boolean
   stopTimer: () => void
   publication: PublishedReservation | null
 }
@@ -92,13 +99,16 @@ export class Reservations {
     const { clock } = this.#store
     const began = clock.now()
     const own = this.#own.get(call)
-    const limitMs = OVERDUE_FACTOR * (this.#runMs.get(call) ?? 0) + OVERDUE_MARGIN_MS
+    const previousMs = this.#runMs.get(call) ?? 0
+    const limitMs = OVERDUE_FACTOR * previousMs + OVERDUE_MARGIN_MS
     if (own) own.stopTimer = clock.after(limitMs, () => this.#suspend(own))
     const outcome = await run()
-    this.#runMs.set(call, clock.now() - began)
+    const tookMs = clock.now() - began
+    this.#runMs.set(call, tookMs)
     if (own) {
       own.stopTimer()
       own.isOverdue = false
+      own.isSteady = tookMs <= STEADY_FACTOR * previousMs
     }
     return outcome
   }
@@ -109,8 +119,8 @@ export class Reservations {
    */
   findWait(call: Call, snapshot: Snapshot): Promise<void> | null {
     if (this.#own.size + snapshot.reservations.length === 0) return null
-    if (!this.#own.has(call) && this.#store.clock.now() < this.#bypassUntil) return null
     const keys = [...(call.attempt?.writes.keys() ?? [])]
+    if (this.#mayBypass(call, keys)) return null
     // The calls queued behind an overdue callback cannot make progress either, so skip them too.
     for (const other of this.#own.values()) if (other.isOverdue && covers(other, keys)) return null
     const publication = this.#own.get(call)?.publication
@@ -157,6 +167,13 @@ export class Reservations {
     else this.#admission.noteSaturated()
   }
 
+  /** Whether a recently overdue callback lets this call ignore the reservations on the keys. */
+  #mayBypass(call: Call, keys: readonly string[]): boolean {
+    if (this.#own.has(call) || this.#store.clock.now() >= this.#bypassUntil) return false
+    const covering = [...this.#own.values()].filter((other) => covers(other, keys))
+    return covering.length > 0 && !covering.some(({ isSteady }) => isSteady)
+  }
+
   #suspend(own: Reservation): void {
     own.isOverdue = true
     this.#bypassUntil = this.#store.clock.now() + BYPASS_MS
@@ -176,6 +193,7 @@ export class Reservations {
       conflicted,
       hasRun: false,
       isOverdue: false,
+      isSteady: false,
       stopTimer() {},
       publication: null,
     }
