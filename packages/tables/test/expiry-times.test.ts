@@ -128,17 +128,58 @@ test('ready() succeeds after an external tool corrects a sentinel expiry time', 
   expect(await toCode(db.ready())).toBe('resolved')
 })
 
-test('while sentinels are kept, put() with 0 expires a row unless the row already had 0', async () => {
-  const { db, clock, listStored } = await declareOver(0)
+test('put() with 0 does not expire a row until the expiry index is ready', async () => {
+  const { db, clock, reported, listStored } = await declareOver(0)
   await db.transaction(async ({ tokens }) => {
     tokens.put('never', { ...(await tokens.get('never'))!, uses: 1 })
-    tokens.put('revoked', { exp: 0 })
+    tokens.put('new', { exp: 0 })
   })
   expect(await db.read(({ tokens }) => tokens.list())).toEqual([
     { key: 'never', value: { exp: 0, uses: 1 } },
+    { key: 'new', value: { exp: 0 } },
   ])
   await clock.sleep(3_000)
-  expect(await listStored()).toEqual(['never'])
+  expect(await listStored()).toEqual(['never', 'new'])
+  expect(reported).toContainEqual(expect.stringContaining('does not expire, because'))
+})
+
+test.for(['never', 'renamed'])(
+  'a kept sentinel row survives when another transaction writes it to the key "%s"',
+  async (key) => {
+    const { db, clock, listStored } = await declareOver(0)
+    expect(await toCode(db.ready())).toBe('UNREADABLE')
+    const row = await db.read(({ tokens }) => tokens.get('never'))
+    await db.transaction(({ tokens }) => {
+      if (key !== 'never') tokens.delete('never')
+      tokens.put(key, row)
+    })
+    await clock.sleep(3_000)
+    expect(await listStored()).toEqual([key])
+  },
+)
+
+test('put() with 0 expires a row in a new table without waiting for ready()', async () => {
+  const db = openIn2030(await startBench())
+  const own = await db.transaction(({ tokens }) => {
+    tokens.put('a', { exp: 0 })
+    return tokens.get('a')
+  })
+  expect([own, await db.read(({ tokens }) => tokens.get('a'))]).toEqual([undefined, undefined])
+  await db.ready()
+})
+
+test('put() with 0 warns in a process that does not declare expiresAt', async () => {
+  const bench = await startBench()
+  {
+    await using declared = openIn2030(bench)
+    await declared.ready()
+  }
+  const db = bench.open({ tokens: table() })
+  db.link.skewMs = NOW
+  await db.transaction(({ tokens }) => tokens.put('a', { exp: NOW }))
+  expect(bench.reported).toEqual([])
+  await db.transaction(({ tokens }) => tokens.put('a', { exp: 0 }))
+  expect(bench.reported).toEqual([expect.stringContaining('already expired')])
 })
 
 test('a sentinel that another process writes to a ready table expires, with a warning', async () => {

@@ -97,6 +97,22 @@ test.for([
   },
 )
 
+test("count checks the transaction's own writes", async () => {
+  const schema = typed<{ price: number | string }>()
+  const indexes = { byPrice: { on: ['price'] } } as const
+  const tables = { rows: table({ key: typed<string | [string, string]>(), schema, indexes }) }
+  const db = (await startBench()).open(tables, { strict: true })
+  await db.transaction(async ({ rows }) => {
+    rows.put(['20', 'a'], { price: 1 })
+    await expect(rows.count({ prefix: '2' })).rejects.toThrow('composite keys')
+    await expect(rows.byPrice.count([], { to: '5' })).rejects.toThrow('different type')
+  })
+  await db.transaction(async ({ rows }) => {
+    rows.delete(['20', 'a'])
+    expect(await rows.count({ prefix: '2' })).toBe(0)
+  })
+})
+
 test.for(['tickets', 'tickets.byPrice'] as const)(
   'each() warns that an empty array prefix selects all rows of %s',
   async (over) => {

@@ -450,7 +450,8 @@ export function testTables(start: () => Promise<Server>): void {
     await using _ = await pretendFull(cluster.connect({ user: ROOT }))
     openWith({ notes })
     await until(async () => (await connect().range({ prefix: `${prefix}notes` })).count === 0)
-    expect(reported).toEqual([expect.stringContaining('already expired')])
+    // The writer and the process that deletes the rows each warn once.
+    expect(reported).toEqual(Array(2).fill(expect.stringContaining('already expired')))
   })
 
   test('calls fail immediately if the user lacks permission for the database prefix', async () => {

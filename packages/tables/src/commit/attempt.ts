@@ -256,11 +256,19 @@ export class Attempt {
     return others + written.filter((key) => writes.get(key) !== undefined).length
   }
 
-  /** Returns the first and last stored keys of a range, without adding them to the read set. */
-  async peekEnds(range: Range): Promise<string[]> {
+  /**
+   * Returns the first and last stored keys of a range in key order, with the uncommitted writes in
+   * that range applied. The keys are not added to the read set.
+   */
+  async sampleKeys(range: Range, own: Writes): Promise<string[]> {
     if (compareKeys(range.from, range.to) >= 0) return []
+    const written = this.#findWritten(range, own)
     const ends = await this.#read(Promise.all(ENDS.map((end) => this.#snapshot.scan(range, end))))
-    return ends.flat().map(({ key }) => key)
+    const keys = new Set(ends.flat().map(({ key }) => key))
+    for (const [key, value] of written)
+      if (value === undefined) keys.delete(key)
+      else keys.add(key)
+    return [...keys].toSorted(compareKeys)
   }
 
   /**

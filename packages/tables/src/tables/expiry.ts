@@ -8,11 +8,18 @@
 import type { Attempt } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
-import { type Catalog, type Expiry, findExpiry, type StoredIndex } from '../format/catalog.ts'
-import { isPlausible, isSentinel, mayExpire } from '../format/expiry-times.ts'
+import {
+  type Catalog,
+  EXPIRY,
+  type Expiry,
+  findExpiry,
+  formatIndexName,
+  type StoredIndex,
+} from '../format/catalog.ts'
+import { isPlausible, isSentinel, mayExpire, toSentinelRange } from '../format/expiry-times.ts'
 import { toTime } from '../format/fields.ts'
 import { isPlainObject, parseJson } from '../format/json.ts'
-import { encodeKey, type Key } from '../format/keys.ts'
+import { contains, encodeKey, type Key } from '../format/keys.ts'
 import { listIndexUpdates, type IndexUpdate, planEntries } from './index-updates.ts'
 
 export function hasExpired(attempt: Attempt, expiry: Expiry | undefined, row: unknown): boolean {
@@ -33,6 +40,23 @@ export function describeSentinel(subject: string): string {
   return (
     `${subject} has an expiry time such as 0, -1 or the year 1, which means "already expired": ` +
     'use null for a row that never expires, or delete the row'
+  )
+}
+
+/**
+ * Warns if the transaction adds a sentinel time to an expiry index. It checks the buffered index
+ * entries, so it also works in a process that does not declare `expiresAt`.
+ */
+export function warnAboutSentinels(buffer: WriteBuffer, index: StoredIndex): void {
+  if (index.name !== EXPIRY) return
+  const { attempt, store, ownWrites } = buffer
+  const name = formatIndexName(index)
+  const sentinels = toSentinelRange(store.layout.space(name), attempt.date)
+  if (![...ownWrites].some(([key, owner]) => owner !== undefined && contains(sentinels, key)))
+    return
+  const message = describeSentinel(`a row of ${index.table}`)
+  store.warn(
+    index.ready ? message : `${message}. The row does not expire, because ${name} is not ready`,
   )
 }
 

@@ -142,7 +142,9 @@ export class IndexHandle {
       // the counted rows are not tracked.
       const rows = buffer.store.layout.space(view.index.table)
       buffer.dependOn((stored) => stored.startsWith(rows))
-      return await count(attempt, selection, options, (range) => attempt.count(range, view.own))
+      return await count(attempt, selection, options, view.own, (range) =>
+        attempt.count(range, view.own),
+      )
     })
   }
 

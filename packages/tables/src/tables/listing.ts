@@ -1,6 +1,6 @@
 /** Shared implementation of `list`, `page` and `count` for tables and indexes. */
 import { checkInteger, checkLimit, checkType } from '../base/checks.ts'
-import { type Attempt, ENDS, type Found } from '../commit/attempt.ts'
+import { type Attempt, ENDS, type Found, type Writes } from '../commit/attempt.ts'
 import type { ScanOptions } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'
 import { formatCursor, parseCursor } from '../format/cursor.ts'
@@ -65,19 +65,23 @@ export async function page<Bound>(
   return { rows: rows.slice(0, limit), next: formatCursor(name, last.slice(space.length)) }
 }
 
-/** Counts the selected keys. The first and last keys are enough to check the selection. */
+/**
+ * Counts the selected keys. To avoid fetching rows, it checks the selection only against the first
+ * and last stored keys and the transaction's uncommitted writes (`own`).
+ */
 export async function count<Bound>(
   attempt: Attempt,
   selection: Selection<Bound, never>,
   options: Bounds<Bound>,
+  own: Writes,
   countRange: (range: Range) => Promise<number>,
 ): Promise<number> {
   const { range, bounds } = planListing(selection.fullRange, options, selection)
-  const [total, ends] = await Promise.all([
+  const [total, keys] = await Promise.all([
     countRange(range),
-    needsKeyCheck(selection, bounds) ? attempt.peekEnds(range) : [],
+    needsKeyCheck(selection, bounds) ? attempt.sampleKeys(range, own) : [],
   ])
-  checkKeys(selection, bounds, ends)
+  checkKeys(selection, bounds, keys)
   return total
 }
 

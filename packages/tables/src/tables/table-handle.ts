@@ -25,7 +25,7 @@ import type {
   TableWriter,
 } from './definition.ts'
 import { parseRowKey } from './entries.ts'
-import { checkExpiry, describeSentinel, hasExpired, hasSentinel } from './expiry.ts'
+import { checkExpiry, hasExpired, hasSentinel } from './expiry.ts'
 import { IndexHandle } from './index-handle.ts'
 import { checkIndexPaths } from './index-paths.ts'
 import {
@@ -40,7 +40,7 @@ import {
 } from './listing.ts'
 import { validate } from './schema.ts'
 import { keepUnknown, removeFields } from './unknown-fields.ts'
-import { formatValue } from './values.ts'
+import { formatValue, readCatalog } from './values.ts'
 
 export class TableHandle implements TableReader, TableWriter {
   readonly #context: Context
@@ -84,6 +84,8 @@ export class TableHandle implements TableReader, TableWriter {
       const text = await buffer.get(stored)
       if (text === undefined) return undefined
       const row = parseJson(stored, text)
+      // The catalog decides whether a sentinel expires, and reading an own write does not load it.
+      if (hasSentinel(buffer.store, this.#definition.expiresAt, row)) await readCatalog(buffer)
       const expiry = this.#declarations.findExpiry(buffer.attempt, this.#name)
       return hasExpired(buffer.attempt, expiry, row) ? undefined : row
     })
@@ -107,19 +109,14 @@ export class TableHandle implements TableReader, TableWriter {
     return this.#context.read((buffer) => {
       checkOptions('the options of count', options, ['prefix', ...COUNT_OPTIONS])
       const selection = this.#select(buffer, 'count', options)
-      return count(buffer.attempt, selection, options, (range) => buffer.count(range))
+      const own = buffer.listWrites()
+      return count(buffer.attempt, selection, options, own, (range) => buffer.count(range))
     })
   }
 
   put(key: Key, given: unknown): void {
-    const { stored, row, text } = this.#prepare(key, given)
-    const { store } = this.#context
-    const field = this.#definition.expiresAt
-    if (!hasSentinel(store, field, row)) return this.#context.write(stored, text)
-    store.warn(describeSentinel(`a row of ${this.#name}`))
-    // A stored sentinel does not expire until the expiry index is ready, so delete the row instead.
-    // An update that merely keeps a stored sentinel is not a request to expire the row.
-    this.#context.write(stored, hasSentinel(store, field, this.#recall(stored)) ? text : undefined)
+    const { stored, text } = this.#prepare(key, given)
+    this.#context.write(stored, text)
   }
 
   /**
