@@ -29,6 +29,10 @@ import { applyIndexUpdates, type IndexUpdate, writeEntries } from './index-updat
 import { AdaptiveBatchSize } from './adaptive-batch-size.ts'
 import { readCatalog } from './values.ts'
 
+type BackfillProgress =
+  | { readonly state: 'incomplete' | 'complete' }
+  | { readonly state: 'blocked'; readonly error: TablesError }
+
 /**
  * Adds missing indexes to the catalog and returns the added indexes. An index on an empty table is
  * ready immediately.
@@ -74,9 +78,11 @@ export async function backfillIndex(
       deadline,
     )
   const fill = async (): Promise<void> => {
-    let result: unknown = false
-    while (result === false) result = await batchSize.step(step)
-    if (result instanceof TablesError) throw result
+    for (;;) {
+      const progress = (await batchSize.step(step)) as BackfillProgress
+      if (progress.state === 'blocked') throw progress.error
+      if (progress.state === 'complete') return
+    }
   }
   const fillUntilReady = async (): Promise<boolean> => {
     for (;;) {
@@ -175,17 +181,17 @@ async function isEmpty(buffer: WriteBuffer, table: string): Promise<boolean> {
 }
 
 /**
- * Backfills the next batch of rows. Returns true when the backfill is complete. An error that
- * prevents completion is returned instead of thrown, so that the batch still commits.
+ * Backfills the next batch of rows. An error that prevents completion is returned instead of
+ * thrown, so that the batch still commits.
  */
 async function backfillBatch(
   buffer: WriteBuffer,
   declared: DeclaredIndex,
   limit: number,
-): Promise<boolean | TablesError> {
+): Promise<BackfillProgress> {
   const { layout } = buffer.store
   const index = await readIndex(buffer, declared)
-  if (index?.ready !== false) return true
+  if (index?.ready !== false) return { state: 'complete' }
   const name = formatIndexName(index)
   const space = layout.space(index.table)
   const cursor = layout.fillCursor(name)
@@ -196,40 +202,39 @@ async function backfillBatch(
       : skipPast(prefixRange(space), layout.prefix + done, false)
   const rows = await buffer.scan(rest, { limit, reverse: false })
   await enter(buffer, index, await listInsertions(buffer, index, rows))
-  const isLast = rows.length < limit
-  const result = isLast && (index.name !== EXPIRY || (await checkSentinels(buffer, index)))
+  const progress: BackfillProgress =
+    rows.length < limit ? await checkSentinels(buffer, index) : { state: 'incomplete' }
   const position = rows.at(-1)?.[0].slice(layout.prefix.length) ?? done
-  buffer.set(cursor, result === true ? undefined : position)
-  if (result !== true) return result
+  buffer.set(cursor, progress.state === 'complete' ? undefined : position)
+  if (progress.state !== 'complete') return progress
   const others = withoutIndex(await readCatalog(buffer), name)
   buffer.set(layout.catalog, formatCatalog(withIndexes(others, [{ ...index, ready: true }])))
-  return true
+  return progress
 }
 
 /**
- * Returns true if the expiry index may become ready, which makes sentinel times such as 0 expire.
- * Returns an error if a row has such a time, or false after removing a stale index entry.
+ * Checks whether a backfilled index may become ready. A ready expiry index makes sentinel times such
+ * as 0 expire, so a row with such a time blocks it. A stale entry is removed, and needs another batch.
  */
-async function checkSentinels(
-  buffer: WriteBuffer,
-  index: StoredIndex,
-): Promise<boolean | TablesError> {
+async function checkSentinels(buffer: WriteBuffer, index: StoredIndex): Promise<BackfillProgress> {
+  if (index.name !== EXPIRY) return { state: 'complete' }
   const { layout } = buffer.store
   const sentinels = toSentinelRange(layout.space(formatIndexName(index)), buffer.attempt.date)
   const [found] = await buffer.scan(sentinels, { limit: 1, reverse: false })
-  if (found === undefined) return true
+  if (found === undefined) return { state: 'complete' }
   const [entry, owner] = found
   const key = parseOwner(entry, owner)
   const stored = layout.space(index.table) + encodeKey(key)
   // The entry is stale if an external tool corrected the row.
   if (!findOldEntries(layout, index, key, await buffer.get(stored)).includes(entry)) {
     buffer.set(entry, undefined)
-    return false
+    return { state: 'incomplete' }
   }
-  return new TablesError(
+  const error = new TablesError(
     'UNREADABLE',
     `${describeSentinel(`the row at the key ${stored}`)}. Such rows are kept until you correct them, for example with db.each, and call ready() again`,
   )
+  return { state: 'blocked', error }
 }
 
 /**
