@@ -6,6 +6,9 @@ import type { ListOptions } from '../src/store/store.ts'
 import { list, openBucket, startMock, STATIC_KEYS } from './store-support.ts'
 import { NEVER, newDirectory } from './support.ts'
 
+/** Enough names to prove that a store lists in name order. */
+const SORTED = Array.from({ length: 40 }, (_, at) => `n${100 + at}`)
+
 test('a directory listing is sorted and filtered, and omits hidden files', async () => {
   const store = directoryStore(await newDirectory())
   for (const name of ['b/2.full', 'a/2', 'b/1', 'a.txt', 'a/1.full', 'a/.hidden', 'ab/1'])
@@ -36,15 +39,17 @@ test('fetches S3 listing pages lazily using continuation tokens', async () => {
   const AWS_ENDPOINT_URL = await startMock(({ url = '' }, response) => {
     const query = new URLSearchParams(url.split('?')[1])
     const page = queries.push([query.get('start-after'), query.get('continuation-token')])
+    const contents = SORTED.map((name) => `<Contents><Key>p/t/${page}/${name}</Key></Contents>`)
     response.end(
-      `<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>token-${page}</NextContinuationToken><Contents><Key>p/t/${page}</Key></Contents></ListBucketResult>`,
+      `<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>token-${page}</NextContinuationToken>${contents.join('')}</ListBucketResult>`,
     )
   })
   const store = await openBucket({ ...STATIC_KEYS, AWS_ENDPOINT_URL })
-  for await (const { name } of store.list({ after: 't/0' }, NEVER)) if (name === 't/2') break
+  for await (const { name } of store.list({ after: 't/2' }, NEVER)) if (name > 't/3') break
   expect(queries).toEqual([
-    ['p/t/0', null],
-    [null, 'token-1'],
+    [null, null],
+    ['p/t/2', null],
+    [null, 'token-2'],
   ])
 })
 
@@ -82,10 +87,18 @@ test.each([
   expect(await list(store, options)).toEqual(names.map((name) => ({ name, bytes: name.length })))
 })
 
+test.each([1, 2, 1_000])(
+  'a short sorted page does not hide files of an unordered store (page size %i)',
+  async (pageSize) => {
+    const store = await openUnorderedBucket(['a', 'd', 'b', 'c'], pageSize)
+    expect((await list(store, { after: 'b' })).map(({ name }) => name)).toEqual(['c', 'd'])
+  },
+)
+
 test('a listing fails once if only a later page is out of order', async () => {
-  const store = await openUnorderedBucket(['b', 'c', 'a'], 2)
+  const store = await openUnorderedBucket([...SORTED, 'a'], SORTED.length)
   await expect(list(store)).rejects.toThrow('does not list objects in name order')
-  expect((await list(store)).map(({ name }) => name)).toEqual(['a', 'b', 'c'])
+  expect((await list(store)).map(({ name }) => name)).toEqual(['a', ...SORTED])
 })
 
 test('an unordered listing accepts any order', async () => {
