@@ -12,7 +12,11 @@ const ADDRESS = 's3://bucket'
 
 async function newImmutableBucket() {
   const objects = new Map<string, Buffer>()
-  const faults = { lostResponses: 0, isReadOnly: false }
+  const faults = {
+    lostResponses: 0,
+    isReadOnly: false,
+    overwrite: { status: 403, code: 'AccessDenied' },
+  }
   const formatListing = (query: URLSearchParams): string => {
     const entries = [...objects.keys()]
       .filter(
@@ -36,7 +40,8 @@ async function newImmutableBucket() {
     if (request.method === 'GET')
       return objects.has(name) ? response.end(objects.get(name)) : reject(404, 'NoSuchKey')
     const body = await buffer(request).catch(() => null)
-    if (body === null || objects.has(name) || faults.isReadOnly) return reject(403, 'AccessDenied')
+    if (objects.has(name)) return reject(faults.overwrite.status, faults.overwrite.code)
+    if (body === null || faults.isReadOnly) return reject(403, 'AccessDenied')
     objects.set(name, body)
     return faults.lostResponses-- > 0 ? response.destroy() : response.end()
   })
@@ -78,6 +83,22 @@ test('an idle backup stays current without an alert, until new files are rejecte
   await until(async () => (await fetchStatus(client))!.problem?.includes('AccessDenied') === true)
   faults.isReadOnly = false
   expect(agent.events.filter(({ type }) => type === 'backup-immutable')).toHaveLength(1)
+})
+
+test.each([
+  { status: 400, code: 'RequestTimeout' },
+  { status: 400, code: 'ExpiredToken' },
+  { status: 403, code: 'RequestTimeTooSkewed' },
+])('$code is not reported as a ban on overwrites', async (overwrite) => {
+  const { faults, env } = await newImmutableBucket()
+  faults.overwrite = overwrite
+  const { agent } = await newBackedUp({ to: ADDRESS, env, verifyIntervalMs: 50 })
+  const event = await until(
+    'the error is logged',
+    () => agent.events.find(({ message }) => message.includes(overwrite.code)) ?? null,
+  )
+  expect(event.type).not.toBe('backup-immutable')
+  faults.overwrite = { status: 403, code: 'AccessDenied' }
 })
 
 test('a standby can probe the bucket repeatedly, unless it is read-only', async () => {

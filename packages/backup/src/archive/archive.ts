@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { createGunzip, createGzip } from 'node:zlib'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { ByteReader, type Chunks, concat } from '../base/bytes.ts'
-import { damaged, isRejected } from '../base/error.ts'
+import { damaged, isForbidden, isRejected } from '../base/error.ts'
 import type { Store, StoredFile } from '../store/store.ts'
 import { decrypt, encrypt } from './encryption.ts'
 import {
@@ -158,7 +158,7 @@ export class Archive implements Disposable {
       for await (const _ of this.#store.read(name, signal));
     }
     await test(PROBE_NAME).catch((error: unknown) => {
-      if (!isRejected(error)) throw error
+      if (!isForbidden(error)) throw error
       // The bucket may forbid overwrites.
       return test(`${PROBE_NAME}-${randomUUID()}`)
     })

@@ -80,6 +80,27 @@ export function isRejected(error: unknown): boolean {
   return status >= 400 && status < 500 && status !== 408 && status !== 429
 }
 
+/** S3 error codes with a 4xx status that concern the connection, credentials, clock or load. */
+const TRANSIENT_CODES = [
+  'BadDigest',
+  'ExpiredToken',
+  'IncompleteBody',
+  'InvalidAccessKeyId',
+  'InvalidToken',
+  'OperationAborted',
+  'RequestExpired',
+  'RequestTimeout',
+  'RequestTimeTooSkewed',
+  'SignatureDoesNotMatch',
+  'SlowDown',
+  'TokenRefreshRequired',
+]
+
+/** Whether S3 rejected the request for a reason that may be a bucket policy. */
+export function isForbidden(error: unknown): boolean {
+  return isRejected(error) && !TRANSIENT_CODES.some((code) => hasStoreCode(error, code))
+}
+
 /** Whether the object is in cold storage, such as Glacier, and cannot be read directly. */
 export function isCold(error: unknown): boolean {
   return hasStoreCode(error, 'InvalidObjectState')

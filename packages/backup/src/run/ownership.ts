@@ -11,7 +11,7 @@ import {
 } from '../archive/heartbeat.ts'
 import { type ArchiveFile, heartbeatName, parseTime } from '../archive/names.ts'
 import { lastActiveTime } from '../archive/timelines.ts'
-import { describe, isRejected } from '../base/error.ts'
+import { describe, isForbidden } from '../base/error.ts'
 import { fetchVoters, HistoryError } from './history.ts'
 import type { Journal } from './journal.ts'
 import type { AgentContext } from './options.ts'
@@ -93,8 +93,8 @@ export class Ownership {
     try {
       await writeHeartbeat(archive, { timeline, header }, heartbeat, signal)
     } catch (error) {
-      if (stored === null || !isRejected(error)) throw error
-      return this.#replaceHeartbeat(error)
+      if (stored === null || !isForbidden(error)) throw error
+      return this.#writeCoverageFile(error)
     }
     this.#isOverwriteRejected = false
     this.#claimedAtMs = claimedAtMs
@@ -117,7 +117,7 @@ export class Ownership {
    * Writes a change file instead of a heartbeat, for a bucket that forbids overwrites. If the bucket
    * rejects new files too, the failed flush is reported as a problem.
    */
-  #replaceHeartbeat(error: unknown): void {
+  #writeCoverageFile(error: unknown): void {
     this.#journal.recordCoverage()
     if (this.#isOverwriteRejected) return
     this.#isOverwriteRejected = true
