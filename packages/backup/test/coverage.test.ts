@@ -9,6 +9,7 @@ import { writeHeartbeat } from '../src/archive/heartbeat.ts'
 import { openArchive } from '../src/archive/open.ts'
 import { scanTimeline } from '../src/archive/timelines.ts'
 import { openBackup, planPutBack, verifyBackups } from '../src/index.ts'
+import { Journal } from '../src/run/journal.ts'
 import {
   fetchStatus,
   findFile,
@@ -106,6 +107,64 @@ test('files that are uploaded from a backlog do not make the backup look recent'
   await eventually(async () => {
     await using current = await openBackup({ from })
     expect(current.warnings).toEqual([])
+  })
+})
+
+/** Delays the agent's receipt of each key under `slow/` until the test delivers it. */
+function throttleWatch() {
+  const waiting: (() => void)[] = []
+  const { apply } = Journal.prototype
+  const spy = vi.spyOn(Journal.prototype, 'apply')
+  spy.mockImplementation(async function (this: Journal, batch, signal) {
+    const events = batch.revisions?.flatMap((revision) => revision.events) ?? []
+    if (events.some(({ kv }) => Buffer.from(kv!.key).includes('slow/')))
+      await new Promise<void>((resolve) => waiting.push(resolve))
+    await apply.call(this, batch, signal)
+  })
+  const deliver = (): void => waiting.shift()?.()
+  onTestFinished(() => {
+    spy.mockRestore()
+    deliver()
+  })
+  return { deliver, untilBlocked: () => until('a write is delayed', () => waiting.length > 0) }
+}
+
+test('a restore warns about writes that a slow watch delivered late', async () => {
+  // Stop the clock, so that the lease poll does not become overdue.
+  const now = Date.now()
+  using clock = vi.spyOn(Date, 'now').mockReturnValue(now)
+  const { client, to: from } = await newBackedUp()
+  await untilIdle(client, () => listFiles(from))
+  const warningsAt = async (offsetMs?: number) => {
+    const at = offsetMs === undefined ? undefined : new Date(now + offsetMs)
+    await using state = await openBackup({ from, at })
+    return state.warnings.join()
+  }
+  // Lease polls are rare after a backlog, so the backup must recover without them.
+  const leases = await client.leases.list()
+  const resume = await new Promise<() => void>((stalled) =>
+    vi
+      .spyOn(client.leases, 'list')
+      .mockImplementationOnce(() => new Promise((resolve) => stalled(() => resolve(leases)))),
+  )
+  onTestFinished(resume)
+  const watch = throttleWatch()
+  const { revision } = await client.put('slow/1', '')
+  await watch.untilBlocked()
+  await client.put('slow/2', '')
+  clock.mockReturnValue(now + 2_000)
+  watch.deliver()
+  await until(async () => (await fetchStatus(client))!.revision >= revision)
+  await watch.untilBlocked()
+  expect.soft(await warningsAt()).toContain('catching up')
+  clock.mockReturnValue(now + 4_000)
+  watch.deliver()
+  await saved(client)
+  expect.soft(await warningsAt(1_000)).toContain('was behind')
+  expect.soft(await warningsAt(3_000)).toContain('was behind')
+  await eventually(async () => {
+    await saved(client)
+    expect(await warningsAt()).toBe('')
   })
 })
 

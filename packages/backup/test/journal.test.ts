@@ -32,6 +32,18 @@ test('the journal applies backpressure when its buffer is full', async () => {
   expect(journal.revision).toBe(12)
 })
 
+test('a slow lease poll does not reduce the coverage, but a clock reset does', () => {
+  let now = 10
+  const start = { last: { revision: 1 }, header: {}, savedUntil: 0 }
+  const journal = new Journal({ now: () => now } as never, start as never, () => {})
+  journal.markReceived(9)
+  journal.markReceived(5)
+  expect(journal.savedUntil).toBe(9)
+  now = 3
+  journal.markReceived(2)
+  expect(journal.savedUntil).toBe(2)
+})
+
 test('retention keeps the files needed to restore the latest state', async () => {
   const files = [
     { kind: 'full', after: 2, revision: 2 },

@@ -8,6 +8,12 @@ import { type Snapshot, spoolSnapshot } from '../archive/snapshot.ts'
 import { BackupError, damaged, describe, isFileError } from '../base/error.ts'
 import type { SourceOptions } from './target.ts'
 
+/**
+ * How long after its `savedUntil` time a healthy agent may add records to a file. A flush makes two
+ * requests in that period, each with a timeout of 500 ms.
+ */
+const FLUSH_TOLERANCE_MS = 1_000
+
 /** An archive that is open for a restore. */
 export interface Reader {
   readonly archive: Archive
@@ -64,7 +70,10 @@ export async function readChanges(
 /**
  * Decodes a change file. Throws `DAMAGED` if its revisions do not match the range in the file name.
  */
-export function decodeChanges(file: ArchiveFile, { body }: Changes): readonly ChangeRecord[] {
+export function decodeChanges(
+  file: ArchiveFile,
+  { header, body }: Changes,
+): readonly ChangeRecord[] {
   try {
     const records = [...decodeRecords(body)]
     let last = file.after
@@ -76,10 +85,24 @@ export function decodeChanges(file: ArchiveFile, { body }: Changes): readonly Ch
         last = revision
       }
     if (last !== file.revision) throw new RangeError(`it ends at revision ${last}`)
-    return records
+    return backdateIfLagging(records, header)
   } catch (error) {
     throw damaged(file.name, `is corrupt: ${describe(error)}`, error)
   }
+}
+
+/**
+ * Moves the `since` times back to the header's `savedUntil` if the file ends within a backlog. An
+ * agent detects a backlog only after it has timestamped the first late records.
+ */
+function backdateIfLagging(
+  records: readonly ChangeRecord[],
+  { savedUntil }: Header,
+): readonly ChangeRecord[] {
+  const last = records.at(-1)
+  if (savedUntil === undefined || last === undefined) return records
+  if (last.since >= last.time && last.time <= savedUntil + FLUSH_TOLERANCE_MS) return records
+  return records.map((record) => ({ ...record, since: Math.min(record.since, savedUntil) }))
 }
 
 export function revisionOf({ kv }: Event): number {

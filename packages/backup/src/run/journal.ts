@@ -59,6 +59,11 @@ export class Journal {
    * time have been received.
    */
   #lagUntil: number | null = 0
+  /**
+   * When a flush last timed out waiting for committed writes, or null if they have since arrived.
+   * Unlike `#lagUntil`, this does not need a lease poll to end, because the watch was not interrupted.
+   */
+  #backlogUntil: number | null = null
   /** The deadline for the next `confirm` call. */
   #overdueAt = Infinity
 
@@ -139,10 +144,20 @@ export class Journal {
     this.#lagUntil = this.#context.now()
   }
 
+  /** Records that committed writes are still on their way to the agent. */
+  markBacklog(): void {
+    this.#backlogUntil = this.#context.now()
+  }
+
   /** Records that all writes committed before `time` have been received. */
   markReceived(time: number): void {
+    // A slow request can finish after a newer request. Go back only if the clock was set back.
+    if (time < this.#receivedUntil && this.#receivedUntil <= this.#context.now()) return
     this.#receivedUntil = time
     if (this.#isSaved) this.savedUntil = time
+    if (this.#backlogUntil === null || time < this.#backlogUntil) return
+    this.#backlogUntil = null
+    this.recordCoverage()
   }
 
   /**
@@ -227,7 +242,8 @@ export class Journal {
   #times(): Times {
     const time = this.#context.now()
     this.#detectStall(time)
-    return { since: this.isLagging ? this.#receivedUntil : time, time }
+    const isLate = this.isLagging || this.#backlogUntil !== null
+    return { since: isLate ? this.#receivedUntil : time, time }
   }
 
   /**

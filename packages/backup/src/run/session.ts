@@ -307,18 +307,25 @@ export class Session {
     // when the buffer is full.
     while (this.#isUploading)
       if (await within(BATCH_DELAY_MS, signal, (timeout) => this.#journal.untilFull(timeout)))
-        await this.#save(signal)
+        await this.#flush(signal)
     for (;;) {
       await this.#journal.untilDirty(signal)
       const begun = performance.now()
-      if (!this.#journal.isLagging) await this.#catchUp(signal)
-      await this.#save(signal)
+      await this.#flush(signal)
       const restMs = this.#context.intervalMs - (performance.now() - begun)
       await within(restMs, signal, (resting) => this.#journal.untilFull(resting))
     }
   }
 
-  /** Waits briefly for all committed writes, so that the next file covers the present time. */
+  async #flush(signal: AbortSignal): Promise<void> {
+    if (!this.#journal.isLagging) await this.#catchUp(signal)
+    await this.#save(signal)
+  }
+
+  /**
+   * Waits briefly for all committed writes, so that the next file covers the present time. If they
+   * do not arrive in time, the agent has a backlog.
+   */
   async #catchUp(signal: AbortSignal): Promise<void> {
     const wait: Task<void> = async (timeout) => {
       const begun = this.#context.now()
@@ -326,7 +333,11 @@ export class Session {
       this.#journal.markReceived(begun)
     }
     // After a failure, the file covers an earlier time. Other tasks report the outage.
-    await Promise.allSettled([within(CATCH_UP_MS, signal, wait)])
+    const isTimedOut = await within(CATCH_UP_MS, signal, wait).then(
+      (isDone) => !isDone,
+      () => false,
+    )
+    if (isTimedOut) this.#journal.markBacklog()
   }
 
   async #save(signal: AbortSignal, hasQuorum = true): Promise<void> {
@@ -383,7 +394,7 @@ export class Session {
     // the next agent resumes from the newest file, so earlier unsaved revisions would be skipped.
     await this.#follower.reached(snapshot.contents.revision, signal)
     await retry(() => this.#checkHistory(signal))
-    await this.#save(signal)
+    await this.#flush(signal)
     const destination = { timeline: journal.last.timeline, header: journal.header }
     return await retry(() => writeFull(this.#context, snapshot, destination, signal))
   }
