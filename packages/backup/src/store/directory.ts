@@ -21,6 +21,8 @@ const CHUNK_BYTES = 1 << 20
  */
 export function directoryStore(path: string, scratch: string = tmpdir()): Store {
   const root = resolve(path)
+  /** This store's temporary files. They can look old if the file system's clock differs. */
+  const writing = new Set<string>()
   const fail = (error: unknown): never => {
     if (!(error instanceof Error && 'syscall' in error)) throw error
     throw new BackupError('UNAVAILABLE', `${root}: ${describe(error)}`, { cause: error })
@@ -48,7 +50,8 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
       const [partial, file] = [join(root, PARTIAL, randomUUID()), join(root, name)]
       try {
         await mkdir(dirname(partial), { recursive: true, mode: 0o700 })
-        await removeAbandoned(dirname(partial))
+        writing.add(partial)
+        await removeAbandoned(dirname(partial), writing)
         await writeFile(partial, chunks, { mode: 0o600, flush: true, signal })
         const { size } = await stat(partial)
         const isNewDirectory = await mkdir(dirname(file), { recursive: true, mode: 0o700 })
@@ -61,6 +64,8 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
         // Try to delete the temporary file. If that fails, a later write will clean it up.
         await Promise.allSettled([rm(partial, { force: true })])
         return fail(error)
+      } finally {
+        writing.delete(partial)
       }
     },
     remove: (name) => rm(join(root, name), { force: true }).catch(fail),
@@ -68,8 +73,9 @@ export function directoryStore(path: string, scratch: string = tmpdir()): Store 
   }
 }
 
-async function removeAbandoned(directory: string): Promise<void> {
+async function removeAbandoned(directory: string, writing: ReadonlySet<string>): Promise<void> {
   for (const name of await readdir(directory)) {
+    if (writing.has(join(directory, name))) continue
     const found = await stat(join(directory, name)).catch(nullIfMissing)
     if (found !== null && Date.now() - found.mtimeMs > ABANDONED_MS)
       await rm(join(directory, name), { force: true })
