@@ -1,4 +1,4 @@
-import { kvStateMachine, type KvStore, startKvStore } from '@coracle/kv-state-machine'
+import { kvStateMachine, type StartedKvStore, startKvStore } from '@coracle/kv-state-machine'
 import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { until, virtualWorld } from '@coracle/test-clock'
@@ -14,20 +14,23 @@ async function startStores() {
   const { environment } = virtualWorld()
   const network = memoryNetwork({ environment })
   const membership = bootstrapMembership(ids.map((id) => ({ id, address: '' })))
-  const start = async (id: string): Promise<KvStore> => {
+  const start = async (id: string): Promise<StartedKvStore> => {
     const layers = { storage: memoryStorage(), transport: network.transport(id) }
     const stateMachine = kvStateMachine()
     const kv = await startKvStore({ id, membership, environment, stateMachine, ...layers })
     onTestFinished(() => kv.close())
     return kv
   }
-  return { network, stores: (await Promise.all(ids.map(start))) as [KvStore, KvStore, KvStore] }
+  return {
+    network,
+    stores: (await Promise.all(ids.map(start))) as [StartedKvStore, StartedKvStore, StartedKvStore],
+  }
 }
 
 test('a lock excludes the callers of all members, with increasing tokens', async () => {
   const { stores } = await startStores()
   const tokens: number[] = []
-  const increment = (kv: KvStore) =>
+  const increment = (kv: StartedKvStore) =>
     coordination(kv).lock('counter', async ({ token }) => {
       const count = Number((await kv.get('count'))?.text ?? 0)
       tokens.push(token)
@@ -44,7 +47,7 @@ test('a partitioned leader is told before its successor starts, and is fenced', 
   const stop = new AbortController()
   const events: string[] = []
   const conditions: KeyCondition[] = []
-  const lead = (kv: KvStore) =>
+  const lead = (kv: StartedKvStore) =>
     coordination(kv, quiet).lead('job', { signal: stop.signal }, async ({ signal, held }) => {
       events.push(`${kv.node.id} starts`)
       conditions.push(held)

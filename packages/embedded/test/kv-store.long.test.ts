@@ -60,6 +60,6 @@ test('a recovery says where the keys of an in-memory store are, and rejects a su
   await inMemory.put('key', 'value').then(() => inMemory.close())
   await expect(recoverEmbedded(log)).rejects.toThrow("is part of a member's data")
   await recoverEmbedded({ location })
-  expect(warn.mock.calls.join()).toContain('durableKvStateMachine')
+  expect(warn.mock.calls[0]?.[0]).toContain('durableKvStateMachine')
   expect(await withStore(location, (kv) => kv.get('key'))).toMatchObject({ text: 'value' })
 })

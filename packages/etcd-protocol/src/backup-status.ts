@@ -110,9 +110,9 @@ export function measureBackupAge(
   { revision, coveredRevision = Infinity, time, problem }: BackupStatus,
   {
     isLastWrite,
-    modRevision,
+    modRevision = 0,
     now,
-  }: { readonly isLastWrite: boolean; readonly modRevision: number; readonly now: number },
+  }: { readonly isLastWrite: boolean; readonly modRevision?: number; readonly now: number },
 ): number {
   const hasBacklog = !isLastWrite || coveredRevision < modRevision - 1
   // A result of 0 means that the backup is up to date. Otherwise return at least 1, because clock

@@ -6,16 +6,16 @@ import { onTestFinished } from 'vitest'
 import {
   type KvStateMachine,
   kvStateMachine,
-  type KvStore,
+  type StartedKvStore,
   type KvStoreOptions,
   startKvStore,
 } from '../src/index.ts'
 
 interface Member {
   readonly id: string
-  readonly node: KvStore['node']
+  readonly node: StartedKvStore['node']
   readonly stateMachine: KvStateMachine
-  readonly kv: KvStore
+  readonly kv: StartedKvStore
 }
 
 interface Cluster extends Member {

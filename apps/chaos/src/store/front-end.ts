@@ -6,14 +6,14 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { deserialize, serialize } from 'node:v8'
-import { KvError, type KvStore } from '@coracle/kv-state-machine'
+import { KvError, type StartedKvStore } from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import { fail } from '../service-support.ts'
 import { type Failure, type Operations, operationsOf } from './operations.ts'
 
 /** An error that no fault explains exits the process, which fails the run. */
 export function serve(
-  kv: KvStore,
+  kv: StartedKvStore,
   listen: { readonly host: string; readonly port: number },
   stopping: AbortSignal,
 ): { close(): void } {

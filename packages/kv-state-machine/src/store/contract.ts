@@ -49,7 +49,10 @@ export interface ClusteredKvStoreOptions<Member extends KvClusterMember> extends
 }
 
 /** A store that runs on a cluster member. */
-export interface ClusteredKvStore<Member extends KvClusterMember> extends Omit<KvStore, 'node'> {
+export interface ClusteredKvStore<Member extends KvClusterMember> extends Omit<
+  StartedKvStore,
+  'node'
+> {
   readonly node: RaftNode<KvResult>
   /** The result of `cluster`. Use it for health checks, backups and leaving the cluster. */
   readonly member: Member
@@ -107,18 +110,6 @@ export interface KvStore extends Closable {
     keys: KvKeys,
     options?: Waiting & { readonly startRevision?: number | undefined },
   ): AsyncIterableIterator<KvEvent>
-  /**
-   * Like `watch`, but yields batches of complete revisions, so that a watch can be resumed at a
-   * batch's `revision + 1`. The first batch is empty, and reports the revision before the start.
-   */
-  watchBatches(
-    keys: KvKeys,
-    options?: Waiting & { readonly startRevision?: number | undefined },
-  ): AsyncIterableIterator<KvWatchBatch>
-  /** Loads the keys into a Map with a linearizable read, and keeps it in sync until it is closed. */
-  mirror(keys: KvKeys, options?: KvMirrorOptions): Promise<KvMirror>
-  /** Like `leases.grant`, but renews the lease until it is closed. The signal aborts only the grant. */
-  lease(ttlSeconds: number, options?: Waiting): Promise<KvRenewedLease>
   readonly leases: {
     /**
      * Creates a lease. `ttlSeconds` must be a positive integer. A TTL shorter than 1.5 election
@@ -141,6 +132,22 @@ export interface KvStore extends Closable {
    * transport afterwards.
    */
   close(): Promise<void>
+}
+
+/** The store that `startKvStore` returns. */
+export interface StartedKvStore extends KvStore {
+  /**
+   * Like `watch`, but yields batches of complete revisions, so that a watch can be resumed at a
+   * batch's `revision + 1`. The first batch is empty, and reports the revision before the start.
+   */
+  watchBatches(
+    keys: KvKeys,
+    options?: Waiting & { readonly startRevision?: number | undefined },
+  ): AsyncIterableIterator<KvWatchBatch>
+  /** Loads the keys into a Map with a linearizable read, and keeps it in sync until it is closed. */
+  mirror(keys: KvKeys, options?: KvMirrorOptions): Promise<KvMirror>
+  /** Like `leases.grant`, but renews the lease until it is closed. The signal aborts only the grant. */
+  lease(ttlSeconds: number, options?: Waiting): Promise<KvRenewedLease>
 }
 
 /** A key or a value. Strings are encoded as UTF-8. A key must not be empty. */

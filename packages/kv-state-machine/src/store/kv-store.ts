@@ -21,7 +21,7 @@ import type {
   ClusteredKvStore,
   ClusteredKvStoreOptions,
   KvClusterMember,
-  KvStore,
+  StartedKvStore,
   KvStoreOptions,
 } from './contract.ts'
 import { createStore, type StoreParts } from './store-api.ts'
@@ -62,10 +62,10 @@ export function startKvStore<Member extends KvClusterMember>(
  * await using kv = await startKvStore({ id, membership, storage, transport, stateMachine })
  * await kv.put('greeting', 'hello')
  */
-export function startKvStore(options: KvStoreOptions): Promise<KvStore>
+export function startKvStore(options: KvStoreOptions): Promise<StartedKvStore>
 export async function startKvStore(
   options: KvStoreOptions | ClusteredKvStoreOptions<KvClusterMember>,
-): Promise<KvStore | ClusteredKvStore<KvClusterMember>> {
+): Promise<StartedKvStore | ClusteredKvStore<KvClusterMember>> {
   checkObject('options', options)
   // A program may spread the options of its transport, whose `cluster` is a name.
   const isClustered =
@@ -73,7 +73,7 @@ export async function startKvStore(
   return await (isClustered ? startOnMember(options) : startOnNode(options))
 }
 
-async function startOnNode(options: KvStoreOptions): Promise<KvStore> {
+async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
   checkOptional(options, { onWarning: 'function' })
   const names = [...START_OPTIONS, ...STORE_OPTIONS]
   const known = warnUnknownOptions('startKvStore', options, names, options.onWarning ?? undefined)

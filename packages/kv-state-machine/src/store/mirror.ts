@@ -10,7 +10,7 @@ import type {
   KvMirrorOptions,
   KvPair,
   KvRangeOptions,
-  KvStore,
+  StartedKvStore,
   KvWatchBatch,
 } from './contract.ts'
 import type { Dependents } from './dependents.ts'
@@ -23,7 +23,7 @@ import { after, nextIteration } from './timers.ts'
 const LOCAL = { maxLagMs: Number.POSITIVE_INFINITY }
 
 interface Context {
-  readonly store: Pick<KvStore, 'range' | 'watchBatches'>
+  readonly store: Pick<StartedKvStore, 'range' | 'watchBatches'>
   readonly environment: Environment
   readonly dependents: Dependents
   readonly requestTimeoutMs: number

@@ -69,7 +69,7 @@ export function toInterval(keys: KvKeys): KeyInterval {
     return 'to' in keys ? endingAt(unbounded, encode('to', keys.to)) : unbounded
   }
   checkFields('keys', keys, ['prefix'])
-  const prefix = new Uint8Array(encode('prefix', keys.prefix as KvBytes))
+  const prefix = new Uint8Array(encode('prefix', keys.prefix))
   const last = prefix.findLastIndex((byte) => byte < 0xff)
   const end = prefix.subarray(0, last + 1).map((byte, at) => (at === last ? byte + 1 : byte))
   return { key: prefix.length > 0 ? prefix : ZERO, rangeEnd: end.length > 0 ? end : ZERO }

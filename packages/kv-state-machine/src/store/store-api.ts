@@ -8,7 +8,7 @@ import { autoCompactor } from '../maintenance/auto-compaction.ts'
 import type { AutoCompaction } from '../maintenance/compaction-policy.ts'
 import { leaseDeadlines } from '../maintenance/lease-deadlines.ts'
 import { leaseExpiry } from '../maintenance/lease-expiry.ts'
-import type { KvKeys, KvPair, KvStore } from './contract.ts'
+import type { KvKeys, KvPair, StartedKvStore } from './contract.ts'
 import { Dependents } from './dependents.ts'
 import { createExecute } from './execute.ts'
 import { grantWithKeepAlive } from './keep-alive.ts'
@@ -31,8 +31,8 @@ export interface StoreParts {
   readonly requestTimeoutMs: number
 }
 
-type StoreApi = Omit<KvStore, 'node'>
-type WatchOptions = NonNullable<Parameters<KvStore['watch']>[1]>
+type StoreApi = Omit<StartedKvStore, 'node'>
+type WatchOptions = NonNullable<Parameters<StartedKvStore['watch']>[1]>
 
 /** Starts lease expiry and compaction. Closing the store disposes `owner`, which stops the node. */
 export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi {
@@ -51,7 +51,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
   node.stopped.then(stop, stop)
   const close = async (): Promise<void> => await owner[Symbol.asyncDispose]()
 
-  const range: KvStore['range'] = async (keys, options = {}) => {
+  const range: StartedKvStore['range'] = async (keys, options = {}) => {
     checkOptions(options, 'limit', 'after', 'order', 'revision', 'consistency')
     const request = toRange(keys, options)
     await node.read(options)
