@@ -257,7 +257,7 @@ describe('decoding invalid input', () => {
 
   test('rejects an oversized entry count before allocating', () => {
     const claim = encodeMessage(append([]))
-    new DataView(claim.buffer).setUint32(claim.length - 13, 0xff_ff_ff_ff, true)
+    new DataView(claim.buffer).setUint32(claim.length - 14, 0xff_ff_ff_ff, true)
     expect(() => decodeMessage(claim, ENDS)).toThrow(CodecError)
   })
 
@@ -284,6 +284,23 @@ describe('a message from an older version', () => {
     'install-snapshot',
   ]
 
+  /** Version 9 added one trailing byte to these types. */
+  function asVersion8(message: Message): Uint8Array {
+    const hasFlag = ['append-entries', 'heartbeat', 'propose'].includes(message.type)
+    return encodeMessage(message)
+      .slice(0, hasFlag ? -1 : undefined)
+      .with(0, 8)
+  }
+
+  test('version 8 messages have no `pendingClusterId` or `urgent` field', () => {
+    fc.assert(
+      fc.property(anyMessage, (message) => {
+        expect(decodeMessage(asVersion8(message), message)).toEqual(message)
+      }),
+      { seed: 9 },
+    )
+  })
+
   test('decodes a version 1 heartbeat reply with a lease duration of 0', () => {
     const reply = { type: 'heartbeat-reply', ...ENDS, term: 3, round: 7, promiseMs: 1000 } as const
     const encoded = encodeMessage(reply)
@@ -308,7 +325,7 @@ describe('a message from an older version', () => {
 
   test('decodes version 6 messages, which have no retransmission fields', () => {
     const asVersion6 = (message: Message) =>
-      decodeMessage(encodeMessage(message).slice(0, -1).with(0, 6), ENDS)
+      decodeMessage(asVersion8(message).slice(0, -1).with(0, 6), ENDS)
     const batch: Message = { type: 'propose', ...ENDS, term: 3, id: 1, commands: [] }
     const receipts = { completeFrom: 1, batches: [] }
     const fields = { term: 3, commitIndex: 1, round: 1, address: '', receipts }
@@ -343,9 +360,7 @@ describe('a message from an older version', () => {
       fc.property(carrier, fc.record({ completeFrom: integer, batches }), (message, receipts) => {
         const today = { ...message, receipts }
         expect(decodeMessage(encodeMessage(today), message)).toEqual(today)
-        expect(decodeMessage(encodeMessage(message).slice(0, -1).with(0, 5), message)).toEqual(
-          message,
-        )
+        expect(decodeMessage(asVersion8(message).slice(0, -1).with(0, 5), message)).toEqual(message)
       }),
       { numRuns: 30, seed: 6 },
     )
@@ -356,7 +371,7 @@ describe('a message from an older version', () => {
       fc.property(anyMessage, fc.integer({ min: 1, max: 3 }), (message, version) => {
         fc.pre(NAMED.includes(message.type))
         const addedBytes = CLUSTER_ID_BYTES + Number(message.type !== 'request-vote')
-        const earlier = encodeMessage(message).slice(0, -addedBytes).with(0, version)
+        const earlier = asVersion8(message).slice(0, -addedBytes).with(0, version)
         const { clusterId: _, ...rest } = { clusterId: 0, ...message }
         expect(decodeMessage(earlier, message)).toEqual(rest)
       }),
@@ -428,7 +443,7 @@ describe('entries', () => {
         const writer = new Writer()
         for (const each of message.entries) writeEntry(writer, each)
         const encoded = encodeMessage(message)
-        const end = encoded.length - 9
+        const end = encoded.length - 10
         expect(encoded.subarray(end - writer.length, end)).toEqual(writer.finish())
       }),
     )
