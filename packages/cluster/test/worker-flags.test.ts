@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { workerFlags } from '../src/thread/main/worker-flags.ts'
+import { withoutRejectedFlags, workerFlags } from '../src/thread/main/worker-flags.ts'
 
 test.each([
   '--inspect-brk',
@@ -26,4 +26,10 @@ test('quotes and backslashes in NODE_OPTIONS are parsed as in Node.js', () => {
     String.raw`C:\a\.pnp.cjs`,
     String.raw`--require=C:\a "b"\.pnp.cjs`,
   ])
+})
+
+test('only the flags that Node.js rejects are dropped', () => {
+  const message = 'Initiated Worker with invalid execArgv flags: --use-system-ca, --trace-tls'
+  const flags = ['--use-system-ca', '--enable-source-maps', '--trace-tls']
+  expect(withoutRejectedFlags(flags, message)).toEqual(['--enable-source-maps'])
 })

@@ -42,7 +42,7 @@ test('a lock excludes the callers of all members, with increasing tokens', async
   expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b))
 })
 
-test('a partitioned leader is told before its successor starts, and is fenced', async () => {
+test('a partitioned leader is notified before its successor starts, and is fenced', async () => {
   const { network, stores } = await startStores()
   const stop = new AbortController()
   const events: string[] = []

@@ -121,7 +121,7 @@ describe('a mirror', () => {
 })
 
 describe('watches', () => {
-  test('a batch contains whole revisions, and tells where to resume', async () => {
+  test('a batch contains complete revisions, and reports the last one', async () => {
     const { kv } = await startCluster()
     const batches = kv.watchBatches({ prefix: '' })
     expect((await batches.next()).value).toEqual({ events: [], revision: 1 })

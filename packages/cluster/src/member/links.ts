@@ -12,7 +12,7 @@ export class Links {
   readonly #inner: Transport
   readonly #environment: Environment
   #peers: readonly Peer[] = []
-  #strangers: readonly NodeId[] = []
+  #untrusted: readonly NodeId[] = []
   /** Last contact time of each current peer. */
   #heardAtMs = new Map<NodeId, number>()
   readonly #overrides = new Map<NodeId, { readonly address: string; readonly untilMs: number }>()
@@ -33,9 +33,9 @@ export class Links {
             handlers.onMessage(message)
           },
         }),
-      setPeers: (peers, strangers = []) => {
+      setPeers: (peers, untrusted = []) => {
         this.#peers = peers
-        this.#strangers = strangers
+        this.#untrusted = untrusted
         this.#heardAtMs = new Map(peers.map(({ id }) => [id, this.#heardAtMs.get(id) ?? -Infinity]))
         this.#connect()
       },
@@ -89,7 +89,7 @@ export class Links {
       this.#peers
         .filter(({ id }) => !this.#spared.has(id))
         .map(({ id, address }) => ({ id, address: this.#overrides.get(id)?.address ?? address })),
-      this.#strangers,
+      this.#untrusted,
     )
   }
 }

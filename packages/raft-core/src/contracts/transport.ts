@@ -33,10 +33,10 @@ export interface Transport extends AsyncDisposable {
   /**
    * Sets the peers to connect to, which may include this node. Called whenever the list changes.
    *
-   * `strangers` are the peers that are not members, and are listed only so that this node can reply
+   * `untrusted` are the peers that are not members, and are listed only so that this node can reply
    * to them. A transport must not trust them because of their address. Wrappers should forward it.
    */
-  setPeers(peers: readonly Peer[], strangers?: readonly NodeId[]): void
+  setPeers(peers: readonly Peer[], untrusted?: readonly NodeId[]): void
 
   /** Queues the message and returns immediately. Never throws, not even for an unknown peer. */
   send(message: Message): void

@@ -46,7 +46,7 @@ export class Addresses {
   /** Addresses taken from incoming messages. They override the addresses in `#known`. */
   readonly #learned = new Map<NodeId, string>()
   /** The non-members in `#learned` that have sent only pre-votes. */
-  readonly #strangers = new Set<NodeId>()
+  readonly #untrusted = new Set<NodeId>()
   /** Fallback addresses by member id. */
   readonly #alternatives = new Map<NodeId, Alternative>()
 
@@ -87,7 +87,7 @@ export class Addresses {
     for (const { id, address } of peers)
       if (address !== this.#knownAddressOf(id)) {
         this.#learned.delete(id)
-        this.#strangers.delete(id)
+        this.#untrusted.delete(id)
         this.#alternatives.delete(id)
         this.#configured.delete(id)
       }
@@ -106,8 +106,8 @@ export class Addresses {
     const known = this.#addressOf(from)
     if (address === '') return
     if (type === 'pre-vote' || foreignNodes.has(from)) {
-      if (known === undefined) this.#strangers.add(from)
-    } else if (this.#strangers.delete(from)) return this.#use(from, address)
+      if (known === undefined) this.#untrusted.add(from)
+    } else if (this.#untrusted.delete(from)) return this.#use(from, address)
     if (address === known) return
     // Another cluster may use the same ids, and must not redirect a member's messages.
     if (foreignNodes.has(from) && this.#knownAddressOf(from) !== undefined) return
@@ -144,7 +144,7 @@ export class Addresses {
     const [oldest] = this.#learned.keys()
     if (this.#learned.size > MAX_LEARNED && oldest !== undefined) {
       this.#learned.delete(oldest)
-      this.#strangers.delete(oldest)
+      this.#untrusted.delete(oldest)
     }
     this.#announce()
   }
@@ -160,6 +160,6 @@ export class Addresses {
   #announce(): void {
     const known = this.#known.filter(({ id }) => !this.#learned.has(id))
     const learned = [...this.#learned].map(([id, address]) => ({ id, address }))
-    this.#transport.setPeers([...known, ...learned], [...this.#strangers])
+    this.#transport.setPeers([...known, ...learned], [...this.#untrusted])
   }
 }

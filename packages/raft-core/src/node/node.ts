@@ -48,6 +48,7 @@ import type {
 } from './requests.ts'
 import { restoreState } from './restore-state.ts'
 import { RunLoop } from './run-loop.ts'
+import { fitTransport } from './size-limits.ts'
 import { copyMembership, type NodeStatus } from './status.ts'
 
 /**
@@ -338,17 +339,6 @@ async function startLoop<Result>(
   })
   await loop.start([...(parts.membership?.peers ?? []), ...contacts])
   return loop
-}
-
-/** Lowers the size limits if necessary. An entry that cannot be sent would block all later ones. */
-function fitTransport(options: NodeOptions, { maxMessageBytes: limit }: Transport): NodeOptions {
-  if (limit === undefined) return options
-  const headerBytes = Math.min(Math.floor(limit / 8), 1024)
-  return {
-    ...options,
-    maxCommandBytes: Math.min(options.maxCommandBytes, limit - headerBytes),
-    maxMessageBytes: Math.min(options.maxMessageBytes, Math.ceil(limit / 2)),
-  }
 }
 
 /** Peers reject a transport with the wrong id. Only a node without peers can work with one. */

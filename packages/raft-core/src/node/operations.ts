@@ -1,3 +1,4 @@
+import type { Transport } from '../contracts/transport.ts'
 import { RaftError } from '../errors.ts'
 import { changeOptions, type LiveOptions, type NodeOptions } from '../options.ts'
 import type { MembershipRefusal } from '../protocol/membership-change.ts'
@@ -6,6 +7,7 @@ import type { Membership, MembershipChange, NodeId, Peer, Term } from '../types.
 import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
 import { changeIfQuorumRemains } from './quorum-check.ts'
 import type { MembershipChangeOptions, Waiting } from './requests.ts'
+import { fitTransport } from './size-limits.ts'
 import { unlessAborted } from './snapshots/snapshot-stream.ts'
 import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
@@ -26,6 +28,7 @@ export class Operations {
    */
   readonly #options: NodeOptions
   readonly #ticker: Ticker
+  readonly #transport: Transport
   #count = 0
 
   constructor(parts: {
@@ -33,7 +36,9 @@ export class Operations {
     readonly scheduler: Scheduler
     readonly options: NodeOptions
     readonly ticker: Ticker
+    readonly transport: Transport
   }) {
+    this.#transport = parts.transport
     this.#raft = parts.raft
     this.#scheduler = parts.scheduler
     this.#options = parts.options
@@ -215,7 +220,8 @@ export class Operations {
   #reconfigure(changes: Partial<LiveOptions>): NodeOptions | RangeError {
     const { tickMs } = this.#options
     try {
-      Object.assign(this.#options, changeOptions(this.#options, changes))
+      const changed = changeOptions(this.#options, changes)
+      Object.assign(this.#options, fitTransport(changed, this.#transport))
     } catch (error) {
       // An invalid option is a caller error, and must not stop the node.
       if (error instanceof RangeError) return error

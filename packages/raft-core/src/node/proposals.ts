@@ -91,10 +91,10 @@ export class Proposals<Result> {
    */
   canSend(term: Term): boolean {
     if (this.#queue.length === 0 || this.#isPaused || !this.#maySendIn(term)) return false
-    return this.#mayHaveUrgent || this.#roomBytes > 0
+    return this.#mayHaveUrgent || this.#freeBytes > 0
   }
 
-  get #roomBytes(): number {
+  get #freeBytes(): number {
     return this.#pacing.windowBytes - this.#forwardedBytes - this.#appendedBytes
   }
 
@@ -181,11 +181,11 @@ export class Proposals<Result> {
   takeQueue(): readonly Proposal<Result>[] {
     let taken = this.#queue
     this.#queue = []
-    let room = this.#roomBytes
-    if (this.#queuedBytes >= room)
+    let freeBytes = this.#freeBytes
+    if (this.#queuedBytes >= freeBytes)
       taken = taken.filter((proposal) => {
-        const isTaken = room > 0 || proposal.isUrgent
-        room -= proposal.command.length
+        const isTaken = freeBytes > 0 || proposal.isUrgent
+        freeBytes -= proposal.command.length
         if (!isTaken) this.#queue.push(proposal)
         return isTaken
       })

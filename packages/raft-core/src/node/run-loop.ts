@@ -111,7 +111,7 @@ export class RunLoop<Result> {
     this.#proposals = new Proposals(options, firstId)
     this.#forwarding = new Forwarding({ ...parts, proposals: this.#proposals })
     this.#reads = new Reads(options, firstId)
-    this.operations = new Operations({ raft, scheduler, ticker, options })
+    this.operations = new Operations({ raft, scheduler, ticker, options, transport })
     const writes = new WriteQueue(storage, (work) => lifetime.spawn(work))
     this.#writes = writes
     const snapshots = stateSnapshotsOf({ ...parts, lifetime, scheduler })

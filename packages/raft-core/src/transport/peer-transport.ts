@@ -187,9 +187,9 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     this.#options.tls = tls
   }
 
-  setPeers(peers: readonly Peer[], strangers: readonly NodeId[] = []): void {
+  setPeers(peers: readonly Peer[], untrusted: readonly NodeId[] = []): void {
     if (this.#stopped.signal.aborted) return
-    const members = peers.filter(({ id }) => !strangers.includes(id))
+    const members = peers.filter(({ id }) => !untrusted.includes(id))
     this.#callers.setPeers(members)
     for (const peer of members) this.#checkAddress(peer)
     const wanted = new Map(peers.map(({ id, address }) => [id, address]))

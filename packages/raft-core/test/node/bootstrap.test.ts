@@ -221,11 +221,11 @@ describe('a node with data, contacted by a cluster that bootstrapped without it'
   })
 })
 
-test('a node that sent only pre-votes is a stranger to the transport until it is added', async () => {
+test('a node that sent only pre-votes is untrusted until it is added', async () => {
   await using world = await World.of(['a', 'b', 'c'])
   await world.start('d', { membership: voters('a', 'b', 'c', 'd') })
-  expect(world.strangers.get('b')).toEqual(['d'])
+  expect(world.untrusted.get('b')).toEqual(['d'])
   watchOutcome(world.at('a').node.addMember(peer('d')))
   await world.tick(5)
-  expect(world.strangers.get('b')).toEqual([])
+  expect(world.untrusted.get('b')).toEqual([])
 })

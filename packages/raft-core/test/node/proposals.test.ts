@@ -324,6 +324,9 @@ test('a command that the transport could not send is rejected', async () => {
   world.transportTraits = { maxMessageBytes: 1_000 }
   await world.start('a', { membership: voters('a') })
   await expect(world.at('a').node.propose(new Uint8Array(1_000))).rejects.toThrow(/875/)
+  const changed = watchOutcome(world.at('a').node.reconfigure({ maxCommandBytes: 5_000 }))
+  await world.settle()
+  expect(changed.value()?.maxCommandBytes).toBe(875)
 })
 
 test('a small urgent proposal is forwarded first, in a message that is not bulk', async () => {

@@ -181,7 +181,7 @@ type Options = Partial<StartOptions<string>>
  * such as `tick` or `settle`.
  */
 export class World implements AsyncDisposable {
-  readonly strangers: Map<NodeId, readonly NodeId[]> = new Map()
+  readonly untrusted: Map<NodeId, readonly NodeId[]> = new Map()
   /** Added to the transport of each node that starts. */
   transportTraits: Partial<Transport> = {}
   readonly members: Map<NodeId, Member> = new Map()
@@ -349,9 +349,9 @@ export class World implements AsyncDisposable {
         this.#handlers.set(id, handlers)
       },
       ...this.transportTraits,
-      setPeers: (peers, strangers = []) => {
+      setPeers: (peers, untrusted = []) => {
         this.peers.set(id, peers)
-        this.strangers.set(id, strangers)
+        this.untrusted.set(id, untrusted)
       },
       send: (message) => {
         if (!this.peers.get(id)?.some((peer) => peer.id === message.to)) return

@@ -68,7 +68,7 @@ export class BootstrapGate {
           onUp: (peer) => handlers.onUp?.(peer),
         })
       },
-      setPeers: (peers, strangers) => transport.setPeers(peers, strangers),
+      setPeers: (peers, untrusted) => transport.setPeers(peers, untrusted),
       send: (message) => transport.send(message),
       sendSnapshot: (message, open, options) => transport.sendSnapshot(message, open, options),
       [Symbol.asyncDispose]: () => transport[Symbol.asyncDispose](),

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
-import { workerFlags } from './worker-flags.ts'
+import { withoutRejectedFlags, workerFlags } from './worker-flags.ts'
 
 /**
  * Starts the worker thread. Throws if the worker script is missing, which usually means that the
@@ -28,10 +28,9 @@ export function spawnWorker(): Worker {
     // In some Node.js versions, a flag such as `--use-system-ca` is process-wide. The error names it.
     const { code, message } = error as NodeJS.ErrnoException
     if (code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error
-    const rejected = message.split(/[\s,]+/)
     return new Worker(script, {
       ...options,
-      execArgv: execArgv.filter((flag) => !rejected.includes(flag)),
+      execArgv: withoutRejectedFlags(execArgv, message),
     })
   }
 }

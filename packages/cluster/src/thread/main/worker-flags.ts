@@ -33,6 +33,12 @@ export function workerFlags(nodeOptions: string, execArgv: readonly string[]): s
   })
 }
 
+/** Removes the flags that the message of an `ERR_WORKER_INVALID_EXEC_ARGV` error names. */
+export function withoutRejectedFlags(flags: readonly string[], message: string): string[] {
+  const rejected = message.split(/[\s,]+/)
+  return flags.filter((flag) => !rejected.includes(flag))
+}
+
 /** Splits at spaces outside double quotes. As in Node.js, escapes apply only inside quotes. */
 function splitWords(text: string): string[] {
   return (text.match(/(?:"(?:\\.|[^"\\])*"|[^ "])+/g) ?? []).map((word) =>

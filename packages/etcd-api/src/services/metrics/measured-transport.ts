@@ -71,7 +71,7 @@ export function measuredTransport(
         onDown: (peer) => handlers.onDown?.(peer),
         onUp: (peer) => handlers.onUp?.(peer),
       }),
-    setPeers: (peers, strangers) => transport.setPeers(peers, strangers),
+    setPeers: (peers, untrusted) => transport.setPeers(peers, untrusted),
     send(message) {
       traffic.link(message.to).sentBytes += estimateBytes(message)
       if (message.type === 'heartbeat' && !heartbeatSentAt.has(message.to))
