@@ -4,10 +4,16 @@
  * @internal
  * @packageDocumentation
  */
-export { alongside, inParallel, sleep, type Task } from './base/tasks.ts'
+import { sleep as sleepOn, systemClock } from './base/clock.ts'
+
+export { alongside, inParallel, type Task } from './base/tasks.ts'
 export type { Batch, Copy } from './follow/copy.ts'
 export { Follower } from './follow/follower.ts'
 export { fetchLeaseIds, fetchTtls, toGrants, without } from './follow/leases.ts'
 export { CompactedError, countBytes, type Revision } from './follow/revisions.ts'
 export { ANY_KEY, fetchRevision, hasCode, nullIf, type Source } from './follow/source.ts'
 export { fetchUsers } from './follow/users.ts'
+
+export function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  return sleepOn(systemClock, ms, signal)
+}

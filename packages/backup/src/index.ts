@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export type { ArchiveOptions } from './archive/open.ts'
+export type { Platform } from './archive/platform.ts'
 export { BackupError, type BackupErrorCode, type Moment } from './base/error.ts'
 export { readRange, spool } from './base/spool.ts'
 export type { ApplyOptions } from './put-back/apply.ts'

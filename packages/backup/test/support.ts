@@ -200,10 +200,7 @@ export async function flipByte(path: string, at = -12): Promise<void> {
   await writeFile(path, bytes)
 }
 
-/**
- * Mocks `Date.now` and returns a function that shifts the clock. Call this before starting an
- * agent, because the agent keeps a reference to `Date.now`.
- */
+/** Mocks `Date.now` and returns a function that shifts the clock. */
 export function shiftableClock(): (offsetMs: number) => void {
   const { now } = Date
   let offset = 0

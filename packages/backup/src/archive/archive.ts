@@ -2,10 +2,8 @@
  * The storage format of archive files. Each file is a one-line JSON header followed by a body. The
  * file is gzip-compressed and optionally encrypted. A full backup's body is an etcd snapshot.
  */
-import { type KeyObject, randomUUID } from 'node:crypto'
-import { pipeline } from 'node:stream'
+import type { KeyObject } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { createGunzip, createGzip } from 'node:zlib'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { ByteReader, type Chunks, concat } from '../base/bytes.ts'
 import { damaged, isForbidden, isRejected } from '../base/error.ts'
@@ -22,6 +20,7 @@ import {
   PROBE_NAME,
   sharedMarkerName,
 } from './names.ts'
+import type { Platform } from './platform.ts'
 
 /** Identifies the cluster that was backed up. All files in a timeline have the same origin. */
 export interface Origin extends Pick<BackupStatus, 'parent'> {
@@ -87,11 +86,6 @@ interface FileRange {
 }
 
 const FORMAT = 1
-/**
- * Use the fastest compression level. Higher levels need several times more CPU and make files only
- * about 10% smaller.
- */
-const GZIP = { level: 1, chunkSize: 256 << 10 }
 
 /**
  * Reads and writes archive files. Methods reject with `DAMAGED` if a file is corrupt, or with
@@ -101,10 +95,17 @@ export class Archive implements Disposable {
   readonly address: string
   /** Warnings about the archive's path or URL, such as a suspected typo. */
   readonly warnings: readonly string[]
+  readonly platform: Platform
   readonly #store: Store
   readonly #key: KeyObject | null
 
-  constructor(store: Store, key: KeyObject | null, warnings: readonly string[] = []) {
+  constructor(
+    store: Store,
+    key: KeyObject | null,
+    warnings: readonly string[],
+    platform: Platform,
+  ) {
+    this.platform = platform
     this.address = store.address
     this.warnings = warnings
     this.#store = store
@@ -160,7 +161,7 @@ export class Archive implements Disposable {
     await test(PROBE_NAME).catch((error: unknown) => {
       if (!isForbidden(error)) throw error
       // The bucket may forbid overwrites.
-      return test(`${PROBE_NAME}-${randomUUID()}`)
+      return test(`${PROBE_NAME}-${this.platform.randomHex(16)}`)
     })
     await this.listTimelines(signal)
   }
@@ -181,14 +182,14 @@ export class Archive implements Disposable {
   /** Writes a file with the given name. Returns the number of bytes stored. */
   async writeAs(name: string, { header, body }: Content, signal: AbortSignal): Promise<number> {
     const line = Buffer.from(`${formatHeader(name, header)}\n`)
-    const packed = compress(concat(line, body))
+    const packed = this.platform.gzip(concat(line, body))
     const chunks = this.#key === null ? packed : encrypt(name, packed, this.#key)
     return await this.#store.write(name, chunks, signal)
   }
 
   async open(name: string, { signal, count }: ReadOptions): Promise<OpenFile> {
     const stored = counted(this.#store.read(name, signal), count)
-    const reader = new ByteReader(decompress(name, decrypt(name, stored, this.#key)))
+    const reader = new ByteReader(decompress(name, decrypt(name, stored, this.#key), this.platform))
     const close = (): Promise<void> => reader[Symbol.asyncDispose]()
     try {
       const header = parseHeader(name, await reader.takeLine())
@@ -268,17 +269,13 @@ function parseHeader(name: string, line: string): Header {
   return { origin, previous, witnesses, usersMark, repeatedTimes, savedUntil }
 }
 
-/**
- * Compresses a stream with gzip, which runs in the thread pool. The `pipeline` callback can ignore
- * errors, because the output stream also throws them.
- */
-async function* compress(chunks: Chunks): AsyncGenerator<Uint8Array> {
-  yield* pipeline(chunks, createGzip(GZIP), () => {})
-}
-
-async function* decompress(name: string, chunks: Chunks): AsyncGenerator<Uint8Array> {
+async function* decompress(
+  name: string,
+  chunks: Chunks,
+  platform: Platform,
+): AsyncGenerator<Uint8Array> {
   try {
-    yield* pipeline(chunks, createGunzip({ chunkSize: GZIP.chunkSize }), () => {})
+    yield* platform.gunzip(chunks)
   } catch (cause) {
     const { code, message } = Object(cause) as NodeJS.ErrnoException
     if (!String(code).startsWith('Z_')) throw cause

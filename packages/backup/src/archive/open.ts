@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { checkObject, checkString } from '@coracle/raft-core/checks'
 import { Archive } from './archive.ts'
 import { readKey } from './key.ts'
-import { openLocation } from './location.ts'
+import { type Platform, systemPlatform } from './platform.ts'
 
 export interface ArchiveOptions {
   /**
@@ -22,6 +22,8 @@ export interface ArchiveOptions {
    * access key. By default, credentials come from `process.env` or the AWS SDK's provider chain.
    */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
+  /** @internal */
+  readonly platform?: Platform | undefined
 }
 
 /**
@@ -34,7 +36,7 @@ export function checkArchiveOptions(
 ): void {
   checkObject('options', options)
   const known = [...names, 'keyFile', 'scratch', 'env']
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  const unknown = Object.keys(options).find((name) => !known.includes(name) && name !== 'platform')
   if (unknown !== undefined)
     throw new TypeError(`unknown option ${unknown}: valid options are ${known.join(', ')}`)
   for (const name of [names[0], 'keyFile', 'scratch']) {
@@ -51,11 +53,16 @@ export function checkArchiveOptions(
  */
 export async function openArchive(address: string, options: ArchiveOptions): Promise<Archive> {
   const { keyFile, env = process.env } = options
+  const [platform, scratch] = [resolvePlatform(options), resolveScratch(options)]
   const key = keyFile === undefined ? null : await readKey(keyFile)
-  const { store, warnings } = await openLocation(address, { env, scratch: resolveScratch(options) })
-  return new Archive(store, key, warnings)
+  const { store, warnings } = await platform.openLocation(address, { env, scratch })
+  return new Archive(store, key, warnings, platform)
 }
 
 export function resolveScratch({ scratch = tmpdir() }: ArchiveOptions): string {
   return scratch
+}
+
+export function resolvePlatform({ platform = systemPlatform }: ArchiveOptions): Platform {
+  return platform
 }

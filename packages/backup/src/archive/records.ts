@@ -2,10 +2,10 @@
  * The storage format of records in a change file. Each record has a 4-byte payload length, a 1-byte
  * type, two float64 timestamps and the payload. All numbers are big-endian.
  */
-import { setImmediate } from 'node:timers/promises'
 import { codecOf, fromBigInt } from '@coracle/etcd-protocol'
 import type { Event, ReplayRequest } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
+import { type Clock, nextTurn, systemClock } from '../base/clock.ts'
 import type { Batch } from '../follow/copy.ts'
 
 /** Record timestamps, in Unix milliseconds. */
@@ -40,6 +40,7 @@ const BYTE_FIELDS = ['key', 'rangeEnd']
 export async function encodeBatch(
   { granted = [], revisions = [], ended = [] }: Batch,
   times: Times,
+  clock: Clock = systemClock,
 ): Promise<Uint8Array> {
   const leases = {
     granted: granted.map(({ id, ttl }) => ({ ID: fromBigInt(id), TTL: ttl })),
@@ -50,7 +51,7 @@ export async function encodeBatch(
   // A range deletion can produce a million events, so encode them in chunks and yield to the event
   // loop in between. Protobuf decodes the concatenated chunks as a single message.
   for (let at = 0; at < events.length; at += EVENTS_PER_CHUNK) {
-    if (at > 0) await setImmediate()
+    if (at > 0) await nextTurn(clock)
     parts.push(REPLAY.encode({ events: events.slice(at, at + EVENTS_PER_CHUNK) }))
   }
   return toRecord(BATCH, times, parts)

@@ -1,7 +1,8 @@
 /** An etcd snapshot spooled to an unlinked temporary file. */
 import { readEtcdDatabase, SNAPSHOT_DIGEST_BYTES } from '@coracle/etcd-api'
 import type { KvContents } from '@coracle/kv-state-machine'
-import { readRange, spool } from '../base/spool.ts'
+import { readRange } from '../base/spool.ts'
+import { type Platform, systemPlatform } from './platform.ts'
 
 export interface Snapshot extends AsyncDisposable {
   readonly contents: KvContents
@@ -12,6 +13,7 @@ export interface Snapshot extends AsyncDisposable {
 export async function spoolSnapshot(
   chunks: AsyncIterable<Uint8Array>,
   scratch: string,
+  { spool }: Platform = systemPlatform,
 ): Promise<Snapshot> {
   const file = await spool(chunks, scratch)
   try {

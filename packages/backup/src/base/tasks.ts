@@ -1,8 +1,6 @@
 /** Concurrency helpers. */
-import { addAbortListener, once, setMaxListeners } from 'node:events'
-import { setTimeout as delay } from 'node:timers/promises'
+import { once, setMaxListeners } from 'node:events'
 import { ClientError } from '@coracle/etcd-client'
-import { capDelay } from '@coracle/raft-core'
 import pMap from 'p-map'
 
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>
@@ -75,30 +73,7 @@ export async function* readAhead<Item, Result>(
   }
 }
 
-export function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return delay(capDelay(ms), undefined, { signal })
-}
-
 /** Waits for the first signal to abort. The optional second signal cancels the wait. */
 export async function untilAborted(awaited: AbortSignal, signal?: AbortSignal): Promise<void> {
   if (!awaited.aborted) await once(awaited, 'abort', { signal })
-}
-
-/** Runs a task with a timeout. Returns true if it completed, or false if it timed out. */
-export async function within(ms: number, signal: AbortSignal, task: Task<void>): Promise<boolean> {
-  signal.throwIfAborted()
-  const end = new AbortController()
-  // Forward the abort manually. `AbortSignal.any` leaks memory when it is called repeatedly with a
-  // long-lived signal.
-  using _ = addAbortListener(signal, () => end.abort(signal.reason))
-  const timer = setTimeout(() => end.abort(), capDelay(Math.max(ms, 0)))
-  try {
-    await task(end.signal)
-    return true
-  } catch (error) {
-    if (signal.aborted || !end.signal.aborted) throw error
-    return false
-  } finally {
-    clearTimeout(timer)
-  }
 }

@@ -5,6 +5,7 @@ import type { Batch, Copy } from './copy.ts'
 import { LeaseTracker } from './leases.ts'
 import { RevisionQueue } from './revisions.ts'
 import { fetchRevision, type Source } from './source.ts'
+import { systemClock } from '../base/clock.ts'
 import { alongside } from '../base/tasks.ts'
 
 /**
@@ -61,7 +62,7 @@ export class Follower {
     const copied = await this.#copy.fetchRevision(signal)
     await this.#serialised(async () => this.#leases.reset(await this.#copy.fetchLeaseIds()))
     this.#advance(copied)
-    const queue = new RevisionQueue(copied)
+    const queue = new RevisionQueue(copied, this.#source.batchBytes)
     return await alongside([(ended) => queue.fill(this.#source, ended)], signal, (ended) =>
       this.#replay(queue, ended),
     )
@@ -74,9 +75,10 @@ export class Follower {
   async surveyLeases(signal: AbortSignal): Promise<void> {
     // Wait until `run` has loaded the target's state. Until then, the revision is 0.
     await this.reached(1, signal)
-    const begun = performance.now()
+    const { clock = systemClock } = this.#source
+    const begun = clock.now()
     const batch = await this.#leases.poll(signal)
-    this.#pollMs = performance.now() - begun
+    this.#pollMs = clock.now() - begun
     // Wait for the target to catch up. It cannot revoke an expired lease until it has applied the
     // deletion of the lease's keys.
     await this.reached(await fetchRevision(this.#source, signal), signal)

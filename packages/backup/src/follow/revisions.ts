@@ -44,11 +44,13 @@ export function countBytes({ kv }: Event): number {
 export class RevisionQueue {
   readonly #waiting: { number: number; events: Event[]; bytes: number }[] = []
   readonly #changes = new EventEmitter()
+  readonly #batchBytes: number
   #bytes = 0
   /** The latest revision received from the watch. */
   #last: number
 
-  constructor(after: number) {
+  constructor(after: number, batchBytes: number = BATCH_BYTES) {
+    this.#batchBytes = batchBytes
     this.#last = after
   }
 
@@ -88,7 +90,7 @@ export class RevisionQueue {
     let bytes = 0
     // Always include the first revision, because an oversized revision cannot be split.
     const beyond = this.#waiting.findIndex(
-      (each, at) => (bytes += each.bytes) > BATCH_BYTES && at > 0,
+      (each, at) => (bytes += each.bytes) > this.#batchBytes && at > 0,
     )
     const batch = this.#waiting.splice(0, beyond < 0 ? Infinity : beyond)
     for (const each of batch) this.#bytes -= each.bytes

@@ -1,9 +1,14 @@
 /** The replication source cluster. */
 import { ClientError, type EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, toSafeInteger } from '@coracle/etcd-protocol'
+import type { Clock } from '../base/clock.ts'
 
 export interface Source {
   readonly client: EtcdClient
+  /** Default: the system clock. */
+  readonly clock?: Clock
+  /** Maximum size of a batch of revisions. Default: 1 MiB. */
+  readonly batchBytes?: number
 }
 
 /** The lowest possible key. As a range end, it means no upper bound. */

@@ -8,7 +8,6 @@ import type { KvChange, KvContents } from '@coracle/kv-state-machine'
 import { readFully } from '@coracle/storage-file'
 import { decodeRecords } from '../archive/records.ts'
 import type { Timeline } from '../archive/timelines.ts'
-import { spool } from '../base/spool.ts'
 import { type Full, type Reader, revisionOf } from './files.ts'
 import { LeaseAuthState } from './lease-auth-state.ts'
 import { type Segment, Replay } from './replay.ts'
@@ -45,7 +44,7 @@ export async function build(
       yield body
     }
   }
-  const file = await spool(readBodies(), reader.scratch)
+  const file = await reader.archive.platform.spool(readBodies(), reader.scratch)
   async function* changes(): AsyncGenerator<readonly KvChange[]> {
     const count = reader.progress('restoring', full.sizeBytes + file.sizeBytes)
     for await (const batch of full.contents.changes()) {

@@ -2,7 +2,7 @@
 import type { Origin } from '../archive/archive.ts'
 import { isShared, readHeartbeat, remainingMs } from '../archive/heartbeat.ts'
 import { lastActiveTime, type Timeline } from '../archive/timelines.ts'
-import { sleep } from '../base/tasks.ts'
+import { sleep } from '../base/clock.ts'
 import type { Reader } from './files.ts'
 
 const POLL_MS = 500
@@ -23,13 +23,14 @@ export async function resolveConcurrent(
   { archive, signal, progress }: Reader,
   timelines: readonly Timeline[],
 ): Promise<readonly Timeline[]> {
+  const { clock } = archive.platform
   const current = [...timelines]
   for (const [at, timeline] of timelines.slice(0, -1).entries()) {
-    const polls = Math.ceil(remainingMs(timeline.heartbeat, Date.now()) / POLL_MS)
+    const polls = Math.ceil(remainingMs(timeline.heartbeat, clock.timeOfDay()) / POLL_MS)
     if (polls === 0) continue
     const count = progress('checking that the previous cluster has stopped', polls)
     for (let poll = 0; poll < polls && findConcurrent(current).length === 1; poll++) {
-      await sleep(POLL_MS, signal)
+      await sleep(clock, POLL_MS, signal)
       current[at] = { ...timeline, heartbeat: await readHeartbeat(archive, timeline.name, signal) }
       count(1)
     }

@@ -45,11 +45,13 @@ export async function readFull(reader: Reader, file: ArchiveFile): Promise<Full>
   const { archive, scratch, signal, progress } = reader
   const count = progress('reading the full backup', file.bytes)
   await using open = await archive.open(file.name, { signal, count })
-  const snapshot = await spoolSnapshot(open.body, scratch).catch((error: unknown) => {
-    // System errors, such as a full disk, do not indicate corruption.
-    if (signal.aborted || error instanceof BackupError || 'syscall' in Object(error)) throw error
-    throw damaged(file.name, `is corrupt: ${describe(error)}`, error)
-  })
+  const snapshot = await spoolSnapshot(open.body, scratch, archive.platform).catch(
+    (error: unknown) => {
+      // System errors, such as a full disk, do not indicate corruption.
+      if (signal.aborted || error instanceof BackupError || 'syscall' in Object(error)) throw error
+      throw damaged(file.name, `is corrupt: ${describe(error)}`, error)
+    },
+  )
   if (snapshot.contents.revision === file.revision)
     return { ...snapshot, file, header: open.header }
   await snapshot[Symbol.asyncDispose]()

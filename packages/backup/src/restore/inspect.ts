@@ -2,6 +2,7 @@
 import { encodeSnapshot } from '@coracle/kv-state-machine'
 import { checkInteger } from '@coracle/raft-core/checks'
 import type { ArchiveFile } from '../archive/names.ts'
+import { resolvePlatform } from '../archive/open.ts'
 import { type Listing, sumBytes, type Timeline } from '../archive/timelines.ts'
 import { BackupError, describe, isCold, type Moment } from '../base/error.ts'
 import { inBatches, readAhead } from '../base/tasks.ts'
@@ -75,7 +76,7 @@ export async function verifyBackups(options: VerifyOptions): Promise<ArchiveRepo
   checkSource(options, ['maxAgeMs'])
   const { maxAgeMs = Infinity } = options
   if (maxAgeMs !== Infinity) checkInteger('maxAgeMs', maxAgeMs, 1)
-  const oldestTime = Date.now() - maxAgeMs
+  const oldestTime = resolvePlatform(options).clock.timeOfDay() - maxAgeMs
   return await withReader(options, async (reader, listing) => {
     const concurrent = await resolveConcurrent(reader, listing.timelines)
     const report = await inspect(reader, listing, verifyUnlessCold)

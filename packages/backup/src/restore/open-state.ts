@@ -1,9 +1,9 @@
 /** Opens the cluster state at a restore point. */
-import { setImmediate } from 'node:timers/promises'
 import { etcdSnapshotPieces } from '@coracle/etcd-api'
 import type { KvContents } from '@coracle/kv-state-machine'
 import { checkInteger, checkObject } from '@coracle/raft-core/checks'
 import { scanTimeline, type Timeline } from '../archive/timelines.ts'
+import { type Clock, nextTurn } from '../base/clock.ts'
 import { BackupError, type Moment } from '../base/error.ts'
 import { build, type RebuiltState } from './build.ts'
 import { chooseTimeline } from './choose-timeline.ts'
@@ -111,7 +111,7 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
       ]
       const safeRevision = findSafeRevision(timelines)
       return {
-        ...toState({ full, built, warnings, safeRevision }),
+        ...toState({ full, built, warnings, safeRevision }, reader.archive.platform.clock),
         mayBeStale: staleness.length > 0,
         presumedEnded: isByTime
           ? timelines.slice(0, timelines.indexOf(chosen)).map(({ name }) => name)
@@ -230,12 +230,15 @@ function listMessages(errors: readonly Error[]): readonly string[] {
   return [...new Set(errors.map(({ message }) => message))]
 }
 
-function toState(parts: {
-  readonly full: Full
-  readonly built: RebuiltState
-  readonly warnings: readonly string[]
-  readonly safeRevision: number
-}): BackupState {
+function toState(
+  parts: {
+    readonly full: Full
+    readonly built: RebuiltState
+    readonly warnings: readonly string[]
+    readonly safeRevision: number
+  },
+  clock: Clock,
+): BackupState {
   const { full, built, warnings, safeRevision } = parts
   const { contents, replay } = built
   const moment = toMoment({ ...full.file, revision: replay.revision, time: replay.time })
@@ -259,8 +262,8 @@ function toState(parts: {
     toFirstContents: toFirst,
     async *snapshot(options) {
       const first = toFirst(options)
-      for await (const { bytes } of etcdSnapshotPieces({ contents: () => first }, setImmediate))
-        yield bytes
+      const turn = (): Promise<void> => nextTurn(clock)
+      for await (const { bytes } of etcdSnapshotPieces({ contents: () => first }, turn)) yield bytes
     },
     close,
     [Symbol.asyncDispose]: close,

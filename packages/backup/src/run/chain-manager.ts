@@ -4,8 +4,9 @@
  */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
+import { sleep } from '../base/clock.ts'
 import { describe, isUnreadable } from '../base/error.ts'
-import { sleep, type Task } from '../base/tasks.ts'
+import type { Task } from '../base/tasks.ts'
 import type { StartPoint } from './start-point.ts'
 import { Chain } from './chain.ts'
 import type { AgentContext } from './options.ts'
@@ -85,7 +86,7 @@ export class ChainManager {
       // report that download as stalled.
       const task = this.chain?.isSizeKnown ? problems.watch(VERIFYING, verify) : verify
       await problems.retry(VERIFYING, signal, task)
-      await sleep(this.#context.verifyIntervalMs, signal)
+      await sleep(this.#context.clock, this.#context.verifyIntervalMs, signal)
     }
   }
 

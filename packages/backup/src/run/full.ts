@@ -23,7 +23,7 @@ export async function takeSnapshot(
   context: AgentContext,
   signal: AbortSignal,
 ): Promise<TakenSnapshot> {
-  const { client, scratch, now } = context
+  const { client, archive, scratch, now } = context
   const savedUntil = now()
   // A lagging member can return a stale snapshot. Read the cluster's current revision first, so
   // that the snapshot can be checked against it.
@@ -37,7 +37,7 @@ export async function takeSnapshot(
       yield chunk
     }
   }
-  const snapshot = await spoolSnapshot(receive(), scratch)
+  const snapshot = await spoolSnapshot(receive(), scratch, archive.platform)
   if (snapshot.contents.revision >= minRevision) return { ...snapshot, time, savedUntil }
   await snapshot[Symbol.asyncDispose]()
   throw new Error(`the snapshot comes from a member that lacks revision ${minRevision}`)

@@ -38,6 +38,7 @@ export class Journal {
   readonly #context: AgentContext
   readonly #onSaved: (file: ArchiveFile) => void
   readonly #changes = new EventEmitter()
+  readonly #fileBytes: number
   #header: Header
   #records: Uint8Array[] = []
   #bytes = 0
@@ -74,6 +75,7 @@ export class Journal {
   ) {
     this.#onSaved = onSaved
     this.#context = context
+    this.#fileBytes = context.fileBytes ?? FILE_BYTES
     this.#header = header
     this.last = last
     this.revision = last.revision
@@ -104,14 +106,14 @@ export class Journal {
     const { granted = [], revisions = [], ended = [] } = batch
     const leaseCount = granted.length + ended.length
     if (leaseCount + revisions.length === 0) return
-    const record = await encodeBatch(batch, this.#times())
+    const record = await encodeBatch(batch, this.#times(), this.#context.clock)
     for (const { id } of granted) this.leases.add(id)
     for (const id of ended) this.leases.delete(id)
     this.revision += revisions.length
     for (const revision of revisions)
       if (revision === revisions.at(-1) || isStatusUpdate(revision)) this.#sampleWrite(revision)
     this.#add(record, leaseCount > 0 || !revisions.every(isStatusUpdate))
-    while (this.#bytes >= 2 * FILE_BYTES) {
+    while (this.#bytes >= 2 * this.#fileBytes) {
       this.markLagging()
       await once(this.#changes, 'sealed', { signal })
       this.markLagging()
@@ -181,7 +183,7 @@ export class Journal {
 
   /** Resolves when the buffer reaches the flush threshold. */
   async untilFull(signal: AbortSignal): Promise<void> {
-    while (this.#bytes < FILE_BYTES) await once(this.#changes, 'full', { signal })
+    while (this.#bytes < this.#fileBytes) await once(this.#changes, 'full', { signal })
   }
 
   /**
@@ -234,9 +236,9 @@ export class Journal {
     this.#records.push(record)
     this.#bytes += record.length
     this.#time = this.#context.now()
-    this.#isDirty ||= needsFlush || this.#bytes >= FILE_BYTES
+    this.#isDirty ||= needsFlush || this.#bytes >= this.#fileBytes
     if (this.#isDirty) this.#changes.emit('dirty')
-    if (this.#bytes >= FILE_BYTES) this.#changes.emit('full')
+    if (this.#bytes >= this.#fileBytes) this.#changes.emit('full')
   }
 
   #times(): Times {

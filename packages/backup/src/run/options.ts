@@ -1,10 +1,15 @@
 /** Backup agent options and shared context. */
-import { randomUUID } from 'node:crypto'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { checkInteger, checkOptional } from '@coracle/raft-core/checks'
 import { consoleLog, guardLog, type Log } from '@coracle/raft-core/log'
 import type { Archive } from '../archive/archive.ts'
-import { type ArchiveOptions, checkArchiveOptions, resolveScratch } from '../archive/open.ts'
+import {
+  type ArchiveOptions,
+  checkArchiveOptions,
+  resolvePlatform,
+  resolveScratch,
+} from '../archive/open.ts'
+import type { Clock } from '../base/clock.ts'
 
 export interface BackupOptions extends ArchiveOptions {
   /**
@@ -45,6 +50,9 @@ export interface Settings {
   readonly log: Log
   /** Returns the wall-clock time in Unix milliseconds. */
   readonly now: () => number
+  readonly clock: Clock
+  /** The buffer size that triggers a flush. Default: 4 MiB. */
+  readonly fileBytes?: number
 }
 
 export interface AgentContext extends Settings {
@@ -78,14 +86,17 @@ export function resolveSettings(options: BackupOptions): Settings {
   if (verifyIntervalMs > MINUTE_MS)
     throw new RangeError(`verifyIntervalMs is ${verifyIntervalMs}, more than a minute`)
   const scratch = resolveScratch(options)
+  const platform = resolvePlatform(options)
   return {
+    ...platform.bufferSizes,
     keepMs,
     intervalMs,
     fullIntervalMs,
     verifyIntervalMs,
-    agent: randomUUID(),
+    agent: platform.randomHex(16),
     scratch,
     log: guardLog(log),
-    now: Date.now,
+    now: platform.clock.timeOfDay,
+    clock: platform.clock,
   }
 }

@@ -31,7 +31,7 @@ export class Ownership {
    * revision.
    */
   readonly #lastRevisions = new Map<string, number>()
-  /** When this session wrote its first heartbeat, from `performance.now()`. */
+  /** When this session wrote its first heartbeat, on the monotonic clock. */
   #claimedAtMs: number | null = null
   /**
    * The last delayed heartbeat seen from a previous agent. Such a write can arrive after failover
@@ -57,7 +57,7 @@ export class Ownership {
     { fullRevision, isLast }: { readonly fullRevision: number; readonly isLast: boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    const { archive, client, agent, now } = this.#context
+    const { archive, client, agent, now, clock } = this.#context
     const timeline = this.#timeline
     const wasShared = await isShared(archive, timeline, signal)
     const stored = await readHeartbeat(archive, timeline, signal)
@@ -71,12 +71,12 @@ export class Ownership {
       await this.#key.leaveTimeline(signal)
       throw new HistoryError('shared')
     }
-    const claimedAtMs = this.#claimedAtMs ?? performance.now()
+    const claimedAtMs = this.#claimedAtMs ?? clock.now()
     // Wait two heartbeat TTLs before shortening the retention period. That allows time to detect
     // whether this cluster is a clone, which must not delete the original cluster's backups.
     const isOwner =
       storedMs <= this.#context.keepMs ||
-      (performance.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
+      (clock.now() - claimedAtMs > 2 * this.#ttlMs && !(await this.findConflict(signal)))
     const keepMs = isOwner ? this.#context.keepMs : storedMs
     const { header, last, savedUntil } = this.#journal
     const heartbeat: Heartbeat = {

@@ -1,6 +1,7 @@
 /** Failure tracking and retry backoff for the backup agent. */
+import { sleep } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
-import { sleep, type Task } from '../base/tasks.ts'
+import type { Task } from '../base/tasks.ts'
 import { CompactedError } from '../follow/revisions.ts'
 import { HistoryError } from './history.ts'
 import type { Settings } from './options.ts'
@@ -48,7 +49,8 @@ export class ProblemTracker {
         if (signal.aborted || isEndOfHistory(error)) throw error
         this.#report(what, `${what} failed: ${describe(error)}`)
       }
-      await sleep(backoffMs(failures, intervals * this.#settings.intervalMs), signal)
+      const { clock, intervalMs } = this.#settings
+      await sleep(clock, backoffMs(failures, intervals * intervalMs), signal)
     }
   }
 
@@ -59,8 +61,9 @@ export class ProblemTracker {
   watch<Result>(what: string, task: Task<Result>): Task<Result> {
     return (signal) => {
       const problem = `${what} has not completed in ${STALL_SECONDS} seconds`
-      const timer = setTimeout(() => this.#report(what, problem), STALL_SECONDS * 1_000).unref()
-      return task(signal).finally(() => clearTimeout(timer))
+      const report = (): void => this.#report(what, problem)
+      const cancel = this.#settings.clock.after(STALL_SECONDS * 1_000, report)
+      return task(signal).finally(cancel)
     }
   }
 

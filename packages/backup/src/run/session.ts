@@ -4,8 +4,9 @@
  */
 import { EventEmitter, once } from 'node:events'
 import { type ArchiveFile, parseTime } from '../archive/names.ts'
+import { type Clock, sleep, within } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
-import { alongside, sleep, type Task, untilAborted, within } from '../base/tasks.ts'
+import { alongside, type Task, untilAborted } from '../base/tasks.ts'
 import type { Batch } from '../follow/copy.ts'
 import { Follower } from '../follow/follower.ts'
 import { fetchRevision } from '../follow/source.ts'
@@ -66,6 +67,7 @@ const STALL_MS = 5_000
  */
 export class Session {
   readonly #context: AgentContext
+  readonly #clock: Clock
   readonly #key: StatusKey
   readonly #journal: Journal
   readonly #follower: Follower
@@ -85,6 +87,7 @@ export class Session {
 
   constructor(context: AgentContext, key: StatusKey, startPoint: StartPoint) {
     this.#context = context
+    this.#clock = context.clock
     this.#key = key
     this.#startPoint = startPoint
     this.#isUploading = startPoint.snapshot !== null
@@ -167,13 +170,13 @@ export class Session {
    */
   async #readLastChanges(signal: AbortSignal): Promise<boolean> {
     const catchUp: Task<void> = async (timeout) => {
-      const begun = performance.now()
+      const begun = this.#clock.now()
       const { revision } = await this.#context.client.range(STATUS_KEY, {
         ...LOCAL,
         signal: timeout,
       })
       this.#quorumWaitMs = Math.min(
-        SHUTDOWN_REQUEST_MS + ROUND_TRIPS * (performance.now() - begun),
+        SHUTDOWN_REQUEST_MS + ROUND_TRIPS * (this.#clock.now() - begun),
         SLOW_LINK_MS,
       )
       await this.#follower.reached(revision, timeout)
@@ -238,7 +241,7 @@ export class Session {
     this.#refreshLaggingStatus()
     const bytes = batch.revisions?.reduce((sum, revision) => sum + revision.bytes, 0) ?? Infinity
     if (bytes < BACKLOG_BYTES)
-      await sleep(Math.min(BATCH_DELAY_MS, this.#context.intervalMs / 10), signal)
+      await sleep(this.#clock, Math.min(BATCH_DELAY_MS, this.#context.intervalMs / 10), signal)
   }
 
   /**
@@ -264,7 +267,7 @@ export class Session {
       const pauseMs = Math.max(intervalMs / 2, this.#follower.surveyPauseMs)
       this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
       this.#problems.clear(FOLLOWING)
-      await sleep(pauseMs, signal)
+      await sleep(this.#clock, pauseMs, signal)
     }
   }
 
@@ -277,7 +280,7 @@ export class Session {
         () => this.#saveUsers(signal),
         MAX_SNAPSHOT_BACKOFF,
       )
-      await sleep(Math.max(intervalMs / 2, SNAPSHOT_PAUSE_FACTOR * busyMs), signal)
+      await sleep(this.#clock, Math.max(intervalMs / 2, SNAPSHOT_PAUSE_FACTOR * busyMs), signal)
     }
   }
 
@@ -289,9 +292,9 @@ export class Session {
     const mark = await fetchAuthFingerprint(this.#context, signal)
     this.#hasUnsavedUsers = mark !== this.#journal.header.usersMark
     if (!this.#hasUnsavedUsers) return 0
-    const begun = performance.now()
+    const begun = this.#clock.now()
     await using snapshot = await takeSnapshot(this.#context, signal)
-    const busyMs = performance.now() - begun
+    const busyMs = this.#clock.now() - begun
     await this.#follower.reached(snapshot.contents.revision, signal)
     // Check that the cluster was not restored in the meantime. If it was, the snapshot's users and
     // roles belong to a different timeline.
@@ -306,14 +309,18 @@ export class Session {
     // Change files cannot be restored until the full backup is uploaded. Until then, flush only
     // when the buffer is full.
     while (this.#isUploading)
-      if (await within(BATCH_DELAY_MS, signal, (timeout) => this.#journal.untilFull(timeout)))
+      if (
+        await within(this.#clock, BATCH_DELAY_MS, signal, (timeout) =>
+          this.#journal.untilFull(timeout),
+        )
+      )
         await this.#flush(signal)
     for (;;) {
       await this.#journal.untilDirty(signal)
-      const begun = performance.now()
+      const begun = this.#clock.now()
       await this.#flush(signal)
-      const restMs = this.#context.intervalMs - (performance.now() - begun)
-      await within(restMs, signal, (resting) => this.#journal.untilFull(resting))
+      const restMs = this.#context.intervalMs - (this.#clock.now() - begun)
+      await within(this.#clock, restMs, signal, (resting) => this.#journal.untilFull(resting))
     }
   }
 
@@ -333,7 +340,7 @@ export class Session {
       this.#journal.markReceived(begun)
     }
     // After a failure, the file covers an earlier time. Other tasks report the outage.
-    const isTimedOut = await within(CATCH_UP_MS, signal, wait).then(
+    const isTimedOut = await within(this.#clock, CATCH_UP_MS, signal, wait).then(
       (isDone) => !isDone,
       () => false,
     )
@@ -365,7 +372,7 @@ export class Session {
     }
     // Ignore errors, so that changes are still flushed when the cluster is unreachable. Other tasks
     // report the outage.
-    await Promise.allSettled([within(SHUTDOWN_REQUEST_MS, signal, fetch)])
+    await Promise.allSettled([within(this.#clock, SHUTDOWN_REQUEST_MS, signal, fetch)])
     return endTime
   }
 
@@ -463,7 +470,7 @@ export class Session {
     task: Task<void>,
     { ms, level = 'warn' }: { readonly ms: number; readonly level?: 'info' | 'warn' },
   ): Promise<boolean> {
-    const failure = await within(ms, signal, task).then(
+    const failure = await within(this.#clock, ms, signal, task).then(
       (isDone) => (isDone ? null : 'timed out'),
       describe,
     )

@@ -1,9 +1,9 @@
 /** Health checks and failover performed by standby agents. */
-import { hostname } from 'node:os'
 import { coordination } from '@coracle/coordination'
 import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol'
+import { sleep } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
-import { sleep, untilAborted } from '../base/tasks.ts'
+import { untilAborted } from '../base/tasks.ts'
 import type { AgentContext } from './options.ts'
 import { fetchStatus } from './status.ts'
 
@@ -47,7 +47,7 @@ export class Standby {
   async run(isActive: () => boolean, signal: AbortSignal): Promise<never> {
     try {
       for (;;) {
-        await sleep(this.#context.verifyIntervalMs / 2, signal)
+        await sleep(this.#context.clock, this.#context.verifyIntervalMs / 2, signal)
         if (isActive()) await this.#withdrawWarning()
         else await this.#check(signal).catch((error: unknown) => this.#logFailure(error, signal))
       }
@@ -99,7 +99,7 @@ export class Standby {
     }
     if (++this.#misses < MISSES_BEFORE_WARNING || this.#warning !== null) return
     this.#raiseWarning(
-      `the standby agent on ${hostname()} cannot continue the backup in ${archive.address}: ${reason}. All agents must share one bucket or network directory`,
+      `the standby agent on ${archive.platform.hostname()} cannot continue the backup in ${archive.address}: ${reason}. All agents must share one bucket or network directory`,
     )
   }
 

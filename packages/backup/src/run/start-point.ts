@@ -2,7 +2,6 @@
  * Decides how a newly elected agent starts. It can resume the existing backup, take a new full
  * backup, or start a new timeline.
  */
-import { randomBytes } from 'node:crypto'
 import type { BackupStatus } from '@coracle/etcd-protocol'
 import { type Header, type Origin, trackClock } from '../archive/archive.ts'
 import { remainingMs } from '../archive/heartbeat.ts'
@@ -250,9 +249,9 @@ async function beginTimeline(
     ? Math.max(lastActiveTime(before.timeline), before.timeline.began)
     : 0
   const began = ended - now() < MAX_CLOCK_SKEW_MS ? Math.max(now(), ended + 1) : now()
-  const timeline = formatTimeline(began, randomBytes(4).toString('hex'))
+  const timeline = formatTimeline(began, archive.platform.randomHex(4))
   const { clusterId } = await fetchPosition(client, signal)
-  const lineage = before.status.lineage ?? randomBytes(16).toString('hex')
+  const lineage = before.status.lineage ?? archive.platform.randomHex(16)
   const origin: Origin = { lineage, parent: before.status.parent, clusterId }
   const empty = { lineage, timeline, to: archive.address, revision: 0, fullRevision: 0 }
   const witnesses = [await key.write({ ...before.status, ...empty }, signal)]

@@ -4,8 +4,9 @@ import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { checkMethods } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
+import { type Clock, sleep, within } from '../base/clock.ts'
 import { BackupError, describe } from '../base/error.ts'
-import { alongside, sleep, untilAborted, within } from '../base/tasks.ts'
+import { alongside, untilAborted } from '../base/tasks.ts'
 import { findStartPoint } from './start-point.ts'
 import { type BackupOptions, resolveSettings, type AgentContext } from './options.ts'
 import { isEndOfHistory, backoffMs } from './problems.ts'
@@ -99,10 +100,10 @@ function start(context: AgentContext): RunningBackup {
   }
   let resigned: Promise<void> | undefined
   const close = async (): Promise<void> => {
-    await waitAtMost(CLOSING_MS, (resigned ??= resign()))
+    await waitAtMost(context.clock, CLOSING_MS, (resigned ??= resign()))
     deadline.abort()
     // Bound the wait, because a hung file system call cannot be aborted.
-    await waitAtMost(ABORT_WAIT_MS, ended)
+    await waitAtMost(context.clock, ABORT_WAIT_MS, ended)
   }
   const saved: RunningBackup['saved'] = ({ signal } = {}) => untilSaved(context, stopped, signal)
   return { stopped, saved, close, [Symbol.asyncDispose]: close }
@@ -126,15 +127,18 @@ interface State {
  * Waits briefly until this or another agent is active. Called at shutdown, because a short-lived
  * process might otherwise exit before its writes are backed up.
  */
-async function ensureActiveAgent({ client, log }: AgentContext, state: State): Promise<void> {
+async function ensureActiveAgent(
+  { client, clock, log }: AgentContext,
+  state: State,
+): Promise<void> {
   const wait = async (signal: AbortSignal): Promise<void> => {
     while (state.role === 'standby') {
       const { status, modRevision } = await fetchStatus(client, { serializable: true, signal })
       if (modRevision > state.statusRevision && status?.problem === null) return
-      await sleep(POLL_MS, signal)
+      await sleep(clock, POLL_MS, signal)
     }
   }
-  const failure = await within(ELECTION_MS, state.deadline, wait).then(
+  const failure = await within(clock, ELECTION_MS, state.deadline, wait).then(
     (isDone) => (isDone ? null : 'no active agent was found'),
     describe,
   )
@@ -149,10 +153,10 @@ async function ensureActiveAgent({ client, log }: AgentContext, state: State): P
  */
 async function keepRunning(context: AgentContext, state: State): Promise<BackupError | null> {
   using _ = context.archive
-  const { log, intervalMs } = context
+  const { clock, log, intervalMs } = context
   const longestPauseMs = MAX_RESTART_BACKOFF * intervalMs
   for (let failures = 0; !state.closing.aborted; failures++) {
-    const begun = performance.now()
+    const begun = clock.now()
     try {
       const standBy = (signal: AbortSignal): Promise<never> =>
         new Standby(context).run(() => state.role === 'active', signal)
@@ -168,8 +172,8 @@ async function keepRunning(context: AgentContext, state: State): Promise<BackupE
         : `restarting the backup: ${describe(error)}`
       log({ level: 'warn', type: 'backup-failing', message })
     }
-    if (performance.now() - begun > longestPauseMs) failures = 0
-    await Promise.allSettled([sleep(backoffMs(failures, longestPauseMs), state.closing)])
+    if (clock.now() - begun > longestPauseMs) failures = 0
+    await Promise.allSettled([sleep(clock, backoffMs(failures, longestPauseMs), state.closing)])
   }
   return null
 }
@@ -241,9 +245,9 @@ async function publishFailure(key: StatusKey, error: unknown, signal: AbortSigna
   if (status.problem !== problem) await key.write({ ...status, problem }, signal)
 }
 
-async function waitAtMost(ms: number, end: Promise<unknown>): Promise<void> {
+async function waitAtMost(clock: Clock, ms: number, end: Promise<unknown>): Promise<void> {
   const done = new AbortController()
-  await Promise.race([end, sleep(ms, done.signal)]).finally(() => done.abort())
+  await Promise.race([end, sleep(clock, ms, done.signal)]).finally(() => done.abort())
 }
 
 function isFinal(error: unknown): error is BackupError {

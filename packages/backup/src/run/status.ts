@@ -1,9 +1,9 @@
 /** The status key, where the active agent publishes backup progress. */
-import { setTimeout } from 'node:timers/promises'
 import type { Grant } from '@coracle/coordination'
 import type { CallOptions, Condition, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
 import type { WriteSample } from '../archive/archive.ts'
+import { sleep } from '../base/clock.ts'
 import { HistoryError, toWriteSample } from './history.ts'
 import type { AgentContext } from './options.ts'
 
@@ -29,16 +29,16 @@ export async function fetchStatus(
  * trigger a flush, so the wait might never end.
  */
 export async function untilSaved(
-  { client }: AgentContext,
+  { client, clock }: AgentContext,
   stopped: Promise<Error | null>,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { revision } = await client.put(REQUEST_KEY, '', { signal })
   for (;;) {
-    const end = await Promise.race([stopped, setTimeout(POLL_MS, 'running' as const)])
+    const end = await Promise.race([stopped, sleep(clock, POLL_MS)])
     const { status } = await fetchStatus(client, { signal })
     if (status !== null && status.revision >= revision) return
-    if (end !== 'running')
+    if (end !== undefined)
       throw end ?? new Error('the backup was closed before all changes were saved')
   }
 }

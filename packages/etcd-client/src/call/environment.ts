@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { setImmediate } from 'node:timers'
 
 /** Source of time and randomness. Compatible with `Environment` from `@coracle/raft-core`. */
@@ -8,6 +9,8 @@ export interface Environment {
   readonly date?: () => number
   /** Returns a uniformly distributed number in [0, 1). */
   random(): number
+  /** Generates lease ids. Default: cryptographically secure random bytes. */
+  readonly randomBytes?: (length: number) => Buffer
   /** Runs the callback in a later event-loop iteration. */
   schedule(turn: () => void): void
   /** Runs the callback approximately every `intervalMs`. Returns a cancel function. */
@@ -18,6 +21,7 @@ export const systemEnvironment: Required<Environment> = {
   now: () => performance.now(),
   date: () => Date.now(),
   random: () => Math.random(),
+  randomBytes,
   schedule: (turn) => setImmediate(turn),
   every(intervalMs, beat) {
     const timer = setInterval(beat, intervalMs)

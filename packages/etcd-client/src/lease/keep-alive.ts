@@ -47,7 +47,7 @@ export async function grantWithKeepAlive(
 ): Promise<Lease> {
   using attempts = caller.begin(options)
   for (;;) {
-    const granted = await grant(attempts, ttl)
+    const granted = await grant(attempts, ttl, caller.environment)
     const used = (caller.environment.now() - attempts.sentAt) / (granted.ttl * 1_000)
     // If a slow grant (for example, during an election) left no time for a keep-alive, let that
     // lease expire and grant another.

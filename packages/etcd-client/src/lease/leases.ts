@@ -1,11 +1,11 @@
 /** Low-level lease operations. */
-import { randomBytes } from 'node:crypto'
 import { fromBigInt, toBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import { leaseExists, leaseNotFound } from '@coracle/etcd-protocol/errors'
 import { flag, integer } from '../arguments.ts'
 import type { Attempts } from '../call/attempts.ts'
 import type { Caller } from '../call/caller.ts'
 import { ClientError, is } from '../call/client-error.ts'
+import { type Environment, systemEnvironment } from '../call/environment.ts'
 import type { CallOptions } from '../call/options.ts'
 import { type LeaseId, leaseIdOf } from '../kv/requests.ts'
 import { printableBytes, withPrintableIds } from '../printable.ts'
@@ -49,7 +49,7 @@ export function leases(caller: Caller): Leases {
   return {
     async grant(ttl, options) {
       using attempts = caller.begin(options)
-      return withPrintableIds(await grant(attempts, ttl))
+      return withPrintableIds(await grant(attempts, ttl, caller.environment))
     },
     async renew(lease, options) {
       using attempts = caller.begin(options)
@@ -80,7 +80,11 @@ export function leases(caller: Caller): Leases {
 }
 
 /** Generates the lease id on the client, which makes the grant idempotent. */
-export async function grant(attempts: Attempts, ttl: number): Promise<GrantedLease> {
+export async function grant(
+  attempts: Attempts,
+  ttl: number,
+  { randomBytes = systemEnvironment.randomBytes }: Environment,
+): Promise<GrantedLease> {
   const TTL = integer('ttl', typeof ttl === 'number' ? Math.ceil(ttl) : ttl)
   for (;;) {
     const id = randomBytes(8).readBigUInt64BE() >> 1n || 1n
