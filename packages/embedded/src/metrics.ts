@@ -2,7 +2,7 @@
 import type { Log } from '@coracle/cluster'
 import { type EtcdMetrics, etcdMetrics, formatAllMetrics } from '@coracle/etcd-api'
 import { mergeMetrics } from '@coracle/etcd-protocol/metrics'
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, runAfter } from '@coracle/raft-core'
 import { checkFunction, checkString } from '@coracle/raft-core/checks'
 
 /**
@@ -18,9 +18,9 @@ export class MetricsPage {
   readonly ofServer: EtcdMetrics = { ...etcdMetrics(), addOthers: (own) => this.#addSources(own) }
   readonly #sources = new Set<MetricsSource>()
   readonly #log: Log
-  readonly #clock: Pick<Environment, 'every'>
+  readonly #clock: Pick<Environment, 'every' | 'after'>
 
-  constructor(log: Log, clock: Pick<Environment, 'every'>) {
+  constructor(log: Log, clock: Pick<Environment, 'every' | 'after'>) {
     this.#log = log
     this.#clock = clock
   }
@@ -58,7 +58,7 @@ export class MetricsPage {
   #waitFor(source: MetricsSource): Promise<string> {
     let cancel: () => void
     return new Promise<string>((resolve, reject) => {
-      cancel = this.#clock.every(SOURCE_TIMEOUT_MS, () =>
+      cancel = runAfter(this.#clock, SOURCE_TIMEOUT_MS, () =>
         reject(new Error(`it has not answered in ${SOURCE_TIMEOUT_MS} ms`)),
       )
       Promise.resolve(source()).then(resolve, reject)

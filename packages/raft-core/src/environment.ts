@@ -22,6 +22,36 @@ export interface Environment {
    * Runs the callback approximately every `intervalMs`. Returns a function that cancels the timer.
    */
   every(intervalMs: number, beat: () => void): () => void
+  /**
+   * Runs the callback once, after `delayMs`. Returns a function that cancels the timer. Default:
+   * the first call of an `every` timer, which must then come after a full interval.
+   */
+  after?(delayMs: number, callback: () => void): () => void
+}
+
+/**
+ * Starts a one-shot timer in any environment. Returns a function that cancels the timer.
+ *
+ * @internal
+ */
+export function runAfter(
+  timers: Pick<Environment, 'every' | 'after'>,
+  delayMs: number,
+  callback: () => void,
+): () => void {
+  return timers.after ? timers.after(delayMs, callback) : firstInterval(timers, delayMs, callback)
+}
+
+function firstInterval(
+  timers: Pick<Environment, 'every' | 'after'>,
+  delayMs: number,
+  callback: () => void,
+): () => void {
+  const cancel = timers.every(delayMs, () => {
+    cancel()
+    callback()
+  })
+  return cancel
 }
 
 /**
@@ -35,6 +65,10 @@ export function systemEnvironment(): Environment {
     random: () => Math.random(),
     schedule: createSchedule(),
     every,
+    // Uses `this`, so that `{ ...systemEnvironment(), every }` replaces all timers.
+    after(delayMs, callback) {
+      return firstInterval(this, delayMs, callback)
+    },
   }
 }
 
@@ -46,7 +80,7 @@ const MAX_DELAY_MS = 2 ** 31 - 1
 
 /**
  * Limits a delay to 24.8 days, the maximum that `setTimeout` supports. A longer timer therefore
- * fires early. If that is not acceptable, use `Environment.every`, which has no limit.
+ * fires early. If that is not acceptable, use the timers of `Environment`, which have no limit.
  *
  * @internal
  */

@@ -66,7 +66,7 @@ export type {
 } from './contracts/transport.ts'
 export { bindContext } from './async-context.ts'
 export { recognizeCopies } from './copies.ts'
-export { capDelay, type Environment, systemEnvironment } from './environment.ts'
+export { capDelay, type Environment, runAfter, systemEnvironment } from './environment.ts'
 export { assert, InvariantError, RaftError, type RaftErrorCode } from './errors.ts'
 export type * from './messages.ts'
 export {

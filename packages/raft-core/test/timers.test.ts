@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { systemEnvironment } from '../src/index.ts'
+import { runAfter, systemEnvironment } from '../src/index.ts'
 
 const YEAR_MS = 365 * 86_400_000
 
@@ -30,4 +30,23 @@ test('a timer with an infinite interval never fires', () => {
   systemEnvironment().every(Infinity, () => calls++)
   for (let step = 0; step < 100; step++) vi.advanceTimersToNextTimer()
   expect(calls).toBe(0)
+})
+
+test.each([
+  ['the system environment', systemEnvironment()],
+  ['an environment without `after`', { every: systemEnvironment().every }],
+])('a one-shot timer fires once, unless it is cancelled, in %s', (_, environment) => {
+  const calls: string[] = []
+  runAfter(environment, 2 ** 32, () => calls.push('kept'))
+  runAfter(environment, 10, () => calls.push('cancelled'))()
+  vi.advanceTimersByTime(2 ** 32 - 1)
+  expect(calls).toEqual([])
+  vi.advanceTimersByTime(2 ** 34)
+  expect(calls).toEqual(['kept'])
+})
+
+test('replacing `every` in the system environment also replaces its one-shot timer', () => {
+  const every = vi.fn(() => () => {})
+  runAfter({ ...systemEnvironment(), every }, 10, () => {})
+  expect(every).toHaveBeenCalledWith(10, expect.any(Function))
 })

@@ -3,7 +3,7 @@
  * the test is idle, so timeouts take no real time and do not depend on machine speed.
  */
 import { AsyncResource } from 'node:async_hooks'
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, runAfter } from '@coracle/raft-core'
 import {
   createRandom,
   type Random,
@@ -61,6 +61,7 @@ function startTime(): Time {
     ...steady,
     schedule: (turn) => clock.after(TURN_MS, AsyncResource.bind(turn)),
     every: (intervalMs, beat) => steady.every(intervalMs, AsyncResource.bind(beat)),
+    after: (delayMs, callback) => runAfter(steady, delayMs, AsyncResource.bind(callback)),
   }
   // Keep a timer pending, because the clock stops when its event queue is empty.
   environment.every(1_000, () => {})

@@ -2,7 +2,7 @@
  * Fault injection between nodes: interceptors, partitions, message loss and delay. No faults by
  * default.
  */
-import type { Environment, Message, NodeId } from '@coracle/raft-core'
+import { type Environment, type Message, type NodeId, runAfter } from '@coracle/raft-core'
 import { wrongType } from '@coracle/raft-core/checks'
 
 /** A message interceptor. Returns the original message, a replacement, or null to drop it. */
@@ -129,8 +129,7 @@ export class Faults {
       return
     }
     const remainingMs = Math.max(first.dueAt - this.#environment.now(), 0)
-    const cancel = this.#environment.every(remainingMs, () => {
-      cancel()
+    runAfter(this.#environment, remainingMs, () => {
       this.#release(queue)
       this.#wait(key)
     })

@@ -159,31 +159,12 @@ export class Host {
   }
 }
 
-/**
- * Creates a simulated environment for a member. Periodic timers first fire after one full interval,
- * because `@coracle/cluster` relies on `setInterval` semantics.
- */
+/** Creates a simulated environment for a member. */
 export function createEnvironment(
   { clock, random }: Pick<World, 'clock' | 'random'>,
   isAlive: () => boolean,
   stalledUntil: () => number = () => 0,
 ): Environment {
   const process = { clock, random, isAlive, drift: 1, turnMs: 0.1, stalledUntil }
-  return {
-    ...virtualEnvironment({ ...process, ticked() {} }),
-    every(intervalMs, beat) {
-      let isOver = false
-      const next = (ms: number): void =>
-        clock.afterSync(ms, () => {
-          if (isOver || !isAlive()) return
-          if (stalledUntil() > clock.now) return next(stalledUntil() - clock.now + 1e-6)
-          beat()
-          next(intervalMs)
-        })
-      next(intervalMs)
-      return () => {
-        isOver = true
-      }
-    },
-  }
+  return virtualEnvironment({ ...process, ticked() {} })
 }

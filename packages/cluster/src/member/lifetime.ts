@@ -1,4 +1,4 @@
-import { type Environment, RaftError } from '@coracle/raft-core'
+import { type Environment, RaftError, runAfter } from '@coracle/raft-core'
 
 /** Owns a member's resources and background tasks. */
 export class Lifetime {
@@ -68,7 +68,7 @@ export class Lifetime {
   async within<Value>(ms: number, work: Promise<Value>): Promise<Value | undefined> {
     let cancel = (): void => {}
     const timeout = new Promise<undefined>((wake) => {
-      cancel = this.#environment.every(ms, () => wake(undefined))
+      cancel = runAfter(this.#environment, ms, () => wake(undefined))
     })
     const first = Promise.race([work, timeout])
     try {

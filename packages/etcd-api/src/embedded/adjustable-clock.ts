@@ -1,4 +1,4 @@
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, runAfter } from '@coracle/raft-core'
 
 interface Timer {
   readonly intervalMs: number
@@ -53,7 +53,7 @@ export class AdjustableClock implements Environment {
   #arm(timer: Timer, delayMs: number): void {
     timer.stop()
     timer.dueAt = this.now() + delayMs
-    timer.stop = this.#base.every(delayMs, () => this.#fire(timer))
+    timer.stop = runAfter(this.#base, delayMs, () => this.#fire(timer))
   }
 
   #fire(timer: Timer): void {

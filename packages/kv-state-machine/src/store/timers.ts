@@ -1,4 +1,4 @@
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, runAfter } from '@coracle/raft-core'
 
 /** Resolves in a later event-loop iteration, so that timers and I/O can run first. */
 export function nextIteration(environment: Environment): Promise<void> {
@@ -7,9 +7,5 @@ export function nextIteration(environment: Environment): Promise<void> {
 
 /** Runs `action` once, after about `delayMs`. Returns a function that cancels the timer. */
 export function after(environment: Environment, delayMs: number, action: () => void): () => void {
-  const cancel = environment.every(Math.max(1, Math.ceil(delayMs)), () => {
-    cancel()
-    action()
-  })
-  return cancel
+  return runAfter(environment, Math.max(1, Math.ceil(delayMs)), action)
 }

@@ -1,4 +1,4 @@
-import { type Environment, systemEnvironment } from '../environment.ts'
+import { type Environment, runAfter, systemEnvironment } from '../environment.ts'
 import type { NodeId } from '../types.ts'
 import { PeerDownDetector, type Failure, isRefusal } from './peer-down-detector.ts'
 import { AddressRotation } from './address-rotation.ts'
@@ -227,6 +227,6 @@ export class Reconnector {
       return this.open()
     }
     const waitMs = this.#backoff.nextMs(this.#environment.random())
-    this.#stopWaiting = this.#environment.every(waitMs, () => this.hurry())
+    this.#stopWaiting = runAfter(this.#environment, waitMs, () => this.hurry())
   }
 }

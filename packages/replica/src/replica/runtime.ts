@@ -1,5 +1,11 @@
 import type { Health, Leadership, RunningMember } from '@coracle/cluster'
-import { bindContext, RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
+import {
+  bindContext,
+  RaftError,
+  type ReadOptions,
+  runAfter,
+  type Waiting,
+} from '@coracle/raft-core'
 import type { CallOptions } from '../calls.ts'
 import { isSame, type Packed, unpack } from '../codec/packed.ts'
 import type { Work } from '../codec/work.ts'
@@ -273,7 +279,7 @@ export class Runtime {
     const isShared = this.#local.interpreter.replicated.format === 2 && membership.peers.length > 1
     if (this.#session === null || !isShared) return
     const late = new AbortController()
-    const cancel = environment.every(electionMs / 2, () =>
+    const cancel = runAfter(environment, electionMs / 2, () =>
       late.abort(new RaftError('OUTCOME_UNKNOWN', 'the shutdown entry was not committed in time')),
     )
     const entry = { type: 'absence', session: this.#session.id, absence: 'closed' } as const

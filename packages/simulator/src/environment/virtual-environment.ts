@@ -46,6 +46,10 @@ export function virtualEnvironment(process: VirtualProcess): Environment {
         isOver = true
       }
     },
+    after: (delayMs, callback) =>
+      cancellable(callback, (run) =>
+        clock.after(Math.max(1, delayMs) * drift, () => whenFree(run)),
+      ),
   }
 }
 
@@ -68,5 +72,15 @@ export function steadyEnvironment(clock: VirtualClock, random: Random): Environm
         isOver = true
       }
     },
+    after: (delayMs, callback) =>
+      cancellable(callback, (run) => clock.after(Math.max(1, delayMs), run)),
+  }
+}
+
+function cancellable(callback: () => void, schedule: (run: () => void) => void): () => void {
+  let pending: (() => void) | null = callback
+  schedule(() => pending?.())
+  return () => {
+    pending = null
   }
 }

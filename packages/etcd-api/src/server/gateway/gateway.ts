@@ -2,7 +2,7 @@
  * The JSON gateway: etcd's API as JSON over HTTP, compatible with grpc-gateway. It calls the methods
  * directly, without gRPC.
  */
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, runAfter } from '@coracle/raft-core'
 import type { Rpc } from '../../services/context/method.ts'
 import { yieldToEventLoop } from '../../services/call/sleep.ts'
 import { timeout, unexpected } from '../../protocol/errors.ts'
@@ -151,11 +151,7 @@ const UNITS_MS: Readonly<Record<string, number>> = {
 function startDeadline(call: HttpCall, environment: Environment): () => void {
   const given = call.exchange.request.headers['grpc-timeout']
   if (given === undefined) return () => {}
-  const stop = environment.every(parseTimeoutMs(String(given)), () => {
-    stop()
-    call.fail(timeout)
-  })
-  return stop
+  return runAfter(environment, parseTimeoutMs(String(given)), () => call.fail(timeout))
 }
 
 /** Parses a gRPC timeout, clamped to at least 1 ms. Throws an EtcdError if it is invalid. */

@@ -1,6 +1,6 @@
 /** Tracks in-flight calls from in-process clients, so that they can be drained on shutdown. */
 import { NotSentError } from '@coracle/etcd-client/carrier'
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, runAfter } from '@coracle/raft-core'
 import { stopped } from '../../protocol/errors.ts'
 
 export class InFlightCalls {
@@ -49,7 +49,7 @@ export class InFlightCalls {
           this.#onIdle.delete(wake)
           resolve()
         }
-        const stopTimer = this.#environment.every(this.#timeoutMs, wake)
+        const stopTimer = runAfter(this.#environment, this.#timeoutMs, wake)
         this.#onIdle.add(wake)
       })
     return { [Symbol.dispose]: () => (this.#drains -= 1) }

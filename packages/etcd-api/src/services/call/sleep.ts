@@ -1,13 +1,8 @@
 /** Timer helpers that use the injected {@link Environment}. */
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, runAfter } from '@coracle/raft-core'
 
 export function sleep(environment: Environment, ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    const stop = environment.every(ms, () => {
-      stop()
-      resolve()
-    })
-  })
+  return new Promise((resolve) => runAfter(environment, ms, resolve))
 }
 
 /** Yields to the event loop so that pending I/O can run. */
