@@ -22,7 +22,7 @@ with an environment variable, such as \`ETCD_DATA_DIR\` for \`--data-dir\`. Flag
 variables are ignored.
 
 \`--config-file\` (\`ETCD_CONFIG_FILE\`) loads a YAML file instead. All other flags and variables are then ignored
-with a warning. The file accepts flag names as keys, plus etcd's \`client-transport-security\`,
+with a warning, except the root password. The file accepts flag names as keys, plus etcd's \`client-transport-security\`,
 \`peer-transport-security\` and \`discovery-config\` sections. Durations without a unit are in nanoseconds.
 
 Unknown flags cause an error, while unknown environment variables and configuration keys log a warning. Both messages suggest

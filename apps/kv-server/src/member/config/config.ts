@@ -5,6 +5,7 @@ import { UsageError } from '../../base/arguments/usage.ts'
 import { parseDuration } from '../../base/text/duration.ts'
 import { CORRUPT_CHECK } from '../flags/feature-gates.ts'
 import type { Settings } from '../flags/parse.ts'
+import { findRootPassword, type RootPassword } from '../flags/root-password.ts'
 import { type ApiOptions, toApiOptions } from '../flags/serving.ts'
 import { type AuthToken, tokenOptionWarnings, parseAuthToken } from './auth-token.ts'
 import {
@@ -47,10 +48,11 @@ export interface ServerConfig extends InitialCluster, Security {
    */
   readonly autoJoin: boolean
   /**
-   * Identifies the snapshot that the cluster was restored from, if any. Read from the data
-   * directory.
+   * Identifies the snapshot that the cluster started from, if any. Read from the data directory.
    */
   readonly origin?: string | undefined
+  /** The root password for a new cluster, or null to start without authentication. */
+  readonly rootPassword: RootPassword | null
   /** Seed peers, used by a joining member until it receives the cluster membership. */
   readonly contacts: readonly Peer[]
   /** Whether to force a new single-member cluster, keeping this member's data. */
@@ -143,6 +145,7 @@ export function resolveConfig(
     clusterToken: settings['initial-cluster-token'],
     srvDomain,
     discovery,
+    rootPassword: findRootPassword(settings['initial-root-password-file'], process.env),
     contacts: [],
     forceNewCluster: settings['force-new-cluster'],
     corruptCheckMs: settings['corrupt-check-time'],

@@ -252,14 +252,19 @@ export async function recordIdentity(config: IdentifiedConfig): Promise<Identity
 
 /**
  * Rolls back data directory initialization. The Raft log must be closed and contain only the
- * initial membership.
+ * initial state.
  */
 export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promise<void> {
-  const log = storageLocation({ dataDir })
   await reportFailure(dataDir, async () => {
-    for (const name of await readFileNames(log)) await rm(join(log, name), { recursive: true })
+    await clearParts(dataDir)
     await rm(join(dataDir, FILE))
   })
+}
+
+/** Empties the Raft log and key-value store directories, which may be mount points. */
+export async function clearParts(dataDir: string): Promise<void> {
+  for (const part of listPartDirectories(dataDir).filter((path) => existsSync(path)))
+    for (const name of await readFileNames(part)) await rm(join(part, name), { recursive: true })
 }
 
 /**

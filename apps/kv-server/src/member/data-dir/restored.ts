@@ -23,6 +23,8 @@ export interface Restored {
   readonly state: string
   /** The snapshot identifier that is sent to peers. Absent in files from older releases. */
   readonly origin?: string
+  /** Whether the restored data has authentication enabled. Absent in files from older releases. */
+  readonly hasAuth?: boolean
   /**
    * The initial cluster settings passed to `snapshot restore`. If null, the member's startup flags
    * are used.

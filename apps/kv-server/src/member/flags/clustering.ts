@@ -10,6 +10,7 @@ export interface ClusterSettings {
   readonly 'initial-cluster-state': 'new' | 'existing'
   readonly 'auto-join': boolean
   readonly 'initial-cluster-token': string
+  readonly 'initial-root-password-file': string
   /** The DNS discovery domain. Empty if not set. */
   readonly 'discovery-srv': string
   readonly 'discovery-srv-name': string
@@ -47,6 +48,11 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
     'token',
     'etcd-cluster',
     'token that keeps cluster and member IDs unique when URLs are reused',
+  ),
+  'initial-root-password-file': text(
+    'path',
+    '',
+    "start a new cluster with authentication enabled, and root's password from this file",
   ),
   'discovery-srv': text('domain', '', "DNS domain to query for the initial members' SRV records"),
   'discovery-srv-name': text('SUFFIX', '', 'SRV service name suffix: _etcd-server-SUFFIX._tcp'),

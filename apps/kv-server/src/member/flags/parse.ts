@@ -5,6 +5,7 @@
 import { Command, Option } from 'commander'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
 import { ConfigFileError, firstLine, toUsageError, UsageError } from '../../base/arguments/usage.ts'
+import { ROOT_PASSWORD_FLAG, ROOT_PASSWORD_VARIABLES } from './root-password.ts'
 import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
 import { readConfigFile, type ValueKind } from './config-file.ts'
 import { DISCOVERY_FLAGS, type DiscoverySettings } from './discovery.ts'
@@ -164,12 +165,14 @@ function readFlagsAndEnv(
 
 /**
  * Reads settings from the configuration file. As in etcd, flags and environment variables are then
- * ignored.
+ * ignored. The root password is an exception, because ignoring it would leave the cluster open.
  */
 function readFileSettings(path: string, outside: Given, warnings: string[]): Given {
-  for (const [name, { by }] of outside)
-    if (name !== CONFIG_FILE) warnings.push(`${by} is ignored: --config-file=${path} is set`)
   const given: Given = new Map()
+  for (const [name, what] of outside)
+    if (name === ROOT_PASSWORD_FLAG) given.set(name, what)
+    else if (name !== CONFIG_FILE)
+      warnings.push(`${what.by} is ignored: --config-file=${path} is set`)
   const file = readConfigFile(path, { names: ALL_NAMES, suggested: SUGGESTED, findValueKind })
   warnings.push(...file.warnings)
   for (const { name, text, line } of file.entries) {
@@ -243,7 +246,11 @@ function checkIgnoredFlags(given: Given): string[] {
 }
 
 function unknownVariables(env: Variables): string[] {
-  const known = new Set([...OTHER_VARIABLES, ...ALL_NAMES.map(toVariableName)])
+  const known = new Set([
+    ...OTHER_VARIABLES,
+    ...ROOT_PASSWORD_VARIABLES,
+    ...ALL_NAMES.map(toVariableName),
+  ])
   return Object.keys(env)
     .filter((variable) => variable.startsWith('ETCD_') && !known.has(variable))
     .map((variable) => {

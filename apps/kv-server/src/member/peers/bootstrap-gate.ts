@@ -12,6 +12,7 @@ import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { splitPeerUrls } from './addresses.ts'
 import { findBootstrapConflict, JoinError } from './bootstrap-rules.ts'
+import { isPasswordOrigin } from './origin.ts'
 import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 import type { ClusterView } from './protocol.ts'
 
@@ -88,8 +89,9 @@ export class BootstrapGate {
     node.stopped.then(onStopped, onStopped)
     const { id, membership, snapshotIndex } = node.status()
     this.#peers = membership.peers.filter((peer) => peer.id !== id)
-    // Disable auto-join if a snapshot exists, because joining would discard the restored data.
-    this.#joinsAutomatically = this.#config.autoJoin && snapshotIndex === 0
+    // Disable auto-join after a restore, because joining would discard the restored data.
+    const { autoJoin, origin } = this.#config
+    this.#joinsAutomatically = autoJoin && (snapshotIndex === 0 || isPasswordOrigin(origin))
     this.#isOpen = !membership.voters.includes(id) || this.#peers.length === 0
     for (let checks = 0; !this.#isOpen && node.status().durableIndex <= INITIAL_INDEX; checks++) {
       if (isStopped) return null

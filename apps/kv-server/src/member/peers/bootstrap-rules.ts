@@ -3,6 +3,7 @@
  */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
+import { isPasswordOrigin } from './origin.ts'
 import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 import type { ClusterView, RemoteMember } from './protocol.ts'
 
@@ -58,7 +59,8 @@ export function findBootstrapConflict(config: ServerConfig, view: ClusterView): 
   const isOther = view.clusterId !== config.clusterId.toString(16)
   // Allow a restored member to bootstrap even if the old cluster is still running, because the
   // restore is meant to replace that cluster.
-  if (!isOther || !isEstablished(view) || config.origin !== undefined) return null
+  const isRestored = config.origin !== undefined && !isPasswordOrigin(config.origin)
+  if (!isOther || !isEstablished(view) || isRestored) return null
   const urls = view.members.flatMap(({ peerUrls }) => peerUrls).join(',')
   return (
     `cannot bootstrap a new cluster: a member in --initial-cluster already belongs to cluster ${view.clusterId} (${urls}). ` +

@@ -1,7 +1,8 @@
 /**
  * Prevents members that were restored from different snapshots from forming a cluster. Every
  * restored log starts at the same index and term, so Raft itself cannot detect that their data
- * differs. In this module, `origin` identifies the snapshot.
+ * differs. In this module, `origin` identifies the snapshot. A cluster that is bootstrapped with a
+ * root password also starts from a snapshot.
  */
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
@@ -14,14 +15,30 @@ import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
 const INTERVAL_MS = 500
 const RESPONSE_TIMEOUT_MS = 2_000
 
+/** Older releases print this after "was restored from". */
+const PASSWORD_ORIGIN = 'an empty store with root password fingerprint '
+
 export function formatOrigin(checksum: string, revision: number): string {
-  const hash = createHash('sha256').update(checksum).digest('hex')
-  return `snapshot ${hash.slice(0, 12)} at revision ${revision}`
+  return `snapshot ${fingerprint(checksum)} at revision ${revision}`
+}
+
+export function formatPasswordOrigin(passwordHash: string): string {
+  return PASSWORD_ORIGIN + fingerprint(passwordHash)
+}
+
+function fingerprint(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 12)
+}
+
+/** Whether the cluster was bootstrapped with a root password, rather than restored. */
+export function isPasswordOrigin(origin: string | undefined): boolean {
+  return origin?.startsWith(PASSWORD_ORIGIN) === true
 }
 
 /** Returns a phrase for error messages, such as "was restored from snapshot 1a2b at revision 7". */
 export function describeOrigin(origin: string | undefined): string {
-  return origin === undefined ? 'has no record of a restore' : `was restored from ${origin}`
+  if (origin === undefined) return 'has no record of a restore'
+  return `${isPasswordOrigin(origin) ? 'started' : 'was restored'} from ${origin}`
 }
 
 /**
@@ -50,10 +67,11 @@ export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing
     if (own.signal.aborted || node.status().leader !== null) return
     const others = await otherOrigins(node, own)
     if (others.length === 0 || 2 * others.length < node.status().membership.voters.length) continue
-    throw new DirectoryError(
-      `data directory ${own.dataDir} ${describeOrigin(own.origin)}, but ${others.join(', and ')}: ` +
-        'restore all members from the same file, with the same --bump-revision',
-    )
+    const problem = `${describeOrigin(own.origin)}, but ${others.join(', and ')}`
+    const advice = problem.includes(PASSWORD_ORIGIN)
+      ? 'all initial members need the same root password. It applies only to an empty data directory, so empty that of a member that has never served clients'
+      : 'restore all members from the same file, with the same --bump-revision and root password'
+    throw new DirectoryError(`data directory ${own.dataDir} ${problem}: ${advice}`)
   }
 }
 

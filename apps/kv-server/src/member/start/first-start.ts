@@ -16,6 +16,7 @@ import { discoverInitialCluster, type DiscoveryOptions } from '../discovery/disc
 import { toInitialMembership } from '../peers/addresses.ts'
 import { autoJoin, type JoinOptions } from '../peers/auto-join.ts'
 import { bootstrapOrJoin } from '../peers/joining.ts'
+import { applyRootPassword, discardUnfinishedAuth } from './initial-auth.ts'
 import { openStorage } from './storage.ts'
 
 export type FirstStartOptions = Omit<DiscoveryOptions, 'dns'> & JoinOptions
@@ -31,6 +32,7 @@ export async function startFirst(
   options: FirstStartOptions,
 ): Promise<FirstStart> {
   const { dataDir } = flags
+  await reportFailure(dataDir, () => discardUnfinishedAuth(flags))
   const restored = await reportFailure(dataDir, () => readRestored(dataDir))
   const settle = (as: ServerConfig): Promise<ServerConfig> =>
     discoverInitialCluster(as, { dns: systemDns(), ...options })
@@ -45,14 +47,15 @@ export async function startFirst(
   await using storage = await openStorage(config, { createIfMissing: restored === null })
   const stored = await storage.load()
   checkOwner(config, stored)
+  const origin = await applyRootPassword(config, { storage, stored, restored, log: options.log })
   if (restored !== null) await setMembership(storage, stored.snapshot, config.initialMembers)
   // Record the peer URLs that were passed to `snapshot restore`, because the stored membership
   // contains them. The current flags may specify different URLs.
   const hasMembership = (restored?.beginning ?? null) !== null
   const advertisePeerUrls = hasMembership ? config.member.peerUrls : config.advertisePeerUrls
-  const identity = await recordIdentity({ ...config, advertisePeerUrls })
+  const identity = await recordIdentity({ ...config, origin, advertisePeerUrls })
   await forgetRestored(dataDir)
-  return { config, identity }
+  return { config: { ...config, origin }, identity }
 }
 
 /**

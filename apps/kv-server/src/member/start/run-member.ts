@@ -32,6 +32,7 @@ import { type DiskFaults, diskFaults } from './disk-faults.ts'
 import { startFirst } from './first-start.ts'
 import { firstSteps } from './first-steps.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
+import { logIgnoredPassword } from './initial-auth.ts'
 import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { openServiceManager, type ServiceManager } from './service-manager.ts'
@@ -130,6 +131,7 @@ async function runUntil(
     claimed === null
       ? await startFirst(flags, { log, signal: stop, tls: () => security.peerRequestTls() })
       : { config: withIdentity(flags, claimed), identity: claimed }
+  if (claimed !== null) logIgnoredPassword(config, log)
   if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
   await clearSockets(config)
   using peers = peerServer()

@@ -11,7 +11,14 @@ import { OperatorError } from '../../base/operator-error.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import { integerOption } from '../../client/flags.ts'
 import { printError } from '../../client/output.ts'
-import { addMemberFlags, type MemberFlags, resolveNewMember } from '../snapshot/member-flags.ts'
+import {
+  addMemberFlags,
+  addRootPasswordFlag,
+  type MemberFlags,
+  resolveNewMember,
+  resolveRootPassword,
+  type RootPasswordFlags,
+} from '../snapshot/member-flags.ts'
 import { inFreeDirectory, restoreInto } from '../snapshot/restore.ts'
 import { scratchIn } from '../snapshot/scratch.ts'
 import {
@@ -22,7 +29,7 @@ import {
   toMomentOptions,
 } from './flags.ts'
 
-interface Flags extends MomentFlags, MemberFlags, BumpOptions {
+interface Flags extends MomentFlags, MemberFlags, RootPasswordFlags, BumpOptions {
   readonly embeddedDir?: string
   readonly snapshot?: string
 }
@@ -31,7 +38,7 @@ export const restore: BackupCommand<Flags> = {
   description:
     'Restores to a data directory or snapshot file, at a given time or revision (default: latest).',
   addFlags(command) {
-    addMemberFlags(addMomentFlags(command), { canFollow: false })
+    addRootPasswordFlag(addMemberFlags(addMomentFlags(command), { canFollow: false }))
     return command
       .addOption(
         new Option(
@@ -56,6 +63,8 @@ export const restore: BackupCommand<Flags> = {
     const { dataDir, embeddedDir, snapshot, bumpRevision } = flags
     if ([dataDir, embeddedDir, snapshot].filter(Boolean).length !== 1)
       throw new UsageError('restore needs one of --data-dir, --embedded-dir and --snapshot')
+    if (flags.initialRootPasswordFile !== undefined && !dataDir)
+      throw new UsageError('--initial-root-password-file needs --data-dir')
     const options = toMomentOptions(flags, bar)
     if (snapshot) return await toSnapshot(snapshot, options, flags, bar)
     if (!embeddedDir) return await toMember(options, flags, bar)
@@ -75,7 +84,8 @@ async function toMember(options: MomentOptions, flags: Flags, bar: ProgressBar):
     await using state = await openBackup({ ...options, scratch: options.scratch ?? member.dataDir })
     bar[Symbol.dispose]()
     reportMoment(state)
-    return await restoreInto(state.toFirstContents(flags), member)
+    const rootPassword = resolveRootPassword(flags)
+    return await restoreInto(state.toFirstContents(flags), { ...member, rootPassword })
   })
   bar[Symbol.dispose]()
   printError(`restored: data-dir ${member.dataDir}, ${text}; it resumes at revision ${revision}`)

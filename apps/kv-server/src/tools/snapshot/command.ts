@@ -5,7 +5,14 @@ import { explain } from '../../base/log/explain.ts'
 import { OperatorError } from '../../base/operator-error.ts'
 import { formatTable } from '../../base/text/table.ts'
 import { formatDecimalBytes } from '../../base/text/units.ts'
-import { addMemberFlags, type MemberFlags, resolveNewMember } from './member-flags.ts'
+import {
+  addMemberFlags,
+  addRootPasswordFlag,
+  type MemberFlags,
+  resolveNewMember,
+  resolveRootPassword,
+  type RootPasswordFlags,
+} from './member-flags.ts'
 import { withSnapshot } from './open.ts'
 import { restoreSnapshot } from './restore.ts'
 
@@ -33,7 +40,7 @@ interface StatusFlags {
 const ABOUT_FILE =
   '\n<file> is a snapshot or embedded server backup (optionally in gzip or zip format),\nor the data directory of a stopped member.'
 
-interface RestoreFlags extends MemberFlags {
+interface RestoreFlags extends MemberFlags, RootPasswordFlags {
   readonly bumpRevision: number
   readonly markCompacted: boolean
   readonly skipHashCheck: boolean
@@ -102,7 +109,7 @@ function commandLine(choose: (work: () => Promise<void>) => void): Command {
     .exitOverride()
     .configureOutput(quiet)
     .action((file: string, flags: StatusFlags) => choose(() => printStatus(file, flags)))
-  addMemberFlags(snapshot.command('restore <file>'))
+  addRootPasswordFlag(addMemberFlags(snapshot.command('restore <file>')))
     .description('restore a snapshot to a data directory for a new cluster')
     .option('--bump-revision <number>', 'increase the revision by this number', parseInteger, 0)
     .option('--mark-compacted', 'mark all revisions before the bumped revision as compacted', false)
@@ -138,6 +145,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     ...member,
     bumpRevision,
     skipHashCheck,
+    rootPassword: resolveRootPassword(flags),
     onCorruption: warn,
   })
   process.stderr.write(

@@ -3,6 +3,11 @@ import { type Command, Option } from 'commander'
 import { resolveDataDir } from '../../member/config/config.ts'
 import { resolveInitialCluster } from '../../member/config/initial-cluster.ts'
 import { CLUSTER_FLAGS } from '../../member/flags/clustering.ts'
+import {
+  findRootPassword,
+  ROOT_PASSWORD_FLAG,
+  type RootPassword,
+} from '../../member/flags/root-password.ts'
 import type { StorageSettings } from '../../member/flags/storage.ts'
 import type { RestoreOptions } from './restore.ts'
 
@@ -44,6 +49,22 @@ export function addMemberFlags(
       .choices(['file', 'level'])
       .default('file'),
   )
+}
+
+export interface RootPasswordFlags {
+  readonly initialRootPasswordFile?: string
+}
+
+/** Adds the root password flag. Migrations lack it, because they keep etcd's users as they are. */
+export function addRootPasswordFlag(command: Command): Command {
+  return command.option(
+    `--${ROOT_PASSWORD_FLAG} <path>`,
+    "if the data has authentication disabled, enable it with root's password from this file",
+  )
+}
+
+export function resolveRootPassword(flags: RootPasswordFlags): RootPassword | null {
+  return findRootPassword(flags.initialRootPasswordFile ?? '', process.env)
 }
 
 export interface NewMember extends Pick<

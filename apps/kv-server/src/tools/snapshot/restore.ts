@@ -4,7 +4,6 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { toFirstContents } from '@coracle/backup'
 import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
-import type { Position } from '@coracle/raft-core'
 import { OperatorError } from '../../base/operator-error.ts'
 import {
   type InitialClusterSettings,
@@ -17,6 +16,11 @@ import {
   listPartDirectories,
   storageLocation,
 } from '../../member/data-dir/identity.ts'
+import {
+  hashRootPassword,
+  withRoot,
+  writeInitialState,
+} from '../../member/data-dir/initial-state.ts'
 import { copyOwnership } from '../../member/data-dir/owner.ts'
 import {
   forgetRestored,
@@ -24,6 +28,7 @@ import {
   RESTORED_FILE,
   writeRestored,
 } from '../../member/data-dir/restored.ts'
+import type { RootPassword } from '../../member/flags/root-password.ts'
 import type { StorageSettings } from '../../member/flags/storage.ts'
 import { toInitialMembership } from '../../member/peers/addresses.ts'
 import { formatOrigin } from '../../member/peers/origin.ts'
@@ -48,22 +53,21 @@ export interface RestoreOptions {
   readonly migration?: KvContents['migration']
   /** Called for each corruption found in the source data directory. */
   readonly onCorruption?: (damage: string) => void
+  /** Enables authentication with this password, unless the snapshot has it enabled. */
+  readonly rootPassword?: RootPassword | null
   /** Existing files to allow and preserve in the directory. Default: none. */
   readonly besides?: readonly string[]
 }
 
-type Destination = Pick<RestoreOptions, 'dataDir' | 'beginning' | 'storage' | 'besides'>
+type Destination = Pick<
+  RestoreOptions,
+  'dataDir' | 'beginning' | 'storage' | 'besides' | 'rootPassword'
+>
 
 /** Downloads a snapshot to `path`. Called after the data directory is locked. */
 type Download = (path: string) => Promise<void>
 
 const MOST_CHECKSUM_BYTES = 32
-
-/**
- * The Raft term and index assigned to a restored snapshot. Every member's log starts at the next
- * index.
- */
-const BEGINNING: Position = { term: 1, index: 1 }
 
 /**
  * Restores a snapshot to a data directory, and returns the restored revision. All members of the
@@ -155,11 +159,12 @@ async function checkFree({ dataDir, besides = [] }: Destination): Promise<void> 
  * {@link inFreeDirectory}.
  */
 export async function restoreInto(
-  contents: KvContents,
+  saved: KvContents,
   options: Destination,
   encode: typeof encodeSnapshot = encodeSnapshot,
 ): Promise<number> {
   const { dataDir, beginning } = options
+  const contents = await withRootPassword(saved, options)
   const { revision } = contents
   await writeRestored(dataDir, { beginning, state: '', isWhole: false })
   let checksum = ''
@@ -172,9 +177,29 @@ export async function restoreInto(
     beginning,
     state,
     origin: formatOrigin(checksum, revision),
+    hasAuth: contents.auth.enabled,
     isWhole: true,
   })
   return revision
+}
+
+async function withRootPassword(
+  contents: KvContents,
+  { rootPassword = null, beginning }: Destination,
+): Promise<KvContents> {
+  if (rootPassword === null) return contents
+  if (contents.auth.enabled) {
+    process.stderr.write(
+      'warning: the root password is ignored: the snapshot has authentication enabled, and keeps its users\n',
+    )
+    return contents
+  }
+  if (contents.migration !== undefined)
+    throw new OperatorError(
+      '--follow needs the users of the old cluster: leave out the root password',
+    )
+  const cluster = `${beginning?.['initial-cluster-token'] ?? ''}/${contents.revision}`
+  return withRoot(contents, await hashRootPassword(await rootPassword(), cluster))
 }
 
 function toInitialContents(
@@ -211,13 +236,5 @@ async function writeState(
   const members = beginning === null ? [] : resolveInitialCluster(beginning).initialMembers
   await using log = await openStorage({ dataDir, storage, fsync: true }, { createIfMissing: true })
   await log.load()
-  await log.writeSnapshot(
-    { position: BEGINNING, membership: toInitialMembership(members), membershipIndex: 0 },
-    chunks,
-  )
-  await log.append({
-    reset: BEGINNING,
-    entries: [],
-    hardState: { term: BEGINNING.term, votedFor: null, commitIndex: BEGINNING.index },
-  })
+  await writeInitialState(log, toInitialMembership(members), chunks)
 }

@@ -114,7 +114,10 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
       throw errors.unimplemented('coracle.Inspection', path)
     throw new errors.EtcdError(answer.code, answer.message)
   }
-  return unary(handle, { onLearner: () => true, beforeInitialSync: true })
+  // A joining member does not know yet whether authentication is enabled, so it must not relay
+  // activity, which contains keys.
+  const beforeInitialSync = path !== 'coracle.Inspection/Activity'
+  return unary(handle, { onLearner: () => true, beforeInitialSync })
 }
 
 function silences({ options: { node } }: ServiceContext, tickMs: number): wire.Silence[] {

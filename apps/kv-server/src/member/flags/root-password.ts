@@ -1,0 +1,53 @@
+/** Finds and reads the root password of a new cluster. */
+import { readFile } from 'node:fs/promises'
+import { explain } from '../../base/log/explain.ts'
+import { OperatorError } from '../../base/operator-error.ts'
+import { decodeText } from '../../base/text/text-file.ts'
+
+export const ROOT_PASSWORD_FLAG = 'initial-root-password-file'
+const FILE_VARIABLES = ['ETCD_INITIAL_ROOT_PASSWORD_FILE', 'ETCD_ROOT_PASSWORD_FILE']
+const VALUE_VARIABLE = 'ETCD_ROOT_PASSWORD'
+export const ROOT_PASSWORD_VARIABLES: readonly string[] = [...FILE_VARIABLES, VALUE_VARIABLE]
+
+/** bcrypt truncates longer passwords. */
+const MAX_BYTES = 72
+
+/** Reads the password. A function, so that no configuration object contains the password. */
+export type RootPassword = () => Promise<string>
+
+/**
+ * Returns the password's source, or null if there is none. `file` is the value of the flag. The
+ * variables apply even with `--config-file`, because ignoring them would leave the cluster open.
+ */
+export function findRootPassword(
+  file: string,
+  env: Readonly<Record<string, string | undefined>>,
+): RootPassword | null {
+  const path = [file, ...FILE_VARIABLES.map((name) => env[name])].find(Boolean)
+  if (path !== undefined) return () => readPassword(`root password file ${path}`, readLine(path))
+  const value = env[VALUE_VARIABLE]
+  return value ? () => readPassword(VALUE_VARIABLE, value) : null
+}
+
+async function readLine(path: string): Promise<string> {
+  return decodeText(await readFile(path)).replace(/\n\s*$/, '')
+}
+
+async function readPassword(source: string, text: string | Promise<string>): Promise<string> {
+  try {
+    return checkPassword(await text)
+  } catch (error) {
+    throw new OperatorError(`${source} cannot be used: ${explain(error)}`)
+  }
+}
+
+/** Rejects likely mistakes, because a misread password would lock the operator out. */
+function checkPassword(password: string): string {
+  if (password === '') throw new Error('it is empty')
+  if (/\p{Cc}/u.test(password))
+    throw new Error('it must be a single line without control characters')
+  if (password !== password.trim()) throw new Error('it begins or ends with a space')
+  if (Buffer.byteLength(password) > MAX_BYTES)
+    throw new Error(`it is longer than ${MAX_BYTES} bytes`)
+  return password
+}
