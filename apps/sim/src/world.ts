@@ -43,6 +43,11 @@ export class RecordedWorld {
     work.catch((error: unknown) => this.violated('no unexpected error', String(error)))
   }
 
+  /** Sleeps for the given number of election timeouts. */
+  sleepTimeouts(timeouts: number): Promise<void> {
+    return this.clock.sleep(timeouts * this.#timing.electionMs)
+  }
+
   /** Polls a condition, and reports a liveness violation on timeout. */
   async eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
     const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.#timing.electionMs

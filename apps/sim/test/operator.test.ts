@@ -1,6 +1,5 @@
 import type { MemberOptions } from '@coracle/cluster'
 import { expect, test } from 'vitest'
-import { AddressNetwork } from '../src/operator/address-network.ts'
 import { bootstrap } from '../src/operator/bootstraps.ts'
 import { Deployment } from '../src/operator/deployment.ts'
 import type { Host } from '../src/operator/host.ts'
@@ -12,9 +11,8 @@ type Script = (deployment: Deployment, leader: Host, followers: readonly Host[])
 
 /** Runs a test scenario on a new cluster with a reliable network. */
 async function runScript(voters: number, script: Script): Promise<void> {
-  const world = new World(1, 0)
-  Object.assign(world.plan, { meanDelayMs: 1, loss: 0, hasBlackHoles: false })
-  const deployment = new Deployment('a', world, new AddressNetwork(world))
+  const world = new World(1, 0, { meanDelayMs: 1, loss: 0, hasBlackHoles: false })
+  const deployment = new Deployment('a', world)
   deployment.voters = voters
   const run = async (): Promise<void> => {
     await bootstrap(deployment)
@@ -57,8 +55,8 @@ test('a restarted voter is not demoted when another voter is replaced', () =>
     await restarted!.close()
     // Partition the restarted member from the leader, so that the leader does not detect the
     // restart.
-    deployment.addresses.cut(leader.address, restarted!.address)
-    deployment.world.clock.after(10, () => deployment.addresses.heal())
+    deployment.world.network.partition(leader.address, restarted!.address)
+    deployment.world.clock.after(10, () => deployment.world.network.heal())
     const options: Partial<MemberOptions<number>> = {
       ...deployment.options,
       wrapNetwork: (network) => ({

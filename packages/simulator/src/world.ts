@@ -4,8 +4,9 @@
  * @internal
  * @packageDocumentation
  */
-export type { DiskConditions } from './disk/conditions.ts'
+export { type DiskConditions, HEALTHY as HEALTHY_DISK } from './disk/conditions.ts'
 export { VirtualDisk } from './disk/virtual-disk.ts'
+export { VirtualFiles } from './disk/virtual-files.ts'
 export { createRandom, type Random } from './environment/random.ts'
 export { VirtualClock } from './environment/virtual-clock.ts'
 export {

@@ -1,24 +1,21 @@
 import { bootstrapMembership, type Membership, RaftError } from '@coracle/raft-core'
-import { AddressNetwork } from '../operator/address-network.ts'
 import type { World } from '../operator/world.ts'
 import { type Configuration, Host } from './host.ts'
 
 /** The hosts of one run, and the checks of their data. */
 export class Deployment {
   readonly world: World
-  readonly network: AddressNetwork
   /** The keys that the original cluster has acknowledged. */
   readonly #acknowledged: string[] = []
   #writes = 0
 
   constructor(world: World) {
     this.world = world
-    this.network = new AddressNetwork(world)
   }
 
   /** Creates a host with empty disks. It replaces any earlier host with this id. */
   create(id: string): Host {
-    return new Host(id, this.world, this.network)
+    return new Host(this.world, id)
   }
 
   /** Creates the other hosts of a cluster of three or five, next to host `a`. */

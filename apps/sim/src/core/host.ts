@@ -5,18 +5,9 @@ import {
   type KvStoreOptions,
   startKvStore,
 } from '@coracle/kv-state-machine'
-import {
-  describeEvent,
-  memoryStateDisk,
-  type MemoryStateDisk,
-  type NodeId,
-  type Peer,
-  type Transport,
-  type TransportHandlers,
-} from '@coracle/raft-core'
-import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
-import type { AddressNetwork } from '../operator/address-network.ts'
-import { createEnvironment } from '../operator/host.ts'
+import { describeEvent, type NodeId, type Peer } from '@coracle/raft-core'
+import { SimulatedHost } from '../harness/host.ts'
+import type { Process } from '../harness/process.ts'
 import { ELECTION_MS, type World } from '../operator/world.ts'
 
 const ELECTION_TICKS = 10
@@ -26,30 +17,20 @@ export type Configuration = Partial<
 >
 
 /** A machine that runs `startKvStore` with a durable state machine. */
-export class Host {
+export class Host extends SimulatedHost<KvStore, World> {
   readonly id: NodeId
-  address: string
-  log: MemoryDisk
-  state: MemoryStateDisk
-  /** The running store, or null. */
-  kv: KvStore | null = null
   /** The state machine of the latest start. */
   stateMachine: KvStateMachine | null = null
-  /** The transport callbacks of the latest start. */
-  handlers: TransportHandlers | null = null
   readonly warnings: string[] = []
-  readonly #world: World
-  readonly #network: AddressNetwork
-  #process: object | null = null
 
-  constructor(id: NodeId, world: World, network: AddressNetwork) {
+  constructor(world: World, id: NodeId) {
+    super(world, `${id}:1`)
     this.id = id
-    this.address = `${id}:1`
-    this.#world = world
-    this.#network = network
-    const sync = (): Promise<void> => world.clock.sleep(world.random.exponential(1))
-    this.log = memoryDisk({ sync })
-    this.state = memoryStateDisk({ sync })
+  }
+
+  /** The running store, or null. */
+  get kv(): KvStore | null {
+    return this.running
   }
 
   get peer(): Peer {
@@ -57,20 +38,33 @@ export class Host {
   }
 
   /** Starts a new process. Rejects if `startKvStore` does. */
-  async start(configuration: Configuration): Promise<KvStore> {
-    const world = this.#world
-    const process = {}
-    const isAlive = (): boolean => this.#process === process
-    this.#process = process
-    world.tally.lives += 1
-    this.stateMachine = configuration.stateMachine ?? durableKvStateMachine(this.state.open())
-    const kv = await startKvStore({
+  start(configuration: Configuration): Promise<KvStore> {
+    return new Promise((resolve, reject) => {
+      this.launch({
+        main: async (process, ready) => {
+          const kv = await this.#startStore(process, configuration)
+          ready(kv)
+          resolve(kv)
+          return await kv.node.stopped
+        },
+        exited: (cause, wasReady) =>
+          wasReady
+            ? this.world.violated('no unexpected stop', `${this.id} stopped: ${String(cause)}`)
+            : reject(cause),
+      })
+    })
+  }
+
+  async #startStore(process: Process, configuration: Configuration): Promise<KvStore> {
+    const { world } = this
+    this.stateMachine = configuration.stateMachine ?? durableKvStateMachine(this.openFiles())
+    return await startKvStore({
       ...configuration,
       id: this.id,
-      storage: this.log.open(),
-      transport: this.#attach(isAlive),
+      storage: this.disk.open(),
+      transport: process.transport(this.id),
       stateMachine: this.stateMachine,
-      environment: createEnvironment(world, isAlive),
+      environment: process.environment,
       tickMs: ELECTION_MS / ELECTION_TICKS,
       electionTicks: ELECTION_TICKS,
       snapshotEntries: world.plan.snapshotEntries,
@@ -85,25 +79,5 @@ export class Host {
         world.record('warning', message)
       },
     })
-    this.kv = kv
-    const stopped = (cause: unknown): unknown =>
-      isAlive() && world.violated('no unexpected stop', `${this.id} stopped: ${String(cause)}`)
-    world.spawn(kv.node.stopped.then(stopped))
-    return kv
-  }
-
-  crash(): void {
-    this.#world.record('fault: crash', this.id)
-    this.#process = null
-    this.kv = null
-    this.log.crash()
-    this.state.crash()
-    this.#network.release(this.address)
-  }
-
-  #attach(isAlive: () => boolean): Transport {
-    const endpoint = { ...this.peer, timeoutMs: ELECTION_MS, reply: async () => '' }
-    const { transport } = this.#network.connect(isAlive).attach(endpoint)
-    return { ...transport, start: (handlers) => transport.start((this.handlers = handlers)) }
   }
 }

@@ -1,20 +1,18 @@
 /** Ordinary mistakes that users of the core packages make between two starts. */
 import { RaftError } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
-import { memoryDisk } from '@coracle/storage-memory'
 import { ELECTION_MS } from '../operator/world.ts'
 import { type Deployment, listOf, succeeds } from './deployment.ts'
 import type { Configuration, Host } from './host.ts'
 
 export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
   async 'the list grows'(deployment) {
-    const { world, network } = deployment
+    const { world } = deployment
     const { a, others, configure } = await restartWithLongerList(deployment)
     if (world.random.chance(0.3)) {
       // The new nodes connect, but the replies take longer than their election timeouts.
-      network.stall(a.address, world.clock.now + 2.3 * ELECTION_MS)
+      world.spawn(a.pause(2.3 * ELECTION_MS))
       await deployment.start(others, configure, 0)
-      for (const { handlers } of others) handlers?.onUp?.(a.id)
     } else await deployment.start(others, configure)
     await deployment.expectWarning(a, /ignores the membership/)
     await deployment.expectWarning(a, /rejects/)
@@ -73,7 +71,7 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     const share = world.random.pick([0.6, 1])
     for (const host of hosts) {
       host.crash()
-      if (world.random.chance(share)) host.address = `${host.id}:2`
+      if (world.random.chance(share)) host.moveTo(`${host.id}:2`)
     }
     const membership = listOf(hosts)
     const configure = world.random.pick<(host: Host) => Configuration>([
@@ -98,18 +96,18 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     await a.kv?.node.snapshot()
     await deployment.serve([a])
     a.crash()
-    const { log, state, stateMachine } = a
+    const { disk, files, stateMachine } = a
     const mistake = world.random.pick(['deleted log', 'foreign state', 'used state machine'])
     world.record(`mistake: ${mistake}`, a.id)
-    if (mistake === 'deleted log') a.log = memoryDisk()
-    if (mistake === 'foreign state') a.state = other.state
+    if (mistake === 'deleted log') a.disk = deployment.create('a').disk
+    if (mistake === 'foreign state') a.files = other.files
     const used = mistake === 'used state machine' && stateMachine !== null ? { stateMachine } : {}
     const error: unknown = await a.start({ ...configuration, ...used }).catch((cause) => cause)
     const isWrongStorage = error instanceof RaftError && error.code === 'WRONG_STORAGE'
     if (!isWrongStorage && !(error instanceof TypeError))
       world.violated('state belongs to the log', `a ${mistake} was not rejected`)
     a.crash()
-    Object.assign(a, { log, state })
+    Object.assign(a, { disk, files })
     await a.start(configuration)
     await deployment.serve([a])
   },
@@ -136,6 +134,8 @@ async function eraseMajority(deployment: Deployment): Promise<Setup> {
   await deployment.bootstrap([a, ...erased])
   await deployment.serve([a])
   for (const host of [a, ...erased]) host.crash()
+  // Let the messages in flight expire, because the network would deliver them to a new process.
+  await deployment.world.sleepTimeouts(0.5)
   const membership = listOf([a, ...erased])
   await a.start({ membership })
   const others = erased.map(({ id }) => deployment.create(id))
@@ -149,8 +149,8 @@ async function bootstrapWithout(
   others: readonly Host[],
   configure: () => Configuration,
 ): Promise<void> {
-  const { world, network } = deployment
-  for (const { address } of others) network.cut(a.address, address)
+  const { world } = deployment
+  for (const { address } of others) world.network.partition(a.address, address)
   await deployment.start(others, configure, 0)
   for (const { kv } of others)
     for (let left = world.random.whole(0, 40); left > 0; left--)
@@ -164,9 +164,9 @@ async function bootstrapWithout(
     return leader !== undefined
   })
   // Delay the commit, so that the leader resends its first entries.
-  const untilMs = world.clock.now + world.random.next() * 0.5 * ELECTION_MS
-  for (const host of others) if (host !== leader) network.stall(host.address, untilMs)
-  network.heal()
+  const pauseMs = world.random.next() * 0.5 * ELECTION_MS
+  for (const host of others) if (host !== leader) world.spawn(host.pause(pauseMs))
+  world.network.heal()
   await world.sleepTimeouts(5)
 }
 
@@ -191,7 +191,7 @@ async function addMembers(deployment: Deployment, a: Host, others: readonly Host
   await deployment.serve(hosts)
   for (const host of others) {
     host.crash()
-    const [first] = (await host.log.open().load()).memberships
+    const [first] = (await host.disk.open().load()).memberships
     if (first?.index === 1 && decodeMembership(first.data).voters.length > 1)
       deployment.world.violated('log matching', `${host.id} kept its own first entry`)
   }

@@ -63,9 +63,9 @@ export class Deployment {
   /** Blocks the faulty member's traffic in the given directions. */
   cut(...directions: readonly ('incoming' | 'outgoing')[]): void {
     const { network } = this.world
-    for (const { id } of this.healthy) {
-      if (directions.includes('incoming')) network.cut(id, this.victim.id)
-      if (directions.includes('outgoing')) network.cut(this.victim.id, id)
+    for (const { address } of this.healthy) {
+      if (directions.includes('incoming')) network.cut(address, this.victim.address)
+      if (directions.includes('outgoing')) network.cut(this.victim.address, address)
     }
   }
 

@@ -11,8 +11,8 @@ import {
   type StateMachine,
   type Transport,
 } from '@coracle/raft-core'
-import { memoryDisk } from '@coracle/storage-memory'
-import { createEnvironment } from '../operator/host.ts'
+import { SimulatedHost } from '../harness/host.ts'
+import type { Process } from '../harness/process.ts'
 import { ELECTION_MS, KEEP_ENTRIES, SNAPSHOT_BYTES } from './plan.ts'
 import type { World } from './world.ts'
 
@@ -27,13 +27,9 @@ const MAX_PENDING_OFFERS = 5
  * A simulated host with fault injection. It runs either a plain Raft node or a `@coracle/cluster`
  * member.
  */
-export class Host {
-  readonly address: string
+export class Host extends SimulatedHost<RaftNode, World> {
   id: NodeId = ''
-  /** The running node, or null during startup and after a crash. */
-  node: RaftNode | null = null
   isRemoved = false
-  syncMs = 1
   /** Number of incoming snapshot transfers started. */
   transfers = 0
   /** If set, outgoing snapshot connections are reset after this delay. */
@@ -42,53 +38,42 @@ export class Host {
   beforeChunk: () => Promise<void> = async () => {}
   /** Returns true if an outgoing message should be silently dropped. */
   shouldDrop: (message: Message) => boolean = () => false
-  readonly #world: World
   readonly #founders: readonly string[]
   readonly #priority: number
-  readonly #disk = memoryDisk({ sync: () => this.#world.clock.sleep(this.syncMs) })
-  #process: object | null = null
 
   constructor(world: World, address: string, founders: readonly string[], priority: number) {
-    this.#world = world
-    this.address = address
+    super(world, address)
     this.#founders = founders
     this.#priority = priority
   }
 
-  start(): void {
-    const process = {}
-    const isAlive = (): boolean => this.#process === process
-    this.#process = process
-    this.#world.tally.lives += 1
-    const run = async (): Promise<unknown> => {
-      const { node, stopped } = await this.#startProduct(isAlive)
-      this.node = node
-      return await stopped
-    }
-    const ended = run().catch((error: unknown) => error)
-    this.#world.spawn(ended.then((cause) => isAlive() && this.#stopped(cause)))
+  /** The running node, or null during startup and after a crash. */
+  get node(): RaftNode | null {
+    return this.running
   }
 
-  crash(): void {
-    this.#world.record('fault: crash', this.address)
-    this.#process = null
-    this.node = null
-    this.#disk.crash()
-    this.#world.network.leave(this.id)
+  start(): void {
+    this.launch({
+      main: async (process, ready) => {
+        const { node, stopped } = await this.#startProduct(process)
+        ready(node)
+        return await stopped
+      },
+      exited: (cause) => this.#stopped(cause),
+    })
   }
 
   async #startProduct(
-    isAlive: () => boolean,
+    process: Process,
   ): Promise<{ readonly node: RaftNode; readonly stopped: Promise<unknown> }> {
-    const world = this.#world
+    const { world, address } = this
     const { product, tickMs, stateBytes, snapshotEntries } = world.plan
-    const { address } = this
     const founders = this.#founders
-    const attach = (id: NodeId): Transport => this.#attach(id, isAlive)
+    const attach = (id: NodeId): Transport => this.#attach(id, process)
     const options = {
       stateMachine: createFixedSizeState(stateBytes),
-      storage: this.#disk.open(),
-      environment: createEnvironment(world, isAlive),
+      storage: this.disk.open(),
+      environment: process.environment,
       trace: (event: RaftEvent) => this.#record(event),
       leaderPriority: this.#priority,
       tickMs,
@@ -106,7 +91,7 @@ export class Host {
         ...options,
         address,
         founders,
-        network: world.connect(attach, isAlive),
+        network: process.clusterNetwork(attach),
         log: ({ type, message }) => world.record(`log: ${type}`, `${address}: ${message}`),
       })
     const peers = founders.map((id) => ({ id, address: id }))
@@ -122,26 +107,19 @@ export class Host {
     return { node, stopped: node.stopped }
   }
 
-  #attach(id: NodeId, isAlive: () => boolean): Transport {
-    const { network, tally } = this.#world
+  #attach(id: NodeId, process: Process): Transport {
     this.id = id
-    const sent = (): number => (tally.messages += 1)
-    const inner = network.attach({
-      id,
-      isAlive,
-      sent,
-      isLaterVersion: false,
-      stalledUntil: () => 0,
-    })
+    const inner = process.transport(id)
     let offers = 0
     return {
+      ...inner,
       start: (handlers) =>
         inner.start({
           ...handlers,
           onSnapshot: (message, open) => {
             offers += 1
             if (offers > MAX_PENDING_OFFERS)
-              this.#world.violated(
+              this.world.violated(
                 'bounded queues',
                 `${this.address} holds ${offers} snapshot offers`,
               )
@@ -154,17 +132,15 @@ export class Host {
           },
         }),
       send: (message) => (this.shouldDrop(message) ? undefined : inner.send(message)),
-      setPeers: inner.setPeers.bind(inner),
       sendSnapshot: (message, open, { signal }) =>
         inner.sendSnapshot(message, open, { signal: this.#withReset(signal) }),
-      [Symbol.asyncDispose]: () => inner[Symbol.asyncDispose](),
     }
   }
 
   #withReset(signal: AbortSignal): AbortSignal {
     if (this.resetsTransfersAfterMs === null) return signal
     const reset = new AbortController()
-    this.#world.clock.after(this.resetsTransfersAfterMs, () => reset.abort())
+    this.world.clock.after(this.resetsTransfersAfterMs, () => reset.abort())
     signal.addEventListener('abort', () => reset.abort())
     return reset.signal
   }
@@ -178,13 +154,13 @@ export class Host {
 
   #record(event: RaftEvent): void {
     if (event.type.startsWith('message-') || event.type.startsWith('entries-')) return
-    this.#world.record(`event: ${event.type}`, describeEvent({ ...event, node: this.address }))
+    this.world.record(`event: ${event.type}`, describeEvent({ ...event, node: this.address }))
   }
 
   #stopped(cause: unknown): void {
     this.isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
     if (!this.isRemoved)
-      this.#world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
+      this.world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
   }
 }
 

@@ -113,7 +113,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       const crashIfLeader = (): void => {
         if (victim.node?.status().role === 'leader') {
           victim.crash()
-          for (const { id } of healthy) world.network.reportDown(victim.id, id)
+          for (const host of healthy) world.network.reportExit(victim, host)
           world.clock.after(ELECTION_MS, () => victim.start())
         }
         world.clock.after(ELECTION_MS, crashIfLeader)
@@ -127,7 +127,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     gracePeriod: 12,
     inject({ world, victim, healthy }) {
       world.clock.after(2.5 * ELECTION_MS, () => {
-        for (const { id } of healthy) world.network.handlersOf(victim.id)?.onUnreachable(id)
+        for (const { id } of healthy) victim.process?.handlers?.onUnreachable(id)
       })
     },
   },
@@ -160,7 +160,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     inject({ world, victim, healthy }) {
       victim.shouldDrop = ({ type }) => type === 'append-entries'
       const reconnect = (): void => {
-        for (const { id } of healthy) world.network.handlersOf(victim.id)?.onUnreachable(id)
+        for (const { id } of healthy) victim.process?.handlers?.onUnreachable(id)
         world.clock.after(4 * ELECTION_MS, reconnect)
       }
       reconnect()
@@ -233,7 +233,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'snapshot transfer is slow': {
     plan: { ...LIGHT_LOAD, voters: 3, stateBytes: 120_000 },
     duration: 50,
-    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.sleepTimeouts(0.5)),
+    inject: (deployment) => receiveSnapshot(deployment, () => deployment.world.sleepTimeouts(0.25)),
     verify: (deployment) => checkCaughtUp(deployment, 1),
   },
 }
@@ -256,11 +256,11 @@ function loseOccasionally(lostType: Message['type']): Scenario {
 }
 
 function hangDisk({ victim }: Deployment): void {
-  victim.syncMs = 1_000 * ELECTION_MS
+  victim.disk.beforeWrite = never
 }
 
-function slowDownDisk({ victim }: Deployment): void {
-  victim.syncMs = 1.3 * ELECTION_MS
+function slowDownDisk({ world, victim }: Deployment): void {
+  victim.disk.beforeWrite = () => world.sleepTimeouts(1.3)
 }
 
 function receiveSnapshot(deployment: Deployment, beforeChunk: () => Promise<void>): Promise<void> {

@@ -1,7 +1,8 @@
 /** Cluster bootstrap scenarios. */
 import { restoreBackup } from '@coracle/cluster'
+import { steadyEnvironment } from '@coracle/simulator/world'
 import { Deployment } from './deployment.ts'
-import { createEnvironment, type Host } from './host.ts'
+import type { Host } from './host.ts'
 
 export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
   bootstrap,
@@ -43,14 +44,14 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
     const isImage = world.random.chance(0.5)
     await runStandalone(first, deployment)
     for (const host of others)
-      if (isImage) await first.copyDiskTo(host)
+      if (isImage) first.copyDiskTo(host)
       else await runStandalone(host, deployment)
     for (const host of hosts) host.mayBeRejected = true
     await deployment.launch(hosts)
     await world.sleepTimeouts(5)
     if (hosts.some(({ member }) => member !== null))
       world.violated('one cluster', 'a member started although another host has conflicting data')
-    for (const host of hosts) host.kill()
+    for (const host of hosts) host.crash()
     for (const host of others) host.wipe()
     for (const host of hosts) host.mayBeRejected = false
     await deployment.startAll(hosts)
@@ -63,12 +64,12 @@ export async function bootstrap(deployment: Deployment): Promise<void> {
 
 /** Restores a backup into a second deployment while the original keeps running. */
 export async function restore(original: Deployment, name: string): Promise<Deployment> {
-  const { world, addresses } = original
-  const restored = new Deployment(name, world, addresses)
+  const { world } = original
+  const restored = new Deployment(name, world)
   const host = world.random.pick(addFounders(restored))
   const { member } = world.random.pick(original.hosts)
-  const environment = createEnvironment(world, () => true)
-  await restoreBackup(member?.backup() ?? [], { storage: host.openDisk(), environment })
+  const environment = steadyEnvironment(world.clock, world.random)
+  await restoreBackup(member?.backup() ?? [], { storage: host.disk.open(), environment })
   restored.lastSequence = original.lastSequence
   await restored.startAll(restored.hosts)
   if (restored.clusterId === original.clusterId)
@@ -80,7 +81,7 @@ export async function restore(original: Deployment, name: string): Promise<Deplo
 }
 
 export async function runStandalone(host: Host, { world }: Deployment): Promise<void> {
-  host.start({ address: '' }, () => {})
+  host.start({ address: '' })
   await world.eventually(`${host.address} is running standalone`, () => host.member !== null)
   await host.close()
 }

@@ -1,6 +1,5 @@
 import type { ClusterOptions, RunningMember } from '@coracle/cluster'
 import { type Membership, RaftError } from '@coracle/raft-core'
-import type { AddressNetwork } from './address-network.ts'
 import { Host } from './host.ts'
 import { encodeCall } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
@@ -18,7 +17,6 @@ const CALL_TIMEOUTS = 4
 export class Deployment {
   readonly name: string
   readonly world: World
-  readonly addresses: AddressNetwork
   hosts: Host[] = []
   /** Addresses of the initial members. If the list is empty, members use DNS discovery. */
   founders: readonly string[] = []
@@ -35,11 +33,10 @@ export class Deployment {
   #calls = 0
   #hostCount = 0
 
-  constructor(name: string, world: World, addresses: AddressNetwork) {
+  constructor(name: string, world: World) {
     this.name = name
     this.world = world
-    this.addresses = addresses
-    addresses.services.set(name, () => this.hosts.map(({ address }) => address))
+    world.network.dns.records.set(name, () => this.hosts.map(({ address }) => address))
   }
 
   get options(): ClusterOptions {
@@ -60,7 +57,7 @@ export class Deployment {
 
   /** Creates a host without adding it to the deployment. */
   createHost(address: string = this.nextAddress()): Host {
-    return new Host(address, this.world, this.addresses)
+    return new Host(this.world, address)
   }
 
   addHosts(count: number): readonly Host[] {
@@ -78,7 +75,7 @@ export class Deployment {
   }
 
   drop(host: Host): void {
-    host.kill()
+    host.crash()
     this.hosts = this.hosts.filter((each) => each !== host)
   }
 

@@ -6,14 +6,15 @@
  * The cluster must never suffer a split brain, and must eventually serve the recovered data.
  */
 import { recoverMember, restoreBackup } from '@coracle/cluster'
+import { steadyEnvironment } from '@coracle/simulator/world'
 import type { Deployment } from './deployment.ts'
-import { createEnvironment, type Host } from './host.ts'
+import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'
 import { TICK_MS } from './world.ts'
 
 export const DISASTERS: Readonly<Record<string, Operation>> = {
   async 'recover in any order'(deployment) {
-    await recoverFromDisaster(deployment, (host) => recoverMember({ storage: host.openDisk() }))
+    await recoverFromDisaster(deployment, (host) => recoverMember({ storage: host.disk.open() }))
   },
 
   async 'restore in any order'(deployment) {
@@ -47,8 +48,8 @@ async function prepareRestore({ world, hosts }: Deployment): Promise<Recover> {
   for await (const chunk of world.random.pick(hosts).member?.backup() ?? []) backup.push(chunk)
   return async (host) => {
     host.wipe()
-    const environment = createEnvironment(world, () => true)
-    await restoreBackup(backup, { storage: host.openDisk(), environment })
+    const environment = steadyEnvironment(world.clock, world.random)
+    await restoreBackup(backup, { storage: host.disk.open(), environment })
   }
 }
 
@@ -120,12 +121,12 @@ async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void
   const isGraceful = world.random.chance(0.7)
   for (const host of hosts)
     if (isGraceful) await host.close()
-    else host.kill()
+    else host.crash()
 }
 
 async function startInAnyOrder(deployment: Deployment, chosen: Host): Promise<readonly Host[]> {
   const { world, hosts } = deployment
-  const stopped = world.random.shuffle(hosts.filter(({ isRunning }) => !isRunning))
+  const stopped = world.random.shuffle(hosts.filter(({ isUp }) => !isUp))
   const order = world.random.chance(0.5) ? [...new Set([chosen, ...stopped])] : stopped
   const watch = async (timeouts: number): Promise<void> => {
     const progress = { isOver: false }
@@ -138,7 +139,7 @@ async function startInAnyOrder(deployment: Deployment, chosen: Host): Promise<re
   for (const host of hosts) host.mayBeRejected = true
   const spread = world.random.pick([0, 1, 8])
   for (const host of order) {
-    host.start(deployment.options, () => {})
+    host.start(deployment.options)
     await watch(spread * world.random.next())
   }
   await watch(20)
@@ -190,10 +191,10 @@ async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promi
   const strays = others.filter((host) => !isSameCluster(host, chosen))
   for (const host of strays) host.wipe()
   if (chosen.member === null) {
-    chosen.kill()
-    chosen.start(deployment.options, () => {})
+    chosen.crash()
+    chosen.start(deployment.options)
   }
-  for (const host of strays) host.start(deployment.options, () => {})
+  for (const host of strays) host.start(deployment.options)
 }
 
 /**

@@ -14,13 +14,13 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    * the originals are running. The copies must be rejected.
    */
   async 'copy directories'(deployment) {
-    const { world, addresses } = deployment
+    const { world } = deployment
     const originals = world.random.shuffle(deployment.hosts).slice(0, world.random.pick([1, 3]))
     const copies: Host[] = []
     for (const original of originals) {
       const copy = deployment.createHost()
       await original.close()
-      await original.copyDiskTo(copy)
+      original.copyDiskTo(copy)
       await deployment.startAll([original])
       copies.push(copy)
     }
@@ -29,7 +29,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     if (isPartitioned) {
       // Block traffic between the clone and the original member. Both can still reach the rest of
       // the cluster.
-      addresses.cut(founders[0] ?? '', originals[0]?.address ?? '')
+      world.network.partition(founders[0] ?? '', originals[0]?.address ?? '')
       await deployment.waitUntilHealthy()
     }
     for (const copy of copies) {
@@ -37,7 +37,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
       deployment.start(copy, copies.length > 1 ? { founders } : deployment.options)
     }
     if (isPartitioned) await world.sleepTimeouts(8)
-    addresses.heal()
+    world.network.heal()
     await awaitRejections(copies, deployment)
   },
 
@@ -50,7 +50,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await original.close()
     deployment.drop(original)
     const [copy] = deployment.addHosts(1) as [Host]
-    await original.copyDiskTo(copy)
+    original.copyDiskTo(copy)
     deployment.founders = []
     await deployment.startAll([copy])
     await deployment.call({ mustSucceed: false })
@@ -92,20 +92,22 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    * a host with no data. The two wiped members must not bootstrap a new cluster.
    */
   async 'lose a majority with a stale DNS record'(deployment) {
-    const { world, addresses, hosts } = deployment
+    const { world, hosts } = deployment
     if (deployment.founders.length !== 3 || hosts.length !== 3) return false
     const sorted = hosts.toSorted((a, b) => a.address.localeCompare(b.address))
     const [first, second, survivor] = sorted as [Host, Host, Host]
     await survivor.member?.node.read()
-    for (const host of hosts) host.kill()
+    for (const host of hosts) host.crash()
     for (const host of [first, second]) host.wipe()
     const further = deployment.createHost()
-    addresses.staleNames.set(survivor.address, world.random.pick([further, second]).address)
+    const { records } = world.network.dns
+    const stale = world.random.pick([further, second]).address
+    records.set(survivor.address, () => [stale])
     await deployment.launch([first, second, further])
     await world.sleepTimeouts(6)
-    further.kill()
-    addresses.heal()
-    await recoverMember({ storage: survivor.openDisk() })
+    further.crash()
+    records.delete(survivor.address)
+    await recoverMember({ storage: survivor.disk.open() })
     deployment.start(survivor)
     return undefined
   },
@@ -120,7 +122,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     const host = world.random.pick(deployment.hosts)
     await host.close()
     await deployment.call({ mustSucceed: false })
-    await recoverMember({ storage: host.openDisk() })
+    await recoverMember({ storage: host.disk.open() })
     deployment.start(host)
     await world.sleepTimeouts(6)
     if (host.member !== null)
@@ -135,8 +137,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
    * the correct cluster despite receiving traffic for the other cluster.
    */
   async 'swap addresses with another cluster'(deployment) {
-    const { world, addresses } = deployment
-    const other = new Deployment(nextName(deployment), world, addresses)
+    const { world } = deployment
+    const other = new Deployment(nextName(deployment), world)
     await bootstrap(other)
     const pair = world.random.shuffle([deployment, other])
     const vacated: string[] = []
@@ -151,10 +153,10 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
       const host = each.createHost(vacated[at])
       each.hosts.push(host)
       // Temporarily make the host reachable only from the other cluster.
-      for (const { address } of each.hosts) addresses.cut(address, host.address)
+      for (const { address } of each.hosts) world.network.partition(address, host.address)
       each.start(host)
       await world.sleepTimeouts(3)
-      addresses.heal()
+      world.network.heal()
       await each.waitUntilHealthy()
     }
     await other.call({ mustSucceed: false })
@@ -190,6 +192,6 @@ async function awaitRejections(hosts: readonly Host[], { world }: Deployment): P
   )
 }
 
-function nextName({ addresses }: Deployment): string {
-  return String.fromCharCode('a'.charCodeAt(0) + addresses.services.size)
+function nextName({ world }: Deployment): string {
+  return String.fromCharCode('a'.charCodeAt(0) + world.network.dns.records.size)
 }

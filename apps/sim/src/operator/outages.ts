@@ -19,7 +19,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
     const end = async (host: Host): Promise<void> => {
       // Use only short stalls during a concurrent shutdown. A long stall would cause a loss of
       // quorum, and graceful shutdown would time out.
-      await host.stall(world.random.pick([0, 1.2, isConcurrent ? 1.2 : 4]))
+      await host.pause(world.random.pick([0, 1.2, isConcurrent ? 1.2 : 4]) * ELECTION_MS)
       await deployment.retire([host])
     }
     if (isConcurrent) await Promise.all(old.map(end))
@@ -55,7 +55,9 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
       const spares = deployment.addHosts(1)
       await deployment.startAll(spares)
       await deployment.waitUntilHealthy()
-      const resume = stuck.hangDisk()
+      let resume = (): void => {}
+      const hang = new Promise<void>((resolve) => (resume = resolve))
+      stuck.disk.beforeWrite = () => hang
       await deployment.call({ mustSucceed: false })
       await world.eventually(`${stuck.address} is neither ready nor a voter`, () => {
         const { id = '', isReady } = stuck.member?.health() ?? {}
@@ -95,7 +97,7 @@ export const OUTAGES: Readonly<Record<string, Operation>> = {
       }),
     )
     const lost = pickZone()
-    for (const host of lost) host.kill()
+    for (const host of lost) host.crash()
     await deployment.call({ mustSucceed: false })
     await deployment.startAll(lost)
     await deployment.retire(added)

@@ -82,7 +82,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
   },
 
   async 'scale with learners'(deployment) {
-    const { world, addresses } = deployment
+    const { world } = deployment
     await deployment.rollOut(async () => {
       const added = deployment.addHosts(2)
       await deployment.startAll(added)
@@ -90,12 +90,12 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
       await deployment.waitUntilHealthy()
       if (deployment.membership?.peers.length === deployment.hosts.length) {
         await world.sleepTimeouts(3)
-        const before = addresses.requests
+        const before = world.network.requests
         await world.sleepTimeouts(3)
-        const sent = addresses.requests - before
+        const sent = world.network.requests - before
         if (
           world.plan.loss === 0 &&
-          addresses.services.size === 1 &&
+          world.network.dns.records.size === 1 &&
           sent > deployment.hosts.length
         )
           world.violated('idle cost is linear', `an idle cluster has sent ${sent} requests`)
@@ -108,7 +108,7 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
     const host = deployment.world.random.pick(deployment.hosts)
     await deployment.rollOut(async () => {
       await host.close()
-      host.address = deployment.nextAddress()
+      host.moveTo(deployment.nextAddress())
       deployment.founders = []
       await deployment.startAll([host])
     })
@@ -120,11 +120,10 @@ export const ROLLOUTS: Readonly<Record<string, Operation>> = {
    */
   async 'move all'(deployment) {
     const { hosts, world, founders } = deployment
-    for (const host of hosts) host.kill()
     const old = hosts.map(({ address }) => address)
     const fresh = hosts.map(() => deployment.nextAddress())
     const pool = world.random.shuffle(world.random.chance(0.5) ? fresh : [...fresh, ...old])
-    for (const [at, host] of hosts.entries()) host.address = pool[at] ?? ''
+    for (const [at, host] of hosts.entries()) host.moveTo(pool[at] ?? '')
     deployment.founders = founders.length > 0 ? hosts.map(({ address }) => address) : []
     await deployment.startAll(hosts)
   },

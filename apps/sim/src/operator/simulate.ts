@@ -1,5 +1,4 @@
 import type { Report } from '../report.ts'
-import { AddressNetwork } from './address-network.ts'
 import { BOOTSTRAPS } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import { DISASTERS } from './disasters.ts'
@@ -24,7 +23,7 @@ export function simulateOperator(options: {
 }
 
 async function operate(world: World): Promise<void> {
-  const deployment = new Deployment('a', world, new AddressNetwork(world))
+  const deployment = new Deployment('a', world)
   const check = async (name: string): Promise<void> => {
     await deployment.waitUntilHealthy()
     await deployment.call({ mustSucceed: false })

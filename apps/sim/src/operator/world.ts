@@ -1,5 +1,5 @@
-import { createRandom, type Random } from '@coracle/simulator/world'
-import { RecordedWorld } from '../world.ts'
+import { createRandom } from '@coracle/simulator/world'
+import { HostWorld } from '../harness/world.ts'
 
 export const TICK_MS = 20
 export const ELECTION_MS = 80
@@ -17,26 +17,29 @@ export interface Plan {
    */
   readonly hasBlackHoles: boolean
   readonly snapshotEntries: number
+  /** Mean disk latency. */
+  readonly diskMs: number
 }
 
-export class World extends RecordedWorld {
-  readonly random: Random
+export class World extends HostWorld {
   readonly plan: Plan
 
-  constructor(seed: number, traceLines: number) {
-    super(traceLines, { tickMs: TICK_MS, electionMs: ELECTION_MS })
+  constructor(seed: number, traceLines: number, fixed: Partial<Plan> = {}) {
     const random = createRandom(`operator ${seed}`)
-    this.random = random
-    this.plan = {
+    const plan = {
       meanDelayMs: random.pick([0.2, 1, 2]),
       loss: random.chance(0.2) ? 0.03 : 0,
       hasBlackHoles: random.chance(0.3),
       snapshotEntries: random.pick([0, 6]),
+      diskMs: random.pick([0.1, 1]),
+      ...fixed,
     }
-  }
-
-  /** Sleeps for the given number of election timeouts. */
-  sleepTimeouts(timeouts: number): Promise<void> {
-    return this.clock.sleep(timeouts * ELECTION_MS)
+    super(random, traceLines, {
+      tickMs: TICK_MS,
+      electionMs: ELECTION_MS,
+      network: { ...plan, notice: 1 },
+      disk: { meanLatencyMs: plan.diskMs },
+    })
+    this.plan = plan
   }
 }

@@ -35,7 +35,7 @@ export async function injectFaults<Running extends AnyReplica>(
       fleet.minVoters = Math.min(fleet.minVoters, 3)
       host.restart()
     },
-    stall: (host) => host.stall(duration()),
+    stall: (host) => world.spawn(host.pause(duration())),
     crash(host) {
       host.crash()
       clock.after(duration(), () => fleet.hosts.includes(host) && host.start())
@@ -46,14 +46,14 @@ export async function injectFaults<Running extends AnyReplica>(
     },
     partition(host) {
       const isOneWay = random.chance(0.3)
-      for (const { id } of fleet.hosts) {
-        network.cut(id, host.id)
-        if (!isOneWay) network.cut(host.id, id)
+      for (const { address } of fleet.hosts) {
+        network.cut(address, host.address)
+        if (!isOneWay) network.cut(host.address, address)
       }
       clock.after(duration(), () => network.heal())
     },
     'disk lost'(host) {
-      host.loseDisk()
+      host.wipe()
       host.start()
     },
     leave(host) {
@@ -100,11 +100,11 @@ export async function disruptBootstrap<Running extends AnyReplica>(
     world.record('fault: disk lost', host.address)
     // Drop the host's in-flight messages. Delivering them after a majority of the disks have been
     // wiped would break Raft's safety assumptions.
-    for (const { id } of fleet.hosts) network.cut(host.id, id)
-    host.loseDisk()
+    network.dropMessagesFrom(host)
+    host.wipe()
   }
   const lossRate = random.pick([0.5, 0.9])
-  fleet.requests.onReply = (address, reply) => {
+  network.onResponse = (address, reply) => {
     const host = fleet.hosts.find((each) => each.address === address)
     if (host !== undefined && random.chance(reply.includes('"member"') ? lossRate : 0.05))
       clock.after(0, () => {

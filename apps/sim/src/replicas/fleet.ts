@@ -2,12 +2,10 @@ import type { Entry } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
 import type { VirtualDisk } from '@coracle/simulator/world'
 import { type AnyReplica, Host, type Program } from './host.ts'
-import { RequestRouter } from './request-router.ts'
 import type { World } from './world.ts'
 
 /** Manages the simulated hosts, and validates every membership entry that they write to disk. */
 export class Fleet<Running extends AnyReplica> {
-  readonly requests: RequestRouter
   hosts: readonly Host<Running>[]
   /**
    * The minimum allowed voter count. The fault injector lowers this limit before a member leaves or
@@ -21,13 +19,11 @@ export class Fleet<Running extends AnyReplica> {
   constructor(world: World, program: Program<Running>) {
     const { founders, joiners } = world.plan
     this.#world = world
-    this.requests = new RequestRouter(world)
     this.minVoters = founders.length
-    const { requests } = this
     const persisted = (host: Host<Running>, entry: Entry): void =>
       this.#checkMembership(host, entry)
     this.hosts = [...founders, ...joiners].map(
-      (address) => new Host(address, { world, program, requests, persisted }),
+      (address) => new Host(world, address, { program, persisted }),
     )
   }
 

@@ -1,9 +1,8 @@
-import type { Network } from '@coracle/cluster'
 import type { Entry, NodeId } from '@coracle/raft-core'
 import { type Machine, type Replica, type ReplicaOptions, startReplica } from '@coracle/replica'
-import { VirtualDisk, virtualEnvironment } from '@coracle/simulator/world'
+import { SimulatedHost } from '../harness/host.ts'
+import type { Process } from '../harness/process.ts'
 import { ELECTION_MS } from './plan.ts'
-import type { RequestRouter } from './request-router.ts'
 import type { World } from './world.ts'
 
 /** The `Replica` methods that do not depend on the state machine type. */
@@ -24,89 +23,51 @@ export interface Program<Running extends AnyReplica> {
 }
 
 interface Dependencies<Running extends AnyReplica> {
-  readonly world: World
-  readonly requests: RequestRouter
   readonly program: Program<Running>
   readonly persisted: (host: Host<Running>, membership: Entry) => void
 }
 
-/** The state of one replica process. A new object is created on every restart. */
-interface ReplicaProcess<Running> {
-  replica: Running | null
-  wasReady: boolean
-  stalledUntil: number
-}
-
 /** A simulated host with a fixed address. It restarts its replica whenever the replica exits. */
-export class Host<Running extends AnyReplica = AnyReplica> {
-  readonly address: string
-  disk: VirtualDisk
+export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost<Running, World> {
   /** The persisted node ID, or an empty string if not yet known. */
   id: NodeId = ''
   /** If true, `start()` does nothing, so the host stays down. */
   isDisabled = false
   readonly #deps: Dependencies<Running>
-  #instance: ReplicaProcess<Running> | null = null
 
-  constructor(address: string, deps: Dependencies<Running>) {
-    this.address = address
+  constructor(world: World, address: string, deps: Dependencies<Running>) {
+    super(world, address)
     this.#deps = deps
-    this.disk = this.#emptyDisk(deps.world.plan.disk)
   }
 
   /** The running replica, or null while it is starting, closing or stopped. */
   get replica(): Running | null {
-    return this.#instance?.replica ?? null
-  }
-
-  get isDown(): boolean {
-    return this.#instance === null
+    return this.running
   }
 
   start(): void {
-    if (this.#instance !== null || this.isDisabled) return
-    const { world } = this.#deps
-    const instance: ReplicaProcess<Running> = { replica: null, wasReady: false, stalledUntil: 0 }
-    this.#instance = instance
-    world.tally.lives += 1
-    const ended = this.#run(instance).catch((error: Error) => error)
-    world.spawn(ended.then((cause) => this.#stopped(instance, cause)))
+    if (this.isUp || this.isDisabled) return
+    this.launch({
+      main: (process, ready) => this.#run(process, ready),
+      exited: (cause, wasReady) => this.#stopped(cause as Error | null, wasReady),
+    })
   }
 
-  /** Simulates power loss. */
-  crash(): void {
-    this.#instance = null
-    this.#deps.requests.endpoints.delete(this.address)
-    this.#deps.world.network.leave(this.id)
-    this.disk.crash()
-  }
-
-  loseDisk(): void {
-    this.crash()
+  override wipe(): void {
+    super.wipe()
     this.id = ''
-    this.disk = this.#emptyDisk(this.disk.conditions)
   }
 
   /** Restarts the replica gracefully. */
   restart(): void {
-    const instance = this.#instance
-    if (instance === null || instance.replica === null) return
-    this.#deps.world.spawn(instance.replica.close())
-    instance.replica = null
+    if (this.running !== null) this.world.spawn(this.running.close())
+    this.running = null
   }
 
-  stall(ms: number): void {
-    if (this.#instance !== null) this.#instance.stalledUntil = this.#deps.world.clock.now + ms
-  }
-
-  async #run(instance: ReplicaProcess<Running>): Promise<Error | null> {
-    const { world, program, persisted } = this.#deps
+  async #run(process: Process, ready: (replica: Running) => void): Promise<Error | null> {
+    const { program, persisted } = this.#deps
+    const { world, address } = this
     const { plan, clock, random } = world
-    const { address } = this
-    const process = {
-      isAlive: () => this.#instance === instance,
-      stalledUntil: () => instance.stalledUntil,
-    }
     const skewMs = random.whole(-1e6, 1e6)
     const { name, machine, options } = program.launch(this)
     world.record('event: start', `${address} with ${name}`)
@@ -124,65 +85,25 @@ export class Host<Running extends AnyReplica = AnyReplica> {
         },
         corrupted() {},
       }),
-      network: this.#network(process),
-      environment: virtualEnvironment({
-        ...process,
-        clock,
-        random,
-        drift: 1,
-        turnMs: 0.1,
-        ticked() {},
-      }),
+      network: process.clusterNetwork((id) => process.transport((this.id = id))),
+      environment: process.environment,
       wallClock: () => clock.now + skewMs,
       log: ({ type, message }) => world.record(`event: ${type}`, `${address}: ${message}`),
     })
-    instance.replica = replica as AnyReplica as Running
-    instance.wasReady = true
+    ready(replica as AnyReplica as Running)
     world.record('event: ready', `${address} (${this.id})`)
     return await replica.stopped
   }
 
-  #stopped(instance: ReplicaProcess<Running>, cause: Error | null): void {
-    if (this.#instance !== instance) return
-    const { world, program } = this.#deps
+  #stopped(cause: Error | null, wasReady: boolean): void {
+    const { world } = this
+    const { program } = this.#deps
     const code = cause !== null && 'code' in cause ? String(cause.code) : 'closed'
     world.record(`ending: replica ${code}`, `${this.address} ${cause?.message ?? ''}`)
-    this.crash()
-    if (code === 'REMOVED') this.loseDisk()
-    else if (cause !== null && !program.stopped(this, code, instance.wasReady))
+    if (code === 'REMOVED') this.wipe()
+    else if (cause !== null && !program.stopped(this, code, wasReady))
       world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
-    if (instance.wasReady) this.start()
+    if (wasReady) this.start()
     else world.clock.after(2 * ELECTION_MS, () => this.start())
-  }
-
-  #network(process: {
-    readonly isAlive: () => boolean
-    readonly stalledUntil: () => number
-  }): Network {
-    const { world, requests } = this.#deps
-    const sent = (): number => (world.tally.messages += 1)
-    return {
-      attach: (endpoint) => {
-        const { id, address } = endpoint
-        this.id = id
-        requests.endpoints.set(address, endpoint)
-        return {
-          transport: world.network.attach({ ...process, id, isLaterVersion: false, sent }),
-          request: (to, request) => requests.send(endpoint, to, request),
-          // No-op, because the endpoint is disconnected on process exit.
-          async [Symbol.asyncDispose]() {},
-        }
-      },
-    }
-  }
-
-  #emptyDisk(conditions: VirtualDisk['conditions']): VirtualDisk {
-    const { clock, random, coverage } = this.#deps.world
-    return new VirtualDisk({
-      clock,
-      random: random.derive(`disk ${this.address} ${clock.now}`),
-      conditions,
-      injected: (fault) => coverage.add(`fault: ${fault}`),
-    })
   }
 }

@@ -63,7 +63,7 @@ export class Ledger implements Program<LedgerReplica> {
 
   stopped(host: Host<LedgerReplica>, code: string, wasReady: boolean): boolean {
     const { address } = host
-    if (code === 'DIVERGED' && this.faulty.delete(address)) host.loseDisk()
+    if (code === 'DIVERGED' && this.faulty.delete(address)) host.wipe()
     // A v1 replica is expected to fail at startup once the cluster has upgraded to v2.
     // `VERSION_MISSING` after startup would be a bug.
     else if (code === 'VERSION_MISSING' && this.#running.get(address) === 'v1' && !wasReady)

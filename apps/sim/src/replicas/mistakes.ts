@@ -168,7 +168,7 @@ class BuggyRollout implements Program<BankReplica> {
       host.isDisabled = true
       this.#restart(host, isCrash)
     }
-    await this.#world.eventually('all replicas stopped', () => hosts.every(({ isDown }) => isDown))
+    await this.#world.eventually('all replicas stopped', () => hosts.every(({ isUp }) => !isUp))
     for (const host of hosts) host.isDisabled = false
   }
 

@@ -79,7 +79,7 @@ async function dropPrevious({ world, fleet, ledger }: ScenarioContext): Promise<
   )
   await world.clock.sleep(10 * ELECTION_MS)
   const host = world.random.pick(fleet.hosts)
-  host.loseDisk()
+  host.wipe()
   ledger.releases.set(host.address, 'v2 without v1')
   host.start()
 }

@@ -137,6 +137,15 @@ export class Content {
     }
   }
 
+  copyFrom(source: Content): void {
+    const { outline, hardState } = source
+    const entries = source.#entries.map(({ entry }) => entry)
+    const reset = outline.compacted.index === 0 ? null : outline.compacted
+    this.write({ reset, entries, hardState })
+    this.#owner = source.#owner
+    this.#snapshot = source.#snapshot
+  }
+
   /** Simulates a torn write by keeping only a prefix of the batch's record. */
   tear(batch: AppendBatch, random: Random): void {
     const bytes = recordOf(batch)

@@ -22,6 +22,8 @@ const REQUIRED: { readonly isRequired: boolean } = { isRequired: true }
 
 interface SessionDisk extends Pick<Disk, 'onDurable' | 'snapshotIndex'> {
   readonly conditions: DiskConditions
+  readonly isLogOnly?: boolean
+  readonly beforeWrite?: (() => Promise<void>) | null
 }
 
 /** An open handle to a simulated disk, valid until the node stops or crashes. */
@@ -100,7 +102,7 @@ export class DiskSession implements Storage {
     assert(!this.#isLogBusy, 'the storage has one append or compact in progress at a time')
     this.#content.outline.checkBatch(batch)
     const isImmediate = this.#immediate.chance(this.#disk.conditions.immediateProbability)
-    if (!isImmediate || this.#isCrashed) return this.#append(batch)
+    if (!isImmediate || this.#isCrashed || this.#disk.beforeWrite) return this.#append(batch)
     this.#persist(batch)
     return undefined
   }
@@ -126,7 +128,7 @@ export class DiskSession implements Storage {
   async compact(position: Position): Promise<void> {
     assert(!this.#isLogBusy, 'the storage has one append or compact in progress at a time')
     assert(
-      position.index <= this.#disk.snapshotIndex,
+      this.#disk.isLogOnly === true || position.index <= this.#disk.snapshotIndex,
       'the storage compacts only what the newest snapshot covers',
     )
     this.#content.outline.checkCompaction(position)
@@ -217,6 +219,7 @@ export class DiskSession implements Storage {
 
   /** Applies `change` at a random time before resolving. A failed write may still take effect. */
   async #write(change: () => void): Promise<void> {
+    if (this.#disk.beforeWrite) await this.#disk.beforeWrite()
     const latency = this.#latency()
     const moment = this.#random.next() * latency
     const fails = this.#random.chance(this.#disk.conditions.failureProbability)

@@ -23,6 +23,10 @@ import { DiskSession } from './session.ts'
 export class VirtualDisk implements Disk {
   conditions: DiskConditions
   onDurable: (what: 'batch' | 'snapshot') => void = () => {}
+  /** If set, each write first waits for this function, to simulate a slow or hung disk. */
+  beforeWrite: (() => Promise<void>) | null = null
+  /** Whether the snapshots are stored elsewhere, by a durable state machine. */
+  isLogOnly = false
   readonly #clock: VirtualClock
   readonly #random: Random
   readonly #immediate: Random
@@ -43,7 +47,7 @@ export class VirtualDisk implements Disk {
     this.#injected = parts.injected
   }
 
-  open(hooks: DiskHooks): Storage {
+  open(hooks: DiskHooks = { persisted() {}, corrupted() {} }): Storage {
     this.crash()
     const parts = {
       disk: this,
@@ -56,6 +60,11 @@ export class VirtualDisk implements Disk {
     const session = new DiskSession({ ...parts, hooks })
     this.#session = session
     return session
+  }
+
+  /** Copies the durable content of another disk to this empty disk. */
+  copyFrom(source: VirtualDisk): void {
+    this.#content.copyFrom(source.#content)
   }
 
   rot(): void {

@@ -20,10 +20,6 @@ export class SnapshotStream {
     this.#broken.catch(() => {})
   }
 
-  isBetween(a: NodeId, b: NodeId): boolean {
-    return (this.from === a && this.to === b) || (this.from === b && this.to === a)
-  }
-
   break(): void {
     this.#break(new Error(`the stream from ${this.from} to ${this.to} broke`))
   }

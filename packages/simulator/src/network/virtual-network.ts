@@ -58,6 +58,8 @@ export class VirtualNetwork implements Network {
   readonly clock: VirtualClock
   readonly random: Random
   readonly #cuts = new Set<string>()
+  readonly #slowdownsMs = new Map<string, number>()
+  readonly #hostOf: (id: NodeId) => string
   readonly #endpoints = new Map<NodeId, { endpoint: Endpoint; handlers: TransportHandlers }>()
   readonly #streams = new Set<SnapshotStream>()
   readonly #links = new Map<string, Link>()
@@ -70,7 +72,10 @@ export class VirtualNetwork implements Network {
     readonly random: Random
     readonly conditions: NetworkConditions
     readonly injected: (fault: Fault) => void
+    /** Returns a node's host. Partitions and slow links are between hosts. Default: the ID. */
+    readonly hostOf?: (id: NodeId) => string
   }) {
+    this.#hostOf = parts.hostOf ?? ((id) => id)
     this.clock = parts.clock
     this.random = parts.random
     this.conditions = parts.conditions
@@ -118,12 +123,19 @@ export class VirtualNetwork implements Network {
   }
 
   cut(from: NodeId, to: NodeId): void {
-    this.#cuts.add(`${from}>${to}`)
-    for (const stream of this.#streams) if (stream.isBetween(from, to)) stream.break()
+    this.#cuts.add(this.#route(from, to))
+    for (const stream of this.#streams)
+      if (this.isCut(stream.from, stream.to) || this.isCut(stream.to, stream.from)) stream.break()
+  }
+
+  /** Adds latency to the messages in one direction, until `heal` is called. */
+  slowDown(from: NodeId, to: NodeId, extraMs: number): void {
+    this.#slowdownsMs.set(this.#route(from, to), extraMs)
   }
 
   heal(): void {
     this.#cuts.clear()
+    this.#slowdownsMs.clear()
   }
 
   endFaults(): void {
@@ -131,7 +143,11 @@ export class VirtualNetwork implements Network {
   }
 
   isCut(from: NodeId, to: NodeId): boolean {
-    return this.#cuts.has(`${from}>${to}`)
+    return this.#cuts.size > 0 && this.#cuts.has(this.#route(from, to))
+  }
+
+  #route(from: NodeId, to: NodeId): string {
+    return `${this.#hostOf(from)}>${this.#hostOf(to)}`
   }
 
   handlersOf(id: NodeId): TransportHandlers | null {
@@ -143,12 +159,17 @@ export class VirtualNetwork implements Network {
     return minDelayMs + this.random.exponential(meanDelayMs)
   }
 
+  delayBetween(from: NodeId, to: NodeId): number {
+    const slow = this.#slowdownsMs
+    return this.delay() + (slow.size > 0 ? (slow.get(this.#route(from, to)) ?? 0) : 0)
+  }
+
   /**
    * Returns the delivery delay of a snapshot chunk. Chunks are pipelined if bandwidth is limited.
    */
   chunkDelay(from: NodeId, to: NodeId, bytes: number): number {
     const { bytesPerMs } = this.conditions
-    if (bytesPerMs === undefined) return this.delay()
+    if (bytesPerMs === undefined) return this.delayBetween(from, to)
     const { now } = this.clock
     return this.#link(from, to).transmit('bulk', now, bytes / bytesPerMs) - now
   }
@@ -170,8 +191,7 @@ export class VirtualNetwork implements Network {
       this.#injected('message of an unknown type')
       this.#dispatch(from, to, lane, unknownMessage(this.random))
     }
-    if (this.isCut(from, to) || this.random.chance(this.conditions.loss))
-      return this.#lose(from, to)
+    if (this.isCut(from, to) || this.random.chance(this.conditions.loss)) return this.lose(from, to)
     this.#dispatch(from, to, lane, bytes)
     if (message.type === 'propose' || !this.random.chance(this.conditions.duplication)) return
     this.#injected('message duplicated')
@@ -190,7 +210,7 @@ export class VirtualNetwork implements Network {
     if (isHeld) this.#injected('message held up')
     const link = this.#link(from, to)
     const sentAt = link.transmit(lane, this.clock.now, bytes.length / bytesPerMs)
-    let arrival = sentAt + this.delay() + (isHeld ? this.random.next() * holdMs : 0)
+    let arrival = sentAt + this.delayBetween(from, to) + (isHeld ? this.random.next() * holdMs : 0)
     const busyUntil = link.arrivesAt[lane]
     if (!reorders) arrival = Math.max(arrival, busyUntil)
     else if (arrival < busyUntil) this.#injected('message overtaken')
@@ -222,7 +242,7 @@ export class VirtualNetwork implements Network {
     }
   }
 
-  #lose(from: NodeId, to: NodeId): void {
+  protected lose(from: NodeId, to: NodeId): void {
     this.#injected('message lost')
     if (!this.random.chance(this.conditions.notice)) return
     this.#injected('loss noticed')

@@ -1,0 +1,27 @@
+import { type DiskConditions, HEALTHY_DISK, type Random } from '@coracle/simulator/world'
+import { RecordedWorld } from '../world.ts'
+import { AddressNetwork, type Conditions } from './network.ts'
+
+export interface Settings {
+  readonly tickMs: number
+  readonly electionMs: number
+  /** Overrides for a reliable network with a mean latency of 1 ms. */
+  readonly network?: Conditions
+  /** Overrides for a reliable disk with a mean latency of 1 ms. */
+  readonly disk?: Partial<DiskConditions>
+}
+
+/** The clock, network and random generator that the hosts of one run share. */
+export class HostWorld extends RecordedWorld {
+  readonly random: Random
+  readonly network: AddressNetwork
+  /** The conditions of a new host's disk. */
+  readonly disk: DiskConditions
+
+  constructor(random: Random, traceLines: number, settings: Settings) {
+    super(traceLines, settings)
+    this.random = random
+    this.network = new AddressNetwork(this, random.derive('network'), settings.network ?? {})
+    this.disk = { ...HEALTHY_DISK, ...settings.disk }
+  }
+}
