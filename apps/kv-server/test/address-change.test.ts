@@ -1,4 +1,4 @@
-import { bootstrapMembership, type NodeStatus } from '@coracle/raft-core'
+import { bootstrapMembership, type NodeStatus, systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
 import { waitForAddressCommit } from '../src/member/peers/address-change.ts'
 
@@ -13,6 +13,7 @@ test.each([
     const moved = waitForAddressCommit(
       { id: 'a', status: () => status as NodeStatus, stopped },
       'new',
+      systemEnvironment(),
     )
     status.commitIndex = commitIndex
     expect(await moved).toBe(expected)

@@ -47,9 +47,9 @@ async function loseDisk([emptied, lagging, intact]: Three): Promise<void> {
   await Promise.all([intact.kill(), wipe(emptied)])
 }
 
-async function expectThreeVoters(members: Three): Promise<void> {
+async function expectThreeVoters(members: Three, data = DATA): Promise<void> {
   await Promise.all(members.map((member) => member.ready()))
-  await eventually(() => expectAllHold(members, 'key', DATA))
+  await eventually(() => expectAllHold(members, 'key', data))
   using admin = adminOf(members[0].address)
   expect((await admin.members()).map(({ isLearner }) => isLearner)).toEqual([false, false, false])
 }
@@ -69,9 +69,27 @@ test('a member does not bootstrap if a listed peer belongs to another cluster', 
   const [single, early, late] = cluster.members as Three
   await logged(early.start(), 'started member')
   await startAlone(single)
-  await expect(late.restart()).rejects.toThrow('already belongs to cluster')
-  await expect(early.ready()).rejects.toThrow('already belongs to cluster')
+  await Promise.all([early, late.start()].map((each) => logged(each, 'already belongs to cluster')))
+  await wipe(single)
+  await expectThreeVoters([single.start(), early, late], new Map())
 })
+
+test.each([[[]], [['--auto-join']]])(
+  'a cluster can be rebuilt one member at a time with a new token %j',
+  async (flags) => {
+    await using cluster = await createCluster({ size: 3 })
+    const members = cluster.members as Three
+    await cluster.ready()
+    await putSomewhere(members, 'key', 'old')
+    for (const member of members) {
+      await wipe(member)
+      member.start({ flags: [...flags, '--initial-cluster-token=second'] })
+      if (member !== members[2]) await logged(member, 'restart each of')
+    }
+    await expectThreeVoters(members, new Map())
+    expect(await members[0].client.get('key')).toBeNull()
+  },
+)
 
 test('a member that lost its data cannot vote for a lagging member', async () => {
   await using cluster = await createCluster({ size: 3 })
@@ -119,7 +137,7 @@ describe('--auto-join', () => {
     await expectThreeVoters([emptied, lagging, intact])
   })
 
-  test('reloads a renewed certificate between join attempts', async () => {
+  test('uses a certificate that is renewed during the wait, also for listening', async () => {
     using authority = new Authority()
     const flagsFor = ({ certFile, keyFile } = authority.issue()): string[] => [
       `--peer-cert-file=${certFile}`,
@@ -139,9 +157,9 @@ describe('--auto-join', () => {
     added.start({
       flags: [...flagsFor(expired), '--auto-join', '--initial-cluster-state=existing'],
     })
-    await logged(added, 'cannot join the cluster yet')
+    await logged(added, 'whether it rejected our certificate')
     authority.issue({ as: 'added' })
-    await logged(added, 'joined the cluster as a learner')
+    await added.ready()
   })
 
   test('a process with a duplicate configuration does not evict a running member', async () => {

@@ -1,17 +1,16 @@
 /** Tests data directories with unrelated files or loose permissions. */
 import { chmod, lstat, mkdir, readdir, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Writable } from 'node:stream'
 import { flagsOf, planMember } from '@coracle/tooling-processes'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { resolveConfig } from '../src/member/config/config.ts'
 import { parseCommandLine } from '../src/member/flags/parse.ts'
-import { createLog } from '../src/base/log/log.ts'
 import { startFirst } from '../src/member/start/first-start.ts'
 import { adminOf } from './admin.ts'
 import { listTexts } from './direct-client.ts'
 import { createCluster, startCluster, type TestCluster, TestMember } from './members.ts'
+import { startupContext } from './startup.ts'
 
 /** Creates a single-member cluster for the test to start with its own flags. */
 async function prepared(): Promise<{ cluster: TestCluster; member: TestMember }> {
@@ -87,10 +86,8 @@ test('a joining member can restart before it receives the cluster configuration'
   const line = parseCommandLine(flagsOf(both, plan), {})
   if (line.type !== 'run') throw new Error(line.type)
   // Simulate a crash after the data directory is initialized but before the Raft node starts.
-  const log = createLog('fatal', new Writable({ write: (_chunk, _encoding, done) => done() }))
-  const { signal } = new AbortController()
   await mkdir(plan.dataDir)
-  await startFirst(resolveConfig(line.settings), { log, signal, tls: () => null })
+  await startFirst(resolveConfig(line.settings), startupContext())
   await using member = new TestMember(both, plan)
   await initialMember.client.put('a', 'b')
   await until('it has what the others have', async () => {

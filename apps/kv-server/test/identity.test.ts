@@ -1,12 +1,14 @@
 /** Tests that startup verifies and syncs the member identity file. */
 import { open } from 'node:fs'
-import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
+import { localFiles } from '../src/member/data-dir/files.ts'
 import {
   claimDirectory,
+  discardIdentity,
   readIdentity,
   recordIdentity,
   addIdentityChecksum,
@@ -52,6 +54,14 @@ test('a bit flip in member.json never changes the member identity', async () => 
       found instanceof Error ? { code: 'CORRUPT' } : { name, memberId, clusterId, token },
     )
   }
+})
+
+test('the next start completes an interrupted rollback of the first start', async () => {
+  await mkdir(join(config.dataDir, 'raft'))
+  const files = { ...localFiles, remove: () => Promise.reject(new Error('power loss')) }
+  await expect(discardIdentity(config, files)).rejects.toThrow('power loss')
+  expect(await claimDirectory(config, log)).toBeNull()
+  await recordIdentity(config)
 })
 
 test('adds a checksum to a member.json from an earlier release', async () => {

@@ -200,6 +200,20 @@ describe('membership changes under write load', () => {
     await expectAllHold([moved, others[1]], 'key', new Map([['key', 'by two of three']]))
   })
 
+  test('a restart with the right peer URL undoes a restart with a mistyped one', async () => {
+    await using cluster = await startCluster()
+    const [moved, other] = cluster.members as [TestMember, TestMember]
+    const isListed = async (url: string): Promise<true | null> =>
+      (await membersOf(other)).some(({ peerURLs }) => peerURLs[0] === url) || null
+    const wrong = `http://127.0.0.1:${(await freePorts(1))[0]}`
+    await moved.stop()
+    moved.start({ flags: [`--initial-advertise-peer-urls=${wrong}`] })
+    await until('the mistyped URL is listed', () => isListed(wrong))
+    await moved.kill()
+    await moved.restart()
+    await until('the right URL is listed', () => isListed(moved.peerUrl))
+  })
+
   test('the cluster stays available after the leader removes itself', async () => {
     await using cluster = await growing(3)
     const { members } = cluster

@@ -1,11 +1,12 @@
 /** Tests requests to a peer that has multiple URLs. */
 import { spawn } from 'node:child_process'
+import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { freePorts } from '@coracle/tooling-test-support'
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import { forwardCall } from '../src/member/peers/peer-client.ts'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { fetchClusterView, forwardCall } from '../src/member/peers/peer-client.ts'
 
 let asked = 0
 const leader = createServer((_request, response) => {
@@ -61,6 +62,39 @@ test('tries the next URL if a connection is refused or dropped', async () => {
   // The unresponsive URL consumes half of the timeout.
   expect(await forwardTo([`http://127.0.0.1:${deaf.port}`, urlOf(leader)], 2_000)).toEqual(done)
   expect(await forwardTo([`http://127.0.0.1:${port}`])).toBeNull()
+})
+
+test('the handshake timeout starts after the DNS lookup', async () => {
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation(((
+    _host: string,
+    _options: object,
+    done: Function,
+  ) => {
+    setImmediate(() => {
+      vi.advanceTimersByTime(1_200)
+      done(null, [{ address: '127.0.0.1', family: 4 }])
+    })
+  }) as never)
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => {
+    vi.useRealTimers()
+    lookup.mockRestore()
+  })
+  const url = urlOf(leader).replace('127.0.0.1', 'slow.test')
+  const options = { timeoutMs: 50_000, handshakeTimeoutMs: 1_000, tls: null }
+  await expect(fetchClusterView([url], options)).rejects.toThrow(
+    `${url}: responded with status 200`,
+  )
+})
+
+test('reports why each URL did not return a member list', async () => {
+  const [port] = await freePorts(1)
+  using deaf = await unresponsivePort()
+  const urls = [`http://127.0.0.1:${port}`, `http://localhost:${deaf.port}`]
+  const options = { timeoutMs: 50_000, handshakeTimeoutMs: 500, tls: null }
+  await expect(fetchClusterView(urls, options)).rejects.toThrow(
+    `${urls[0]}: connect ECONNREFUSED 127.0.0.1:${port}; ${urls[1]}: connecting to ${urls[1]} timed out`,
+  )
 })
 
 test('does not retry if the first attempt may have taken effect', async () => {

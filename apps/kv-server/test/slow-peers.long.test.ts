@@ -1,7 +1,10 @@
 /** Tests requests with slow but successful responses. */
 import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { kvStateMachine } from '@coracle/kv-state-machine'
@@ -14,6 +17,7 @@ import { compareWith } from '../src/member/peers/corruption.ts'
 import { bootstrapOrJoin } from '../src/member/peers/joining.ts'
 import type { ClusterView } from '../src/member/peers/protocol.ts'
 import { defragmentState } from '../src/member/start/server.ts'
+import { startupContext } from './startup.ts'
 
 function configOf(...args: string[]): ServerConfig {
   const line = parseCommandLine(args, {})
@@ -41,8 +45,12 @@ test('a member that lost its data is rejected even over a high-latency link', as
     ],
     removed: [],
   }))
+  const dataDir = await mkdtemp(join(tmpdir(), 'coracle-test-'))
+  onTestFinished(() => rm(dataDir, { recursive: true }))
   const config = configOf('--name=a', `--initial-cluster=a=${own},b=${peer}`)
-  await expect(bootstrapOrJoin(config, null)).rejects.toThrow('has already been bootstrapped')
+  await expect(bootstrapOrJoin({ ...config, dataDir }, startupContext())).rejects.toThrow(
+    'has already been bootstrapped',
+  )
 })
 
 test('the corruption check extends its peer timeout when hashing is slow', async () => {

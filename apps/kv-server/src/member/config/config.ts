@@ -184,6 +184,14 @@ export function resolveConfig(
   }
 }
 
+/**
+ * Returns the request timeout, using etcd's formula: two election timeouts plus 5 seconds for
+ * queueing, processing and disk I/O.
+ */
+export function requestTimeoutMs({ electionMs }: ServerConfig): number {
+  return 5_000 + 2 * electionMs
+}
+
 /** Returns the data directory path, which defaults to `<name>.coracle`. */
 export function resolveDataDir(settings: Pick<Settings, 'name' | 'data-dir'>): string {
   return settings['data-dir'] === '' ? `${settings.name}.coracle` : settings['data-dir']

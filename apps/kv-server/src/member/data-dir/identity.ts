@@ -3,7 +3,7 @@
  * another member's Raft log (Raft paper, §5.2).
  */
 import { existsSync } from 'node:fs'
-import { access, chmod, constants, readdir, readFile, rm, stat } from 'node:fs/promises'
+import { access, chmod, constants, readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
@@ -12,8 +12,9 @@ import { OperatorError } from '../../base/operator-error.ts'
 import { quoted } from '../../base/text/quoted.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
-import { durableDirectory, toTemporaryPath, replaceFile } from './durable.ts'
+import { durableDirectory, toTemporaryPath } from './durable.ts'
 import { hasNewEtcdData } from './etcd-data.ts'
+import { type Files, isIgnored, localFiles, readFileNames } from './files.ts'
 import { ETCD_MEMBER, findDirectoryConflict } from './foreign-files.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
 import { decodeChecksummed, encodeChecksummed } from './checksummed-json.ts'
@@ -44,6 +45,10 @@ export interface Identity {
   readonly token?: string
   /** This member's peer URLs in the last committed cluster configuration. */
   readonly peerUrls?: readonly string[]
+  /** Whether the member has advertised other peer URLs, which the cluster may have committed. */
+  readonly isMoving?: boolean | undefined
+  /** Whether {@link discardIdentity} was interrupted. */
+  readonly isDiscarded?: boolean
   /** Whether the member joined an existing cluster. */
   readonly joined?: boolean
   /** Whether the member was removed from the cluster. */
@@ -77,8 +82,6 @@ const OWN = [FILE, RESTORED_FILE].flatMap((name) => [name, toTemporaryPath(name)
 /** The data directory entries that hold a member's state. */
 export const MEMBER_FILES: readonly string[] = [...OWN, STORAGE, STATE]
 const ID_FORM = /^[1-9a-f][0-9a-f]{0,15}$/
-/** Matches directory entries to ignore: dotfiles and ext4's `lost+found`. */
-const IGNORED = /^(?:\.|lost\+found$)/
 
 /** Returns the directory for the Raft log and snapshots. */
 export function storageLocation({ dataDir }: Pick<ServerConfig, 'dataDir'>): string {
@@ -113,11 +116,6 @@ export function isInitialized(dataDir: string): boolean {
   }
 }
 
-/** Lists a directory, excluding dotfiles and `lost+found`. */
-export async function readFileNames(dataDir: string): Promise<readonly string[]> {
-  return (await readdir(dataDir)).filter((name) => !IGNORED.test(name))
-}
-
 /** Returns the file names that Coracle did not create. */
 export function foreignAmong(names: readonly string[]): readonly string[] {
   return names.filter((name) => name !== FIXTURES && !MEMBER_FILES.includes(name))
@@ -136,7 +134,7 @@ export function howToChooseData(dataDir: string, names: readonly string[]): stri
 export async function filesIn(directory: string): Promise<readonly string[]> {
   const found = existsSync(directory) ? await readdir(directory, { withFileTypes: true }) : []
   const files = found.filter((each) => each.isFile() || each.isSymbolicLink())
-  return files.map(({ name }) => name).filter((name) => !IGNORED.test(name))
+  return files.map(({ name }) => name).filter((name) => !isIgnored(name))
 }
 
 /**
@@ -164,11 +162,20 @@ export async function claimDirectory(config: ServerConfig, log: Log): Promise<Id
       log.warn({ 'data-dir': dataDir, files: foreign }, 'found other files in the data directory')
     await checkWritable(dataDir)
     await restrictAccess(dataDir, log)
-    if (!isInUse) return null
-    const identity = await readIdentity(dataDir)
-    checkIdentity(config, identity)
-    return identity
+    return await loadIdentity(config, localFiles)
   })
+}
+
+/** Returns the stored identity after checking it against the flags, or null on first start. */
+export async function loadIdentity(config: ServerConfig, files: Files): Promise<Identity | null> {
+  if (!files.exists(join(config.dataDir, FILE))) return null
+  const identity = await readIdentity(config.dataDir, files)
+  if (identity.isDiscarded === true) {
+    await discardIdentity(config, files)
+    return null
+  }
+  checkIdentity(config, identity)
+  return identity
 }
 
 const HOW_TO_MAKE_WRITABLE: Readonly<Record<string, string>> = {
@@ -239,32 +246,39 @@ export function withIdentity(config: ServerConfig, identity: Identity): ServerCo
  * before the member can vote. This order lets later starts detect a lost Raft log: if `member.json`
  * exists, the log must exist too.
  */
-export async function recordIdentity(config: IdentifiedConfig): Promise<Identity> {
+export async function recordIdentity(
+  config: IdentifiedConfig,
+  files: Files = localFiles,
+): Promise<Identity> {
   const { dataDir } = config
   const identity = toIdentity(config)
   await reportFailure(dataDir, async () => {
-    if (existsSync(join(dataDir, FILE)))
+    if (files.exists(join(dataDir, FILE)))
       throw new DirectoryError(`data directory ${dataDir} was just initialized by another member`)
-    await writeIdentity(dataDir, identity)
+    await writeIdentity(dataDir, identity, files)
   })
   return identity
 }
 
 /**
  * Rolls back data directory initialization. The Raft log must be closed and contain only the
- * initial state.
+ * initial state. After a crash, the next start completes the rollback instead of reporting a
+ * lost log.
  */
-export async function discardIdentity({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promise<void> {
+export async function discardIdentity(
+  { dataDir }: Pick<ServerConfig, 'dataDir'>,
+  files: Files,
+): Promise<void> {
+  await amendIdentity(dataDir, { isDiscarded: true }, files)
   await reportFailure(dataDir, async () => {
-    await clearParts(dataDir)
-    await rm(join(dataDir, FILE))
+    await clearParts(dataDir, files)
+    await files.remove(join(dataDir, FILE))
   })
 }
 
 /** Empties the Raft log and key-value store directories, which may be mount points. */
-export async function clearParts(dataDir: string): Promise<void> {
-  for (const part of listPartDirectories(dataDir).filter((path) => existsSync(path)))
-    for (const name of await readFileNames(part)) await rm(join(part, name), { recursive: true })
+export async function clearParts(dataDir: string, files: Files): Promise<void> {
+  for (const part of listPartDirectories(dataDir)) if (files.exists(part)) await files.empty(part)
 }
 
 /**
@@ -273,22 +287,35 @@ export async function clearParts(dataDir: string): Promise<void> {
  */
 export async function addIdentityChecksum({ dataDir }: ServerConfig): Promise<void> {
   if (!(await readFile(join(dataDir, FILE))).includes('"checksum"'))
-    await amendIdentity(dataDir, {})
+    await amendIdentity(dataDir, {}, localFiles)
 }
 
 /** Records that the member was removed, so that it does not start again. */
-export function recordRemoval({ dataDir }: Pick<ServerConfig, 'dataDir'>): Promise<void> {
-  return amendIdentity(dataDir, { removed: true })
+export function recordRemoval(
+  { dataDir }: Pick<ServerConfig, 'dataDir'>,
+  files: Files = localFiles,
+): Promise<void> {
+  return amendIdentity(dataDir, { removed: true }, files)
+}
+
+/** Call this before advertising new peer URLs, because the member may never see them commit. */
+export function recordMoving({ dataDir }: ServerConfig, files: Files): Promise<void> {
+  return amendIdentity(dataDir, { isMoving: true }, files)
 }
 
 /** Persists the advertised peer URLs after the membership update commits. */
-export function recordPeerUrls({ dataDir, advertisePeerUrls }: ServerConfig): Promise<void> {
-  return amendIdentity(dataDir, { peerUrls: advertisePeerUrls })
+export function recordPeerUrls(config: ServerConfig, files: Files): Promise<void> {
+  const change = { peerUrls: config.advertisePeerUrls, isMoving: undefined }
+  return amendIdentity(config.dataDir, change, files)
 }
 
-async function amendIdentity(dataDir: string, change: Partial<Identity>): Promise<void> {
+async function amendIdentity(
+  dataDir: string,
+  change: Partial<Identity>,
+  files: Files,
+): Promise<void> {
   await reportFailure(dataDir, async () => {
-    await writeIdentity(dataDir, { ...(await readIdentity(dataDir)), ...change })
+    await writeIdentity(dataDir, { ...(await readIdentity(dataDir, files)), ...change }, files)
   })
 }
 
@@ -353,8 +380,8 @@ function checkIdentity(config: ServerConfig, found: Identity): void {
   )
 }
 
-export async function readIdentity(dataDir: string): Promise<Identity> {
-  const identity = parse(await readFile(join(dataDir, FILE)))
+export async function readIdentity(dataDir: string, files: Files = localFiles): Promise<Identity> {
+  const identity = parse(files.read(join(dataDir, FILE)))
   if (identity !== null) return identity
   const why = `is corrupted: ${FILE} cannot be read; replace this member of the cluster by a new one`
   throw new StorageError('CORRUPT', why, { location: dataDir })
@@ -368,6 +395,6 @@ function parse(bytes: Uint8Array): Identity | null {
   return isGood ? (value as Identity) : null
 }
 
-function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
-  return replaceFile(join(dataDir, FILE), encodeChecksummed(identity, CHECKSUMMED_FIELDS))
+function writeIdentity(dataDir: string, identity: Identity, files: Files): Promise<void> {
+  return files.replace(join(dataDir, FILE), encodeChecksummed(identity, CHECKSUMMED_FIELDS))
 }

@@ -2,11 +2,9 @@
  * `restored.json` describes a data directory created by `snapshot restore`. It is removed on first
  * start.
  */
-import { existsSync, readFileSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { InitialClusterSettings } from '../config/initial-cluster.ts'
-import { replaceFile } from './durable.ts'
+import { type Files, localFiles } from './files.ts'
 import { decodeChecksummed, encodeChecksummed } from './checksummed-json.ts'
 
 export const RESTORED_FILE = 'restored.json'
@@ -33,23 +31,27 @@ export interface Restored {
 }
 
 /** Reads `restored.json`. Returns null if the file does not exist. */
-export function readRestored(dataDir: string): Restored | null {
+export function readRestored(dataDir: string, files: Files = localFiles): Restored | null {
   const path = join(dataDir, RESTORED_FILE)
-  if (!existsSync(path)) return null
-  const restored = decodeChecksummed<Restored>(readFileSync(path), CHECKSUMMED_FIELDS)
+  if (!files.exists(path)) return null
+  const restored = decodeChecksummed<Restored>(files.read(path), CHECKSUMMED_FIELDS)
   if (restored?.format === 1) return restored as Restored
   throw new Error(
     `${RESTORED_FILE} is corrupted: empty the directory, and restore the snapshot again`,
   )
 }
 
-export function writeRestored(dataDir: string, restored: Omit<Restored, 'format'>): Promise<void> {
-  return replaceFile(
+export function writeRestored(
+  dataDir: string,
+  restored: Omit<Restored, 'format'>,
+  files: Files = localFiles,
+): Promise<void> {
+  return files.replace(
     join(dataDir, RESTORED_FILE),
     encodeChecksummed({ format: 1, ...restored }, CHECKSUMMED_FIELDS),
   )
 }
 
-export function forgetRestored(dataDir: string): Promise<void> {
-  return rm(join(dataDir, RESTORED_FILE), { force: true })
+export function forgetRestored(dataDir: string, files: Files = localFiles): Promise<void> {
+  return files.remove(join(dataDir, RESTORED_FILE))
 }

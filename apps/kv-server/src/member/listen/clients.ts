@@ -10,7 +10,7 @@ import manifest from '../../../package.json' with { type: 'json' }
 import type { Log } from '../../base/log/log.ts'
 import { memberConsole } from '../../console/member-console.ts'
 import { loadAuthToken } from '../config/auth-token.ts'
-import type { ServerConfig } from '../config/config.ts'
+import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'
 import { loadRedactionSecret } from '../config/redaction-secret.ts'
 import { formatUrl } from '../config/urls.ts'
 import { splitPeerUrls } from '../peers/addresses.ts'
@@ -99,12 +99,4 @@ export function toPeerRequestOptions(
   security: Security | undefined,
 ): Pick<PeerRequestOptions, 'clusterId' | 'tls'> {
   return { clusterId: clusterId.toString(16), tls: security?.peerRequestTls() ?? null }
-}
-
-/**
- * Returns the request timeout, using etcd's formula: two election timeouts plus 5 seconds for
- * queueing, processing and disk I/O.
- */
-export function requestTimeoutMs({ electionMs }: ServerConfig): number {
-  return 5_000 + 2 * electionMs
 }

@@ -6,14 +6,13 @@
  * queries its peers to find out whether it has started before. A peer may be down at startup, so
  * each peer's Raft messages are buffered until that peer has been queried.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Message, NodeId, Peer, RaftNode, Transport } from '@coracle/raft-core'
-import type { Log } from '../../base/log/log.ts'
+import { explain } from '../../base/log/explain.ts'
 import type { ServerConfig } from '../config/config.ts'
-import { splitPeerUrls } from './addresses.ts'
-import { findBootstrapConflict, JoinError } from './bootstrap-rules.ts'
+import { findBootstrapConflict, JoinError, WAITING_FOR_CONFLICT } from './bootstrap-rules.ts'
+import { sleep, type StartupContext, whenStopped } from './context.ts'
 import { isPasswordOrigin } from './origin.ts'
-import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
+import { PATIENT, PeerViews } from './peer-views.ts'
 import type { ClusterView } from './protocol.ts'
 
 /** The initial Raft log index of a new or restored cluster. */
@@ -21,7 +20,6 @@ const INITIAL_INDEX = 1
 const CHECK_INTERVAL_MS = 10
 const CHECKS_PER_POLL = 50
 const CHECKS_PER_WARNING = 1_000
-const QUERY_TIMEOUT_MS = 10_000
 /**
  * The maximum number of buffered Raft messages. Older messages are dropped, which is safe because
  * Raft retransmits them. Buffering only speeds up the first election.
@@ -36,20 +34,25 @@ export class RejoinError extends JoinError {}
 
 export class BootstrapGate {
   readonly #config: ServerConfig
-  readonly #tls: () => PeerRequestOptions['tls']
+  readonly #context: StartupContext
   readonly #confirmed = new Set<NodeId>()
-  readonly #querying = new Set<NodeId>()
-  /** The other initial members. Null until the node has started. */
-  #peers: readonly Peer[] | null = null
+  /** The addresses with a query in flight. */
+  readonly #querying = new Set<string>()
+  /** Null until the node has started. */
+  #views: PeerViews | null = null
+  /** The other initial members. */
+  #peers: readonly Peer[] = []
+  /** The reason for waiting, while a peer's latest response conflicts with bootstrapping. */
+  #conflict: string | null = null
   #held: Message[] = []
   #deliver: ((message: Message) => void) | null = null
   #failure: JoinError | null = null
   #joinsAutomatically = false
   #isOpen = false
 
-  constructor(config: ServerConfig, tls: () => PeerRequestOptions['tls']) {
+  constructor(config: ServerConfig, context: StartupContext) {
     this.#config = config
-    this.#tls = tls
+    this.#context = context
   }
 
   wrap(transport: Transport): Transport {
@@ -83,36 +86,47 @@ export class BootstrapGate {
    * Await this before publishing the member's client URLs. Otherwise, a crash while the Raft log is
    * still empty would look like a disk loss on the next start.
    */
-  async run(node: Pick<RaftNode, 'status' | 'stopped'>, log: Log): Promise<JoinError | null> {
-    let isStopped = false
-    const onStopped = (): boolean => (isStopped = true)
-    node.stopped.then(onStopped, onStopped)
+  async run(node: Pick<RaftNode, 'status' | 'stopped'>): Promise<JoinError | null> {
+    const { environment, log } = this.#context
+    const stopped = whenStopped(node)
     const { id, membership, snapshotIndex } = node.status()
     this.#peers = membership.peers.filter((peer) => peer.id !== id)
+    const addresses = this.#peers.map(({ address }) => address)
+    const views = (this.#views = new PeerViews(this.#config, this.#context, addresses))
     // Disable auto-join after a restore, because joining would discard the restored data.
     const { autoJoin, origin } = this.#config
     this.#joinsAutomatically = autoJoin && (snapshotIndex === 0 || isPasswordOrigin(origin))
     this.#isOpen = !membership.voters.includes(id) || this.#peers.length === 0
     for (let checks = 0; !this.#isOpen && node.status().durableIndex <= INITIAL_INDEX; checks++) {
-      if (isStopped) return null
+      if (checks === 0) this.#checkConflicts(views)
       if (this.#failure !== null && node.status().lastIndex <= INITIAL_INDEX) return this.#failure
-      const awaited = this.#listUnconfirmed()
-      if (checks % CHECKS_PER_POLL === 0) for (const peer of awaited) this.#query(peer)
-      if ((checks + 1) % CHECKS_PER_WARNING === 0 && awaited.length > 0)
-        log.warn(
-          { 'peer-urls': awaited.map(({ address }) => address) },
-          `waiting for ${this.#joinsAutomatically ? 'all' : 'a majority of the'} initial members before bootstrapping`,
-        )
-      await sleep(CHECK_INTERVAL_MS)
+      if (checks % CHECKS_PER_POLL === 0) this.#poll(views)
+      if ((checks + 1) % CHECKS_PER_WARNING === 0) this.#warn(views)
+      if (!(await sleep(environment, CHECK_INTERVAL_MS, stopped))) return null
     }
     this.#isOpen = true
     this.#release()
+    await views.discard().catch((error: unknown) => log.warn(String(error)))
     return null
+  }
+
+  #poll(views: PeerViews): void {
+    for (const peer of this.#listUnconfirmed()) this.#query(peer.address, peer.id)
+    if (this.#conflict !== null) for (const { address } of views.latest) this.#query(address, null)
+  }
+
+  #warn({ failures }: PeerViews): void {
+    const awaited = this.#listUnconfirmed()
+    if (this.#conflict !== null || awaited.length === 0) return
+    this.#context.log.warn(
+      { 'peer-urls': awaited.map(({ address }) => address), unreachable: failures },
+      `waiting for ${this.#joinsAutomatically ? 'all' : 'a majority of the'} initial members before bootstrapping`,
+    )
   }
 
   #admits(id: NodeId): boolean {
     if (this.#isOpen) return true
-    if (this.#failure !== null || !this.#confirmed.has(id)) return false
+    if (this.#failure !== null || this.#conflict !== null || !this.#confirmed.has(id)) return false
     // With --auto-join, every peer must be checked, not just a majority. When scaling from 1 to 3
     // members, the two new members could otherwise bootstrap a second cluster while the original
     // member is unreachable.
@@ -120,19 +134,19 @@ export class BootstrapGate {
   }
 
   #listUnconfirmed(): readonly Peer[] {
-    return this.#peers?.filter(({ id }) => !this.#confirmed.has(id)) ?? []
+    return this.#peers.filter(({ id }) => !this.#confirmed.has(id))
   }
 
   #hold(message: Message): void {
     if (this.#held.push(message) > MAX_HELD_MESSAGES) this.#held.shift()
-    if (this.#peers === null) return
+    if (this.#confirmed.has(message.from)) return
     // Prefer the address in the message. If the membership has changed, the initial member list may
     // not contain the sender's current address.
     const sender =
       'address' in message && message.address !== ''
         ? { id: message.from, address: message.address }
         : this.#peers.find(({ id }) => id === message.from)
-    if (sender !== undefined) this.#query(sender)
+    if (sender !== undefined) this.#query(sender.address, sender.id)
   }
 
   #release(): void {
@@ -141,25 +155,37 @@ export class BootstrapGate {
     for (const message of admitted) this.#deliver?.(message)
   }
 
-  #query({ id, address }: Peer): void {
-    if (this.#confirmed.has(id) || this.#querying.has(id)) return
-    this.#querying.add(id)
-    fetchClusterView(splitPeerUrls(address), { timeoutMs: QUERY_TIMEOUT_MS, tls: this.#tls() })
-      .then((view) => (view === null ? undefined : this.#check(id, view)))
-      .finally(() => this.#querying.delete(id))
+  /** Queries an address. If it belongs to this cluster, confirms the member with the given ID. */
+  #query(address: string, id: NodeId | null): void {
+    const views = this.#views
+    if (views === null || this.#querying.has(address)) return
+    this.#querying.add(address)
+    views
+      .query(address, PATIENT)
+      .then((view) => this.#check(id, view, views))
+      .finally(() => this.#querying.delete(address))
       .catch((cause: unknown) => {
-        this.#failure ??= new JoinError('the bootstrap check failed', { cause })
+        this.#failure ??= new JoinError(`the bootstrap check failed: ${explain(cause)}`, { cause })
       })
   }
 
-  #check(id: NodeId, view: ClusterView): void {
-    const conflict = findBootstrapConflict(this.#config, view)
-    if (conflict !== null)
-      this.#failure ??= this.#joinsAutomatically
-        ? new RejoinError(conflict)
-        : new JoinError(conflict)
-    const isSameId = view.clusterId === this.#config.clusterId.toString(16)
-    if (isSameId && view.origin === this.#config.origin) this.#confirmed.add(id)
+  #check(id: NodeId | null, view: ClusterView | null, views: PeerViews): void {
+    if (this.#isOpen) return
+    this.#checkConflicts(views)
+    const { clusterId, origin } = this.#config
+    const isSame = view?.clusterId === clusterId.toString(16) && view.origin === origin
+    if (isSame && id !== null) this.#confirmed.add(id)
     this.#release()
+  }
+
+  #checkConflicts(views: PeerViews): void {
+    const conflict = findBootstrapConflict(this.#config, views)
+    const before = this.#conflict
+    this.#conflict = conflict?.message ?? null
+    if (conflict === null) return
+    const { message, isFatal } = conflict
+    if (this.#joinsAutomatically) this.#failure ??= new RejoinError(message)
+    else if (isFatal) this.#failure ??= new JoinError(message)
+    else if (message !== before) this.#context.log.warn({ reason: message }, WAITING_FOR_CONFLICT)
   }
 }

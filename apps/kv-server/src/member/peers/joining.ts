@@ -5,45 +5,62 @@ import { memberIdOf } from '@coracle/etcd-api'
 import type { ServerConfig } from '../config/config.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
 import { joinPeerUrls } from './addresses.ts'
-import { fetchPeerViews, findBootstrapConflict, hasStarted, JoinError } from './bootstrap-rules.ts'
-import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
-import type { ClusterView, RemoteMember } from './protocol.ts'
+import { findBootstrapConflict, JoinError, WAITING_FOR_CONFLICT } from './bootstrap-rules.ts'
+import { sleep, type StartupContext } from './context.ts'
+import { IMPATIENT, PATIENT, PeerViews } from './peer-views.ts'
+import { type ClusterView, hasStarted, type RemoteMember } from './protocol.ts'
 
-/** Same timeout as in etcd. */
-const JOIN_TIMEOUT_MS = 10_000
+export const RETRY_MS = 1_000
+
+export interface JoinContext extends StartupContext {
+  readonly signal: AbortSignal
+}
 
 /**
  * Validates a first start against the other members. Rejects with a {@link JoinError} if this
  * member has run before, because a member that lost its data must not vote again. When joining an
  * existing cluster, returns a configuration with the member ID that `member add` assigned.
+ *
+ * Waits while an initial member belongs to another cluster. No identity has been recorded yet, so
+ * the operator can still restart this member with other flags.
  */
 export async function bootstrapOrJoin(
   config: ServerConfig,
-  tls: PeerRequestOptions['tls'],
+  context: JoinContext,
 ): Promise<ServerConfig> {
-  if (!config.isNewCluster) return await join(config, tls)
-  for (const view of await fetchPeerViews(config, tls)) {
-    const conflict = findBootstrapConflict(config, view)
-    if (conflict !== null) throw new JoinError(conflict)
+  const { environment, log, signal } = context
+  const views = new PeerViews(config, context)
+  if (!config.isNewCluster) return await join(config, views)
+  for (let reported = ''; ; await sleep(environment, RETRY_MS, signal)) {
+    signal.throwIfAborted()
+    await views.refresh(reported === '' ? IMPATIENT : PATIENT)
+    const conflict = findBootstrapConflict(config, views)
+    if (conflict === null) return config
+    if (conflict.isFatal) throw new JoinError(conflict.message)
+    if (conflict.message !== reported) log.warn({ reason: conflict.message }, WAITING_FOR_CONFLICT)
+    reported = conflict.message
   }
-  return config
 }
 
-async function join(config: ServerConfig, tls: PeerRequestOptions['tls']): Promise<ServerConfig> {
-  const urls = config.initialMembers
-    .filter(({ name }) => name !== config.name)
-    .flatMap(({ peerUrls }) => peerUrls)
-    .toSorted()
-  const view = await fetchClusterView(urls, { timeoutMs: JOIN_TIMEOUT_MS, tls })
-  if (view === null)
+async function join(config: ServerConfig, views: PeerViews): Promise<ServerConfig> {
+  const findCurrent = (): ClusterView | undefined =>
+    views.latest
+      .toSorted((a, b) => (a.address < b.address ? -1 : 1))
+      .find(({ isCurrent }) => isCurrent)?.view
+  await views.refresh(IMPATIENT)
+  if (findCurrent() === undefined) await views.refresh(PATIENT)
+  const view = findCurrent()
+  if (view === undefined)
     throw new JoinError(
-      'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',
+      `cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs (${views.failures.join('; ')})`,
     )
   const { id } = findItself(config, view)
-  const known = [view, ...(await fetchPeerViews(config, tls))].flatMap(({ members }) => members)
-  if (known.some((each) => each.id === id && hasStarted(each)))
-    throw new JoinError(`member ${id} has already been bootstrapped`)
-  return toJoinedConfig(config, view, id)
+  const witnesses = views.latest.filter((peer) =>
+    peer.view.members.some((each) => each.id === id && hasStarted(each)),
+  )
+  if (witnesses.length === 0) return toJoinedConfig(config, view, id)
+  const advice = witnesses.some(({ isCurrent }) => isCurrent) ? '' : views.howToConfirm(witnesses)
+  throw new JoinError(`member ${id} has already been bootstrapped${advice}`)
 }
 
 /** Builds the configuration for joining an existing cluster with the given node ID. */

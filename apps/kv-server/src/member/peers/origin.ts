@@ -5,15 +5,14 @@
  * root password also starts from a snapshot.
  */
 import { createHash } from 'node:crypto'
-import { setTimeout } from 'node:timers/promises'
 import type { RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import { joinPeerUrls, splitPeerUrls } from './addresses.ts'
-import { type PeerRequestOptions, fetchClusterView } from './peer-client.ts'
+import { sleep, type StartupContext, whenStopped } from './context.ts'
+import { IMPATIENT } from './peer-views.ts'
 
 const INTERVAL_MS = 500
-const RESPONSE_TIMEOUT_MS = 2_000
 
 /** Older releases print this after "was restored from". */
 const PASSWORD_ORIGIN = 'an empty store with root password fingerprint '
@@ -51,20 +50,19 @@ export function formatClusterName({ clusterId, origin }: ServerConfig): string {
   return origin === undefined ? id : `${id} (restored from ${origin})`
 }
 
-interface Comparing
-  extends Pick<ServerConfig, 'dataDir' | 'origin'>, Pick<PeerRequestOptions, 'tls'> {
-  readonly signal: AbortSignal
-}
+type Comparing = Pick<ServerConfig, 'dataDir' | 'origin'> & StartupContext
 
 /**
  * Checks that the other voters were restored from the same snapshot as this member. Rejects with a
  * {@link DirectoryError} if at least half of the voters used a different snapshot. Resolves once a
- * leader is elected or `signal` aborts.
+ * leader is elected or the node stops.
  */
-export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing): Promise<void> {
-  for (;;) {
-    await setTimeout(INTERVAL_MS, undefined, { ref: false })
-    if (own.signal.aborted || node.status().leader !== null) return
+export async function checkOrigin(
+  node: Pick<RaftNode, 'status' | 'stopped'>,
+  own: Comparing,
+): Promise<void> {
+  const stopped = whenStopped(node)
+  while ((await sleep(own.environment, INTERVAL_MS, stopped)) && node.status().leader === null) {
     const others = await otherOrigins(node, own)
     if (others.length === 0 || 2 * others.length < node.status().membership.voters.length) continue
     const problem = `${describeOrigin(own.origin)}, but ${others.join(', and ')}`
@@ -78,17 +76,14 @@ export async function checkOrigin(node: Pick<RaftNode, 'status'>, own: Comparing
 /** Returns a message for each reachable voter whose snapshot origin differs from this member's. */
 async function otherOrigins(
   node: Pick<RaftNode, 'status'>,
-  { origin, tls }: Comparing,
+  { origin, peerClient }: Comparing,
 ): Promise<readonly string[]> {
   const { id, membership } = node.status()
   const itself = membership.peers.find((peer) => peer.id === id)
   const answers = membership.peers
     .filter((peer) => peer !== itself && membership.voters.includes(peer.id))
     .map(async ({ address }) => {
-      const view = await fetchClusterView(splitPeerUrls(address), {
-        timeoutMs: RESPONSE_TIMEOUT_MS,
-        tls,
-      })
+      const view = await peerClient.fetchView(splitPeerUrls(address), IMPATIENT).catch(() => null)
       if (view === null || view.origin === origin) return []
       // Ignore a response that does not list this member. It comes from an unrelated cluster that
       // now uses the peer's address.

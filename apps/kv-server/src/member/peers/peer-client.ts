@@ -1,10 +1,12 @@
 /** HTTP/1.1 requests to other members, with timeouts and a maximum response size. */
 import { Agent as HttpAgent, type IncomingMessage, request as httpRequest } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
+import { isIP } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import type { ForwardedAnswer, ForwardedCall } from '@coracle/etcd-api'
 import type { StoredSnapshot } from '@coracle/raft-core'
 import { parseAddress } from '@coracle/raft-core/transport'
+import { explain } from '../../base/log/explain.ts'
 import { readBody } from '../../base/read-body.ts'
 import { splitPeerUrls } from './addresses.ts'
 import {
@@ -45,10 +47,33 @@ export interface PeerRequestOptions {
   /** The cluster ID in hexadecimal. */
   readonly clusterId: string
   readonly timeoutMs: number
-  /** The connection timeout. Default: `timeoutMs`. */
+  /** Limits the DNS lookup and the TCP handshake together. Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number
+  /** Limits the TCP handshake alone. Default: no separate limit. */
+  readonly handshakeTimeoutMs?: number
   /** TLS options for HTTPS URLs, or null if TLS is not configured. */
   readonly tls: ConnectionOptions | null
+}
+
+export type ViewTimeouts = Pick<PeerRequestOptions, 'timeoutMs' | 'handshakeTimeoutMs'>
+
+/** The peer requests that a member sends during startup. */
+export interface PeerClient {
+  /** See {@link fetchClusterView}. */
+  fetchView(urls: readonly string[], timeouts: ViewTimeouts): Promise<ClusterView>
+  /** See {@link forwardCall}. */
+  forward(
+    call: ForwardedCall,
+    options: Omit<PeerRequestOptions, 'tls'>,
+  ): Promise<ForwardedAnswer | null>
+}
+
+/** Calls `tls` for each request, because certificates may be renewed at any time. */
+export function httpPeerClient(tls: () => PeerRequestOptions['tls']): PeerClient {
+  return {
+    fetchView: (urls, timeouts) => fetchClusterView(urls, { ...timeouts, tls: tls() }),
+    forward: (call, options) => forwardCall(call, { ...options, tls: tls() }),
+  }
 }
 
 interface PeerRequest extends Omit<PeerRequestOptions, 'clusterId'> {
@@ -67,28 +92,39 @@ interface PeerResponse {
 }
 
 /**
- * Fetches the cluster ID and membership from the first URL that responds. Returns null if none
- * does.
+ * Fetches the cluster ID and membership from the first URL that responds. If none does, rejects
+ * with the reason for each URL.
  */
 export async function fetchClusterView(
   urls: readonly string[],
   options: Omit<PeerRequestOptions, 'clusterId'>,
-): Promise<ClusterView | null> {
+): Promise<ClusterView> {
+  const failures: string[] = []
   for (const base of urls) {
     try {
-      const { status, body } = await sendAndRead({
-        method: 'GET',
-        base,
-        path: MEMBERS_PATH,
-        ...options,
-      })
+      const request = { method: 'GET', base, path: MEMBERS_PATH, ...options } as const
+      const { status, body } = await sendAndRead(request)
       const view = status === 200 ? parseClusterView(new TextDecoder().decode(body)) : null
       if (view !== null && view.members.length > 0) return view
-    } catch {
-      // Try the next URL.
+      failures.push(`${base}: responded with status ${status} and no member list`)
+    } catch (error) {
+      failures.push(`${base}: ${describeFailure(error, base, options.timeoutMs)}`)
     }
   }
-  return null
+  throw new Error(failures.join('; '))
+}
+
+function describeFailure(error: unknown, base: string, timeoutMs: number): string {
+  const wasSent = !(error instanceof NeverSentError)
+  const cause = wasSent ? error : error.cause
+  const { code } = cause as NodeJS.ErrnoException
+  if (code === 'ABORT_ERR')
+    return `${wasSent ? 'no response' : 'no DNS response or connection'} within ${timeoutMs} ms`
+  // A connection error for a host with several addresses has a code but no message.
+  const reason = explain(cause) || String(code)
+  // A peer that rejects our certificate just closes the connection.
+  const mayBeRejected = code === 'ECONNRESET' && parseAddress(base)?.secure === true
+  return mayBeRejected ? `${reason} (its log shows whether it rejected our certificate)` : reason
 }
 
 /**
@@ -187,7 +223,7 @@ function send(
     return Promise.reject(new Error(`${base} requires TLS, but this member has no certificate`))
   const request = secure === true ? httpsRequest : httpRequest
   const to = 'path' in endpoint ? { socketPath: endpoint.path } : endpoint
-  const { timeoutMs, connectTimeoutMs = timeoutMs } = times
+  const { timeoutMs, connectTimeoutMs = timeoutMs, handshakeTimeoutMs } = times
   return new Promise((resolve, reject) => {
     const headers = {
       ...(clusterId !== undefined && { [CLUSTER_HEADER]: clusterId }),
@@ -197,17 +233,20 @@ function send(
     const outgoing = request({ ...tls, ...to, ...limit, path, method, headers, agent }, resolve)
     outgoing.on('timeout', () => outgoing.destroy(new Error(`${base} stopped responding`)))
     let isConnected = false
-    const deadline = setTimeout(
-      () => outgoing.destroy(new Error(`connecting to ${base} timed out`)),
-      connectTimeoutMs,
-    )
-    outgoing.on('socket', (socket) =>
+    const deadlines: NodeJS.Timeout[] = []
+    const giveUp = (): unknown => outgoing.destroy(new Error(`connecting to ${base} timed out`))
+    const limitTo = (ms: number | undefined): unknown =>
+      ms !== undefined && deadlines.push(setTimeout(giveUp, ms))
+    limitTo(connectTimeoutMs)
+    outgoing.on('socket', (socket) => {
+      if ('path' in endpoint || isIP(endpoint.host) !== 0) limitTo(handshakeTimeoutMs)
+      else socket.once('lookup', () => outgoing.destroyed || limitTo(handshakeTimeoutMs))
       socket.once('connect', () => {
         isConnected = true
-        clearTimeout(deadline)
-      }),
-    )
-    outgoing.on('close', () => clearTimeout(deadline))
+        deadlines.forEach(clearTimeout)
+      })
+    })
+    outgoing.on('close', () => deadlines.forEach(clearTimeout))
     outgoing.on('error', (cause) => {
       if (isConnected) reject(cause)
       else reject(new NeverSentError(cause.message, { cause }))

@@ -37,6 +37,19 @@ export interface RemoteMember {
   readonly isLearner: boolean
 }
 
+/**
+ * Whether the member has ever started. A member has no client URLs until it first contacts a
+ * leader.
+ */
+export function hasStarted({ clientUrls }: RemoteMember): boolean {
+  return clientUrls.length > 0
+}
+
+/** Whether the cluster has ever elected a leader, in which case it may contain data. */
+export function isEstablished({ members }: ClusterView): boolean {
+  return members.some(hasStarted)
+}
+
 /** The {@link HASH_PATH} response: a `hashKv` result or a failure reason. */
 export type RemoteHash =
   | { readonly hash: number; readonly compactRevision: number; readonly revision: number }

@@ -147,7 +147,10 @@ async function sendNewSnapshot(
   else await sendState(response, snapshot)
 }
 
-async function toClusterView(context: PeerRouteContext): Promise<ClusterView> {
+/** Builds the response to {@link MEMBERS_PATH}. */
+export async function toClusterView(
+  context: PublishedSources & Pick<PeerRouteContext, 'clusterId' | 'origin' | 'tokenHash'>,
+): Promise<ClusterView> {
   const { clusterId, origin, tokenHash, node } = context
   const { membership } = node.status()
   const urls = ({ address }: { readonly address: string }): readonly string[] =>

@@ -11,15 +11,18 @@ import {
   storageLocation,
 } from '../data-dir/identity.ts'
 import { forgetRestored, readRestored, type Restored } from '../data-dir/restored.ts'
-import { systemDns } from '../discovery/dns.ts'
 import { discoverInitialCluster, type DiscoveryOptions } from '../discovery/discover.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
-import { autoJoin, type JoinOptions } from '../peers/auto-join.ts'
-import { bootstrapOrJoin } from '../peers/joining.ts'
+import { autoJoin } from '../peers/auto-join.ts'
+import { bootstrapOrJoin, type JoinContext } from '../peers/joining.ts'
 import { applyRootPassword, discardUnfinishedAuth } from './initial-auth.ts'
-import { openStorage } from './storage.ts'
 
-export type FirstStartOptions = Omit<DiscoveryOptions, 'dns'> & JoinOptions
+export interface FirstStartContext extends DiscoveryOptions, JoinContext {
+  openStorage(
+    config: ServerConfig,
+    options: { readonly createIfMissing: boolean },
+  ): Promise<Storage>
+}
 
 export interface FirstStart {
   readonly config: ServerConfig
@@ -29,32 +32,32 @@ export interface FirstStart {
 /** Creates the Raft log and writes `member.json`. Later starts fail if the log is missing. */
 export async function startFirst(
   flags: ServerConfig,
-  options: FirstStartOptions,
+  context: FirstStartContext,
 ): Promise<FirstStart> {
   const { dataDir } = flags
-  await reportFailure(dataDir, () => discardUnfinishedAuth(flags))
-  const restored = await reportFailure(dataDir, () => readRestored(dataDir))
-  const settle = (as: ServerConfig): Promise<ServerConfig> =>
-    discoverInitialCluster(as, { dns: systemDns(), ...options })
+  const { files, log } = context
+  await reportFailure(dataDir, () => discardUnfinishedAuth(flags, files))
+  const restored = await reportFailure(dataDir, () => readRestored(dataDir, files))
+  const settle = (as: ServerConfig): Promise<ServerConfig> => discoverInitialCluster(as, context)
   const settled =
     restored === null ? await settle(flags) : await resolveRestoredConfig(flags, restored, settle)
   // Run the bootstrap check even after a restore. A restored member must not rejoin its old
   // cluster, because it has lost its persisted vote and its acknowledged log entries.
   const config =
     flags.autoJoin && restored === null
-      ? await autoJoin(settled, options)
-      : await bootstrapOrJoin(settled, options.tls())
-  await using storage = await openStorage(config, { createIfMissing: restored === null })
+      ? await autoJoin(settled, context)
+      : await bootstrapOrJoin(settled, context)
+  await using storage = await context.openStorage(config, { createIfMissing: restored === null })
   const stored = await storage.load()
   checkOwner(config, stored)
-  const origin = await applyRootPassword(config, { storage, stored, restored, log: options.log })
+  const origin = await applyRootPassword(config, { storage, stored, restored, log })
   if (restored !== null) await setMembership(storage, stored.snapshot, config.initialMembers)
   // Record the peer URLs that were passed to `snapshot restore`, because the stored membership
   // contains them. The current flags may specify different URLs.
   const hasMembership = (restored?.beginning ?? null) !== null
   const advertisePeerUrls = hasMembership ? config.member.peerUrls : config.advertisePeerUrls
-  const identity = await recordIdentity({ ...config, origin, advertisePeerUrls })
-  await forgetRestored(dataDir)
+  const identity = await recordIdentity({ ...config, origin, advertisePeerUrls }, files)
+  await forgetRestored(dataDir, files)
   return { config: { ...config, origin }, identity }
 }
 

@@ -8,6 +8,7 @@ import { encodeSnapshot, kvStateMachine } from '@coracle/kv-state-machine'
 import type { Storage, Stored } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
+import type { Files } from '../data-dir/files.ts'
 import { clearParts, DirectoryError, isInitialized } from '../data-dir/identity.ts'
 import { hashRootPassword, withRoot, writeInitialState } from '../data-dir/initial-state.ts'
 import { forgetRestored, readRestored, type Restored, writeRestored } from '../data-dir/restored.ts'
@@ -53,17 +54,17 @@ export async function applyRootPassword(
 }
 
 /** Undoes an interrupted {@link applyRootPassword}, because the flags may have changed since. */
-export async function discardUnfinishedAuth(config: ServerConfig): Promise<void> {
+export async function discardUnfinishedAuth(config: ServerConfig, files: Files): Promise<void> {
   const { dataDir } = config
-  if (!isPasswordOrigin(readRestored(dataDir)?.origin)) return
+  if (!isPasswordOrigin(readRestored(dataDir, files)?.origin)) return
   {
     // Fails if another process is still initializing the directory.
     await using storage = await openStorage(config, { createIfMissing: true })
     await storage.load()
   }
   if (isInitialized(dataDir)) return
-  await clearParts(dataDir)
-  await forgetRestored(dataDir)
+  await clearParts(dataDir, files)
+  await forgetRestored(dataDir, files)
 }
 
 export function logIgnoredPassword({ rootPassword, origin }: ServerConfig, log: Log): void {

@@ -1,20 +1,19 @@
 /** Runs a member until it is stopped, is removed from the cluster, or fails. */
-import { RaftError, recoverCluster } from '@coracle/raft-core'
+import { recoverCluster, systemEnvironment } from '@coracle/raft-core'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
 import { openAuditLog } from '../audit/audit-lines.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { loggedDiskSpace } from '../data-dir/disk-space.ts'
+import { localFiles } from '../data-dir/files.ts'
 import {
   claimDirectory,
-  discardIdentity,
-  recordPeerUrls,
   recordRemoval,
   RemovedError,
   addIdentityChecksum,
-  withIdentity,
 } from '../data-dir/identity.ts'
+import { systemDns } from '../discovery/dns.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
 import { withHealthSocket } from '../listen/health-socket.ts'
 import { openTransport } from '../listen/peers.ts'
@@ -23,20 +22,19 @@ import { clearSockets } from '../listen/unix-sockets.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
 import { joinPeerUrls } from '../peers/addresses.ts'
 import { RejoinError } from '../peers/bootstrap-gate.ts'
-import { waitForAddressCommit, findNewAddress } from '../peers/address-change.ts'
-import { checkOrigin } from '../peers/origin.ts'
-import type { PeerRequestOptions } from '../peers/peer-client.ts'
+import { recordNewAddress } from '../peers/address-change.ts'
+import { httpPeerClient } from '../peers/peer-client.ts'
 import { peerServer } from '../peers/peer-server.ts'
 import { openSecurity } from '../tls/security.ts'
 import { type DiskFaults, diskFaults } from './disk-faults.ts'
-import { startFirst } from './first-start.ts'
 import { firstSteps } from './first-steps.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
 import { logIgnoredPassword } from './initial-auth.ts'
+import { prepareMember, untilStopped, withRejoin } from './lifecycle.ts'
 import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
 import { openServiceManager, type ServiceManager } from './service-manager.ts'
-import { type MemberState, openState } from './state.ts'
+import { openState } from './state.ts'
 import { openStorage } from './storage.ts'
 
 const OK = 0
@@ -70,12 +68,7 @@ export async function runMember(
   try {
     const run = (flags: ServerConfig): Promise<void> =>
       runUntil(faults, withHealthSocket(flags), { log, printHint, manager })
-    await run(config).catch(async (error: unknown) => {
-      if (!(error instanceof RejoinError)) throw error
-      log.info('found an existing cluster; joining it instead of bootstrapping')
-      await discardIdentity(config)
-      await run({ ...config, isNewCluster: false })
-    })
+    await withRejoin(config, { files: localFiles, log }, run)
     return stopped()
   } catch (error) {
     if (faults.failure() !== null || (stop.aborted && error === stop.reason)) return stopped()
@@ -127,10 +120,16 @@ async function runUntil(
   await using audit = await openAuditLog(flags, log)
   const claimed = await claimDirectory(flags, log)
   using security = await openSecurity(flags, log)
-  const { config, identity } =
-    claimed === null
-      ? await startFirst(flags, { log, signal: stop, tls: () => security.peerRequestTls() })
-      : { config: withIdentity(flags, claimed), identity: claimed }
+  const context = {
+    environment: systemEnvironment(),
+    peerClient: httpPeerClient(() => security.peerRequestTls()),
+    dns: systemDns(),
+    files: localFiles,
+    openStorage,
+    log,
+    signal: stop,
+  }
+  const { config, address } = await prepareMember(flags, claimed, context)
   if (claimed !== null) logIgnoredPassword(config, log)
   if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
   await clearSockets(config)
@@ -152,7 +151,6 @@ async function runUntil(
   const defragment = (): Promise<void> => storage.defragment()
   try {
     const admit = limitConnections(limits.clients, log)
-    const address = findNewAddress(config, identity)
     const { stateMachine } = state
     const own = { storage, transport, stateMachine }
     const parts = {
@@ -168,14 +166,13 @@ async function runUntil(
     }
     const server = await startServer(config, { ...parts, signal: stop })
     await addIdentityChecksum(config).catch((error: unknown) => log.warn(String(error)))
-    const moving = address === null ? null : recordNewAddress(server, address, { config, log })
+    const moving = address === null ? null : recordNewAddress(server, config, context)
     const greeting = announceReady(server, config, { printHint, manager })
     let isRejoining = false
     try {
       logStart(config, log)
-      await tuningGarbageCollection(() =>
-        untilStopped(stop, server, { config, log, stateMachine, tls: security.peerRequestTls() }),
-      )
+      using _ = warnOfOpenPort(config, stateMachine, log)
+      await tuningGarbageCollection(() => untilStopped(server, config, context))
     } catch (error) {
       isRejoining = error instanceof RejoinError
       throw error
@@ -204,18 +201,6 @@ async function announceReady(
   if (!(await ready)) return
   manager.ready()
   printHint(firstSteps(config))
-}
-
-/** Persists the new peer URLs once the membership update commits. */
-async function recordNewAddress(
-  { node }: Server,
-  address: string,
-  { config, log }: { readonly config: ServerConfig; readonly log: Log },
-): Promise<void> {
-  log.info({ 'peer-urls': address }, 'peer URLs changed; updating the membership')
-  if (!(await waitForAddressCommit(node, address))) return
-  log.info({ 'peer-urls': address }, 'updated the peer URLs in the membership')
-  await recordPeerUrls(config).catch((error: unknown) => log.warn(String(error)))
 }
 
 /**
@@ -257,30 +242,4 @@ function logStart(config: ServerConfig, log: Log): void {
     },
     'started member',
   )
-}
-
-interface Watched extends Pick<PeerRequestOptions, 'tls'>, Pick<MemberState, 'stateMachine'> {
-  readonly config: ServerConfig
-  readonly log: Log
-}
-
-/**
- * Resolves when `stop` aborts. Rejects if the node fails, is removed, is not allowed to bootstrap,
- * or was restored from a different snapshot than its peers.
- */
-async function untilStopped(
-  stop: AbortSignal,
-  { node, bootstrapFailure }: Server,
-  { config, log, stateMachine, tls }: Watched,
-): Promise<void> {
-  using _ = warnOfOpenPort(config, stateMachine, log)
-  const aborted = new Promise<null>((resolve) => {
-    if (stop.aborted) resolve(null)
-    else stop.addEventListener('abort', () => resolve(null), { once: true })
-  })
-  const refused = checkOrigin(node, { ...config, tls, signal: stop }).then(() => aborted)
-  const conflict = bootstrapFailure.then((error) => error ?? aborted)
-  const failure = await Promise.race([aborted, refused, conflict, node.stopped])
-  if (failure instanceof RaftError && failure.code === 'REMOVED') throw new RemovedError()
-  if (failure !== null) throw failure
 }

@@ -8,31 +8,21 @@ import {
   type KvStateMachine,
   kvStateMachine,
 } from '@coracle/kv-state-machine'
-import {
-  type RaftNode,
-  startNode,
-  type Storage,
-  systemEnvironment,
-  type Transport,
-} from '@coracle/raft-core'
+import { type RaftNode, type Storage, systemEnvironment, type Transport } from '@coracle/raft-core'
 import { formatFamilies } from '@coracle/etcd-protocol/metrics'
 import type { Log } from '../../base/log/log.ts'
-import type { ServerConfig } from '../config/config.ts'
+import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
+import { localFiles } from '../data-dir/files.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import {
-  toPeerRequestOptions,
-  type ClientApiParts,
-  requestTimeoutMs,
-  serveClients,
-} from '../listen/clients.ts'
-import { toInitialMembership } from '../peers/addresses.ts'
-import { BootstrapGate } from '../peers/bootstrap-gate.ts'
+import { toPeerRequestOptions, type ClientApiParts, serveClients } from '../listen/clients.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
+import { httpPeerClient } from '../peers/peer-client.ts'
 import type { PeerServer } from '../peers/peer-server.ts'
 import { hashClusterToken } from '../peers/protocol.ts'
 import type { Security } from '../tls/security.ts'
 import { remindOfMigration } from './migration-reminder.ts'
+import { startMemberNode } from './node.ts'
 import { toMemberAttributes, checkPublishable, publishMember } from './publish.ts'
 import { logEvents } from './raft-events.ts'
 
@@ -82,16 +72,13 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     addOthers: async (own: string) => own + formatPriority(config),
   }
   const logEvent = logEvents(log)
-  const gate =
-    peers && new BootstrapGate(config, () => toPeerRequestOptions(config, parts.security).tls)
-  const node = await startNode<KvResult>({
-    id: config.member.nodeId,
-    ...(config.isNewCluster ? { membership: toInitialMembership(config.initialMembers) } : {}),
-    contacts: config.contacts,
-    ...(address === null ? {} : { address }),
+  const peerClient = httpPeerClient(() => parts.security?.peerRequestTls() ?? null)
+  const { node, bootstrapFailure } = await startMemberNode<KvResult>(config, {
+    context: peers ? { environment, peerClient, files: localFiles, log } : null,
+    address,
     ...(signal === undefined ? {} : { signal }),
     storage: metrics.measureStorage(storage),
-    transport: metrics.measureTransport(gate?.wrap(transport) ?? transport),
+    transport: metrics.measureTransport(transport),
     stateMachine:
       durable === undefined
         ? stateMachine.cooperative(environment)
@@ -100,15 +87,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       metrics.trace(event)
       logEvent(event)
     },
-    // The server reports conflicts in terms of its flags, from the trace and the bootstrap check.
-    onWarning: () => {},
-    copyCommands: false,
-    // Disable the node's automatic leadership transfer on shutdown. The server transfers leadership
-    // earlier, while it is still serving clients.
-    handOver: false,
-    ...nodeOptions(config),
   })
-  const bootstrapFailure = gate?.run(node, log) ?? Promise.resolve(null)
   try {
     if (config.initialCorruptCheck)
       await checkInitialCorruption(node, {
@@ -152,34 +131,6 @@ function formatPriority({ leaderPriority }: ServerConfig): string {
       samples: [{ labels: {}, value: leaderPriority }],
     },
   ])
-}
-
-/** The minimum election timeout at startup. */
-const FIRST_ELECTION_TICKS = 3
-
-function nodeOptions(config: ServerConfig) {
-  const { heartbeatMs, electionMs, preVote, electsEarly, snapshotEntries, keepEntries } = config
-  const electionTicks = Math.floor(electionMs / heartbeatMs)
-  return {
-    tickMs: heartbeatMs,
-    heartbeatTicks: 1,
-    electionTicks,
-    // Shorten the first election timeout, but leave enough ticks to receive a heartbeat from an
-    // existing leader.
-    initialElectionTickAdvance: electsEarly ? Math.max(0, electionTicks - FIRST_ELECTION_TICKS) : 0,
-    requestTimeoutTicks: Math.ceil(requestTimeoutMs(config) / heartbeatMs),
-    maxCommandBytes: config.maxRequestBytes,
-    // Keep Raft messages small to reduce commit latency. A follower cannot acknowledge any entry
-    // until the entire message arrives, which takes 84 ms for 1 MiB at 100 Mbit/s.
-    maxMessageBytes: 256 << 10,
-    // Limits the log entries cached in memory. Older entries for lagging followers are read from
-    // the OS page cache.
-    maxWindowBytes: 2 << 20,
-    leaderPriority: config.leaderPriority,
-    preVote,
-    snapshotEntries,
-    keepEntries,
-  }
 }
 
 /**

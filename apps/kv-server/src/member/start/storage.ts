@@ -2,7 +2,8 @@
 import type { Storage } from '@coracle/raft-core'
 import { fileStorage, type FileStorageOptions, isFileStorage } from '@coracle/storage-file'
 import type { ServerConfig } from '../config/config.ts'
-import { readFileNames, storageLocation } from '../data-dir/identity.ts'
+import { readFileNames } from '../data-dir/files.ts'
+import { storageLocation } from '../data-dir/identity.ts'
 
 export interface MemberStorage extends Storage {
   /** Releases unused disk space. */

@@ -31,7 +31,10 @@ export interface Certificates extends Disposable {
   readonly config: TlsConfig
   /** The last successfully loaded TLS material. */
   readonly material: Material
-  /** Calls the listener after each reload. Listener errors are logged. */
+  /**
+   * Calls the listener after each reload, and immediately if the files were already reloaded, as can
+   * happen while a member waits to join. Listener errors during a reload are logged.
+   */
   onRenewed(listener: (material: Material) => void): void
 }
 
@@ -56,7 +59,8 @@ export async function openCertificates(
     if (isNew) log.info({ 'cert-file': certFile }, 'generated a self-signed certificate')
   }
   const watcher = await fileWatcher(listFiles(config))
-  let material = await readMaterial(config)
+  const initial = await readMaterial(config)
+  let material = initial
   for (const warning of material.warnings) log.warn(warning)
   const listeners: ((material: Material) => void)[] = []
   const polling = watcher.start({
@@ -79,6 +83,7 @@ export async function openCertificates(
     },
     onRenewed(listener) {
       listeners.push(listener)
+      if (material !== initial) listener(material)
     },
     [Symbol.dispose]: () => polling[Symbol.dispose](),
   }

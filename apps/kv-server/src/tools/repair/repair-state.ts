@@ -62,7 +62,9 @@ export async function repairState(repair: Repair): Promise<void> {
  * not enough, because different restores can have the same ID.
  */
 async function checkSource({ from, tls }: Repair, origin: Identity['origin']): Promise<void> {
-  const view = await fetchClusterView([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS })
+  const view = await fetchClusterView([from], { tls, timeoutMs: CONNECT_TIMEOUT_MS }).catch(
+    () => null,
+  )
   // Ignore an unreachable peer here. The snapshot download reports that error.
   if (view === null || view.origin === origin) return
   throw new Error(

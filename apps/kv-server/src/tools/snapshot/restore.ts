@@ -10,12 +10,8 @@ import {
   resolveInitialCluster,
 } from '../../member/config/initial-cluster.ts'
 import { toTemporaryPath } from '../../member/data-dir/durable.ts'
-import {
-  readFileNames,
-  filesIn,
-  listPartDirectories,
-  storageLocation,
-} from '../../member/data-dir/identity.ts'
+import { readFileNames } from '../../member/data-dir/files.ts'
+import { filesIn, listPartDirectories, storageLocation } from '../../member/data-dir/identity.ts'
 import {
   hashRootPassword,
   withRoot,

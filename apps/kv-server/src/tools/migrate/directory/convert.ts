@@ -7,12 +7,8 @@ import {
   recordEtcdData,
 } from '../../../member/data-dir/etcd-data.ts'
 import { ETCD_MEMBER, findDirectoryConflict } from '../../../member/data-dir/foreign-files.ts'
-import {
-  readFileNames,
-  foreignAmong,
-  howToChooseData,
-  MEMBER_FILES,
-} from '../../../member/data-dir/identity.ts'
+import { readFileNames } from '../../../member/data-dir/files.ts'
+import { foreignAmong, howToChooseData, MEMBER_FILES } from '../../../member/data-dir/identity.ts'
 import { readRestored } from '../../../member/data-dir/restored.ts'
 import { copyOwnership } from '../../../member/data-dir/owner.ts'
 import { type MemberFlags, resolveNewMember } from '../../snapshot/member-flags.ts'

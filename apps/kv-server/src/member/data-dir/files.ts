@@ -1,0 +1,37 @@
+/** Access to the small files in a data directory. The simulator injects its own implementation. */
+import { existsSync, readFileSync } from 'node:fs'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { replaceFile } from './durable.ts'
+
+export interface Files {
+  exists(path: string): boolean
+  read(path: string): Uint8Array
+  /** Replaces a file atomically and durably. */
+  replace(path: string, text: string): Promise<void>
+  /** Removes a file if it exists. */
+  remove(path: string): Promise<void>
+  /** Removes a directory's contents. The directory itself may be a mount point, so it is kept. */
+  empty(directory: string): Promise<void>
+}
+
+export const localFiles: Files = {
+  exists: (path) => existsSync(path),
+  read: (path) => readFileSync(path),
+  replace: replaceFile,
+  remove: (path) => rm(path, { force: true }),
+  async empty(directory) {
+    for (const name of await readFileNames(directory))
+      await rm(join(directory, name), { recursive: true })
+  },
+}
+
+/** Whether to ignore a directory entry: a dotfile, or ext4's `lost+found`. */
+export function isIgnored(name: string): boolean {
+  return /^(?:\.|lost\+found$)/.test(name)
+}
+
+/** Lists a directory, excluding dotfiles and `lost+found`. */
+export async function readFileNames(directory: string): Promise<readonly string[]> {
+  return (await readdir(directory)).filter((name) => !isIgnored(name))
+}
