@@ -171,21 +171,45 @@ test('a member does not join a cluster that appeared in DNS only briefly', async
   expect(await count(f)).toBe(21)
 })
 
-test('conflicting clusters stop blocking bootstrap when DNS no longer lists them', async () => {
+/** Starts f as the only initial member, while DNS lists two unrelated clusters. */
+async function startBetweenClusters() {
   const { machines, network } = await startFleet()
   const [, , , d, e, f] = machines
   for (const other of [d, e]) await other.start({ founders: [other.address] })
-  let found = ['d', 'e']
-  const started = f.start({
+  const dns = { lookUp: () => Promise.resolve(['d', 'e']) }
+  const options = {
     founders: ['f'],
     join: ['service'],
-    network: withDns(network, () => found),
-  })
+    network: withDns(network, () => dns.lookUp()),
+  }
+  const kill = f.startWaiting(options)
   await warns(f, /to belong to one cluster/)
-  found = []
-  await crashAll([d, e])
-  await Promise.race([started, sleep(30_000)])
+  return { d, e, f, dns, options, kill }
+}
+
+test('conflicting clusters that still respond stop blocking bootstrap when DNS no longer lists them', async () => {
+  const { f, dns } = await startBetweenClusters()
+  dns.lookUp = () => Promise.resolve([])
+  await sleep(10_000)
   expect(await count(f)).toBe(1)
+})
+
+test('conflicting clusters that crash and drop out of DNS block bootstrap until a restart', async () => {
+  const { d, e, f, dns, options, kill } = await startBetweenClusters()
+  dns.lookUp = () => Promise.resolve([])
+  await crashAll([d, e])
+  await sleep(30_000)
+  expect(f.warnings).toMatch(/d or e, where its cluster was seen.*restart this member/)
+  await kill()
+  await f.start(options)
+  expect(await count(f)).toBe(1)
+})
+
+test('conflicting clusters keep blocking bootstrap while DNS fails', async () => {
+  const { f, dns } = await startBetweenClusters()
+  dns.lookUp = () => Promise.reject(new Error('EAI_AGAIN'))
+  await sleep(30_000)
+  expect(countBootstraps(f)).toBe(0)
 })
 
 test('a member without a leader contacts initial members more often than the bootstrap delay', async () => {
@@ -244,7 +268,7 @@ test('a cluster restored from a backup stays ready when a member of the old clus
   expect(b.member.health().warnings).toEqual([])
 })
 
-test('a restored member does not start until the original cluster has stopped', async () => {
+test('a restored member that has seen the original cluster starts only after a restart', async () => {
   const { a, b, c, d, e } = await startFive()
   const backup = await buffer(a.member.backup())
   for (const founder of [a, b, c]) {
@@ -252,13 +276,16 @@ test('a restored member does not start until the original cluster has stopped', 
     founder.wipe()
   }
   await restoreBackup(backup, { storage: a.open() })
-  const restored = a.start()
+  const kill = a.startWaiting()
   await warns(
     a,
     / to stop, because another cluster is running .* stop all of [b-e](, [b-e])+, then move/,
   )
   await closeAll([d, e])
-  await Promise.all([restored, startAll([b, c])])
+  const others = startAll([b, c])
+  await sleep(30_000)
+  await kill()
+  await Promise.all([a.start(), others])
   expect(await count(b)).toBe(21)
 })
 
@@ -276,7 +303,7 @@ test('two members restored from the same backup both report a cluster conflict',
   expect([d, e].map(({ member }) => member.health().isReady)).toEqual([false, false])
 })
 
-test('a recovered member does not start while a peer with a longer log is running', async () => {
+test('a recovered member does not start until a peer with a longer log is wiped', async () => {
   const { a, b, c, d, e } = await startFive()
   await e.member.close()
   await count(a)
@@ -286,8 +313,55 @@ test('a recovered member does not start while a peer with a longer log is runnin
   const recovered = e.start()
   await warns(e, /they have newer logs: the log of d ends in term \d+ at index \d+/)
   await d.member.close()
-  await recovered
+  d.wipe()
+  await Promise.all([recovered, d.start()])
   expect(await count(e)).toBe(21)
+})
+
+/** Recovers c by mistake, and lets it see that a and b have committed 21 commands. */
+async function recoverByMistake() {
+  const { machines } = await startFleet()
+  const [a, b, c] = machines
+  await count(a)
+  await c.member.node.read()
+  await c.member.close()
+  await recoverMember({ storage: c.open() })
+  for (let calls = 0; calls < 20; calls += 1) await count(a)
+  const kill = c.startWaiting()
+  await warns(c, /they still form a majority/)
+  return { a, b, c, kill }
+}
+
+test('a member recovered by mistake keeps waiting while the old majority restarts', async () => {
+  const { a, b, kill } = await recoverByMistake()
+  await closeAll([a, b])
+  await sleep(30_000)
+  await startAll([a, b])
+  expect(await count(a)).toBe(22)
+  await kill()
+})
+
+test('a recovered member that has seen a majority needs a second recovery, even after a restart', async () => {
+  const { a, b, c, kill } = await recoverByMistake()
+  await closeAll([a, b])
+  await kill()
+  const killAgain = c.startWaiting()
+  await sleep(30_000)
+  expect(c.warnings).toMatch(/confirmation of its recovery.*run the recovery again/)
+  await killAgain()
+  await recoverMember({ storage: c.open() })
+  await c.start()
+  expect(await count(c)).toBe(2)
+})
+
+test('a second recovery does not override a majority that is still running', async () => {
+  const { a, c, kill } = await recoverByMistake()
+  await kill()
+  await recoverMember({ storage: c.open() })
+  const killAgain = c.startWaiting()
+  await sleep(30_000)
+  await killAgain()
+  expect(await count(a)).toBe(22)
 })
 
 test('a recovered member detects an old majority that starts while its probes are timing out', async () => {
@@ -295,14 +369,13 @@ test('a recovered member detects an old majority that starts while its probes ar
   const [a, b, c] = machines
   await crashAll([a, b, c])
   await recoverMember({ storage: c.open() })
-  const recovered = c.start({ network: withBlackHoles(network) })
+  const kill = c.startWaiting({ network: withBlackHoles(network) })
   // The last round of probes before the startup delay ends is now in flight.
   await sleep(4_500)
   await startAll([a, b])
   await sleep(10_000)
   expect(c.warnings).toMatch(/they still form a majority/)
-  await closeAll([a, b])
-  await recovered
+  await kill()
 })
 
 test('a recovered member detects a restarted old majority when its list of callers is full', async () => {
@@ -310,7 +383,7 @@ test('a recovered member detects a restarted old majority when its list of calle
   const [a, b, c] = machines
   await crashAll([a, b, c])
   await recoverMember({ storage: c.open() })
-  const recovered = c.start({ network: withBlackHoles(network) })
+  const kill = c.startWaiting({ network: withBlackHoles(network) })
   await sleep(10)
   for (const address of ['a', 'b', ...addressesOf(MAX_CALLERS - 2)])
     await announcer(network, address, 'c')()
@@ -318,23 +391,23 @@ test('a recovered member detects a restarted old majority when its list of calle
   await startAll([a, b])
   await sleep(10_000)
   expect(c.warnings).toMatch(/they still form a majority/)
-  await closeAll([a, b])
-  await recovered
+  await kill()
 })
 
-test('callers keep blocking bootstrap when the list of callers is full', async () => {
-  const { machines, network } = await startFleet()
-  const f = machines[5]
-  const started = f.start({ founders: ['f'] })
-  await sleep(10)
-  const announcers = addressesOf(MAX_CALLERS).map((address) => announcer(network, address, 'f'))
-  for (let rounds = 0; rounds < 20; rounds += 1) {
-    for (const announce of announcers) await announce()
-    await sleep(1_900)
-  }
-  expect(countBootstraps(f)).toBe(0)
-  await started
-})
+test.each([1, MAX_CALLERS + 1])(
+  '%i callers that never respond to a probe block bootstrap until a restart',
+  async (callers) => {
+    const { machines, network } = await startFleet()
+    const f = machines[5]
+    const kill = f.startWaiting({ founders: ['f'] })
+    await sleep(10)
+    for (const address of addressesOf(callers)) await announcer(network, address, 'f')()
+    await sleep(30_000)
+    expect(f.warnings).toMatch(/waiting for x0.*where its cluster was seen/)
+    await kill()
+    await f.start({ founders: ['f'] })
+  },
+)
 
 test('a removed member in a crash loop does not block the restart of a voter', async () => {
   const { machines, network } = await startFleet({ voters: 5 })
@@ -423,7 +496,7 @@ test('a crash loop at another address does not hide an old majority from a recov
   const [a, b, c] = machines
   await crashAll([a, b, c])
   await recoverMember({ storage: c.open() })
-  const recovered = c.start({ network: withBlackHoles(network) })
+  const kill = c.startWaiting({ network: withBlackHoles(network) })
   await sleep(10)
   for (const address of ['a', 'b']) await announcer(network, address, 'c')()
   // The old majority starts during the last round that the crash loop can add.
@@ -435,8 +508,7 @@ test('a crash loop at another address does not hide an old majority from a recov
   await startAll([a, b])
   await sleep(10_000)
   expect(c.warnings).toMatch(/they still form a majority/)
-  await closeAll([a, b])
-  await recovered
+  await kill()
 })
 
 test('a non-member that makes contact during a slow DNS lookup is probed in the same round', async () => {

@@ -33,6 +33,8 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
     self: { id: 'a1', address },
     own: replyOf('a', 1),
     recoveredAt: null,
+    disputedBy: undefined,
+    conflicts: new Map(),
     listenedTimeouts: 0,
     founders,
     contacts: founders.filter((each) => each !== address),

@@ -1,7 +1,7 @@
 import { memoryDisk } from '@coracle/storage-memory'
 import { eventually, virtualTime } from '@coracle/test-clock'
 import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
-import { expect } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import {
   type ClusterOptions,
   inProcessNetwork,
@@ -40,6 +40,18 @@ export class Machine {
     const log = (event: LogEvent): number => this.events.push(event)
     this.#member = await start({ ...this.#options, address, storage: this.open(), log, ...options })
     return this.#member
+  }
+
+  /** Starts a member that is expected to wait. Returns a function that kills it. */
+  startWaiting(options: ClusterOptions = {}): () => Promise<void> {
+    const killed = new AbortController()
+    const outcome = this.start({ ...options, signal: killed.signal }).catch((error) => error)
+    // Hooks run in reverse order, and the hook of `start` waits for the outcome.
+    onTestFinished(() => killed.abort())
+    return async () => {
+      killed.abort()
+      expect(await outcome).toBe(killed.signal.reason)
+    }
   }
 
   open(): NonNullable<ClusterOptions['storage']> {

@@ -4,10 +4,12 @@ import {
   type ClusterId,
   type DurableStateMachine,
   type Environment,
+  type HardState,
   type LogIndex,
   type Membership,
   type NodeId,
   type Owner,
+  type Peer,
   type Position,
   type SnapshotMeta,
   type StateMachine,
@@ -35,6 +37,7 @@ export class MemberData {
   last: Position
   readonly #stored: Stored
   #owner: Owner | null
+  #hardState: HardState
   #snapshot: SnapshotMeta | null
 
   static async load(storage: Storage): Promise<MemberData> {
@@ -48,10 +51,11 @@ export class MemberData {
       throw new TypeError('the storage does not record its owner, which holds the id of the member')
     this.#stored = stored
     this.#owner = owner
+    this.#hardState = hardState
     this.#snapshot = snapshot
     this.last = { term: termRuns.at(-1)?.term ?? compacted.term, index: lastIndex }
     this.storage = {
-      load: async () => ({ ...stored, owner: this.#owner }),
+      load: async () => ({ ...stored, owner: this.#owner, hardState: this.#hardState }),
       append: (batch) => {
         this.#owner = batch.owner ?? this.#owner
         const { term, index } = batch.entries.at(-1) ?? batch.reset ?? this.last
@@ -149,6 +153,34 @@ export class MemberData {
     const index = this.atStart.membershipIndex - 1
     if (index < Math.max(1, compacted.index) || termAt(index) === termAt(index + 1)) return null
     return { term: termAt(index), index }
+  }
+
+  /** The peer that an earlier run passed to `disputeRecovery`, unless an operator has confirmed. */
+  get disputedBy(): Peer | undefined {
+    const { votedFor } = this.#stored.hardState
+    if (this.recoveredAt === null) return undefined
+    return this.atStart.membership.removed.find(({ id }) => id === votedFor)
+  }
+
+  /**
+   * Records durably that the recovery may discard writes of the removed member `id`. The record is
+   * a vote for that member in a new term, so every storage can hold it and Raft is unaffected. A
+   * recovered member never casts such a vote otherwise.
+   */
+  async disputeRecovery(id: NodeId): Promise<void> {
+    const { removed } = this.atStart.membership
+    if (!removed.some((peer) => peer.id === this.#hardState.votedFor)) await this.#voteFor(id)
+  }
+
+  /** Removes the record of `disputeRecovery`. `id` is this member's ID. */
+  async confirmRecovery(id: NodeId): Promise<void> {
+    if (this.disputedBy !== undefined) await this.#voteFor(id)
+  }
+
+  async #voteFor(votedFor: NodeId): Promise<void> {
+    const hardState = { ...this.#hardState, term: this.#hardState.term + 1, votedFor }
+    await this.storage.append({ reset: null, entries: [], hardState })
+    this.#hardState = hardState
   }
 }
 

@@ -142,8 +142,11 @@ export async function checkEmpty(options: DataOptions): Promise<void> {
  * Recovers from permanent quorum loss by making a stopped member the only member of its cluster.
  * Choose the member with the most up-to-date log, as shown in the `waiting` events. Writes missing
  * from that log are lost, even if they were acknowledged. Restart the other members with empty
- * directories. The recovered member must start first unless it is listed in `founders`. The call is
- * idempotent until the member starts.
+ * directories. The recovered member must start first unless it is listed in `founders`.
+ *
+ * If the recovered member sees that the removed members have a majority or a newer log, it waits even
+ * after they stop. To confirm that their writes may be discarded, call this function again. A
+ * repeated call has no other effect until the member starts.
  *
  * Rejects with `RECOVERY_REFUSED` if the directory has no member data, or with `LOCKED` if it is in
  * use.
@@ -169,13 +172,15 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const { membership, membershipIndex } = data.atStart
     // Skip recovery if it has already run. Running it again would overwrite `recoveredAt`, which
     // startup uses to detect peers with newer logs.
-    if (data.recoveredAt !== null && membershipIndex === data.last.index)
+    if (data.recoveredAt !== null && membershipIndex === data.last.index) {
+      await data.confirmRecovery(id)
       return {
         membership,
         previous: membership,
         position: data.last,
         knownCommitted: membershipIndex,
       }
+    }
     return await recoverCluster(data.storage, {
       id,
       members: membership.peers.filter((peer) => peer.id === id),

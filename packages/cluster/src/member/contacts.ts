@@ -40,13 +40,16 @@ export class Contacts {
     return this.#others([...this.#settings.founders, ...this.#resolved])
   }
 
-  async resolve(): Promise<void> {
+  /** Refreshes the seed peers. Returns false if a DNS lookup failed. */
+  async resolve(): Promise<boolean> {
+    const { join } = this.#settings
+    const resolve = async (name: string): Promise<readonly string[] | null> =>
+      this.#port.resolve === undefined ? [name] : await this.#port.resolve(name).catch(() => null)
+    const found = await this.#lifetime.wait(() => Promise.all(join.map(resolve)))
     // If the DNS lookup fails, use the name as the address. The request then fails with the DNS
     // error, which gets logged.
-    const resolve = async (name: string): Promise<readonly string[]> =>
-      (await this.#port.resolve?.(name).catch(() => null)) ?? [name]
-    const found = await this.#lifetime.wait(() => Promise.all(this.#settings.join.map(resolve)))
-    this.#resolved = found.flat()
+    this.#resolved = join.flatMap((name, at) => found[at] ?? name)
+    return !found.includes(null)
   }
 
   /**

@@ -1,10 +1,12 @@
 import { MAX_CALLERS, type Replies, type Reply, type Request } from '../protocol/messages.ts'
 import {
   checkRejoin,
+  findDisputant,
   isConfirmed,
   listProbeTargets,
   type RejoinState,
   toClaim,
+  updateConflicts,
 } from '../protocol/rejoin.ts'
 import type { OutgoingRequest } from './contacts.ts'
 import type { MemberContext } from './context.ts'
@@ -35,6 +37,7 @@ export class RejoinCheck {
    * address. These processes must be probed before startup continues.
    */
   readonly #callers = new Map<string, string>()
+  #conflicts: Replies = new Map()
 
   constructor(context: MemberContext) {
     this.#context = context
@@ -55,14 +58,18 @@ export class RejoinCheck {
    * not be used.
    */
   async check(): Promise<Replies> {
-    const { self, settings, lifetime, presence } = this.#context
+    const { self, settings, lifetime, presence, data } = this.#context
     const waiting = new WaitingLog(self, settings)
     let replies: Replies = new Map()
     const extraRounds = new Map<string, number>()
     for (;;) {
       const round = await this.#pollPeers(replies)
       replies = round.replies
-      const awaited = checkRejoin(this.#toState(replies))
+      const state = this.#toState(replies)
+      this.#conflicts = state.conflicts
+      const disputant = findDisputant(state)
+      if (disputant !== undefined) await lifetime.wait(() => data.disputeRecovery(disputant))
+      const awaited = checkRejoin(state)
       if (awaited === null) {
         const missed = this.#listMissed(round).filter(
           (at) => (extraRounds.get(at) ?? 0) < MAX_EXTRA_ROUNDS,
@@ -119,13 +126,16 @@ export class RejoinCheck {
 
   #toState(replies: Replies): RejoinState {
     const { self, settings, contacts, presence, data } = this.#context
+    const own = presence.reply
     return {
       self,
-      own: presence.reply,
+      own,
       recoveredAt: data.recoveredAt,
+      disputedBy: data.disputedBy,
       founders: settings.founders,
       contacts: contacts.named,
       replies,
+      conflicts: updateConflicts(own, this.#conflicts, replies),
       listenedTimeouts: (settings.environment.now() - this.#sinceMs) / settings.electionMs,
     }
   }

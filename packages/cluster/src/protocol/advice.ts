@@ -1,11 +1,44 @@
 /** Recovery instructions for situations that need operator intervention. */
 import type { Membership, Peer, Position } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
+import type { WaitReason } from './bootstrap.ts'
 import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
 import { hasData, type Replies } from './messages.ts'
 
 /** Maximum number of another cluster's members to list in a message. */
 const MAX_NAMED = 16
+
+/** Describes what a member with empty storage is waiting for. */
+export function describeBootstrapWait(reason: WaitReason): string {
+  const unreachable = 'replies' in reason ? describeUnreachable(reason.replies) : []
+  switch (reason.type) {
+    case 'one-cluster':
+      return 'its contacts to belong to one cluster: correct founders and join'
+    case 'startup-checks': {
+      const checking = [...reason.replies].flatMap(([at, reply]) => (hasData(reply) ? at : []))
+      return `the startup checks of ${checking.toSorted().join(' and ')}${listReasons(unreachable)}`
+    }
+    case 'silent-survivors':
+      return (
+        `${reason.addresses.join(' or ')}, where its cluster was seen. If that cluster is permanently lost, ` +
+        'restart this member. Restore a backup first, or the new cluster will be empty'
+      )
+    case 'leader':
+      return `a leader to add this member${listReasons(unreachable)}`
+    case 'cluster':
+      return `a cluster to join, since ${reason.address} is not a founder${listReasons(unreachable)}`
+    case 'founders': {
+      const differing = [...reason.differing].flatMap(([at, reply]) =>
+        reply.state === 'empty' ? `${at} has other founders (${reply.founders.join(', ')})` : [],
+      )
+      return `all founders${listReasons([...unreachable, ...differing])}`
+    }
+    case 'first-founder':
+      return `${reason.address} to bootstrap the cluster`
+    case 'delay':
+      return 'any existing cluster to make contact before it bootstraps a new one'
+  }
+}
 
 /** Describes what a leaderless member is waiting for. */
 export function awaitedByMember(

@@ -1,15 +1,29 @@
 /** Decides whether a member with empty storage should bootstrap a cluster or join one. */
 import { bootstrapMembership, type Membership, type NodeId, type Peer } from '@coracle/raft-core'
 import { DEFAULT_VOTERS, NO_ADDRESS, type Settings } from '../options.ts'
-import { describeUnreachable, listReasons } from './describe.ts'
-import { isSameCluster, newestReply } from './identity.ts'
+import { findAddress, newestReply, throwIfCopy, throwIfRemoved } from './identity.ts'
 import { hasData, type MemberReply, membersAmong, type Replies, type Reply } from './messages.ts'
+import { chooseCluster, listObstacles, type Observations } from './observations.ts'
 
 /**
  * The additional `startNode` options for a new member: either the initial membership or the peers
  * of the cluster to join.
  */
 export type Admission = { readonly membership: Membership } | { readonly contacts: readonly Peer[] }
+
+export type Decision =
+  | { readonly type: 'join'; readonly admission: Admission }
+  | { readonly type: 'bootstrap'; readonly membership: Membership }
+  | { readonly type: 'wait'; readonly reason: WaitReason }
+
+/** What a member is waiting for. `replies` are those of the latest round. */
+export type WaitReason =
+  | { readonly type: 'one-cluster' | 'delay' }
+  | { readonly type: 'silent-survivors'; readonly addresses: readonly string[] }
+  | { readonly type: 'first-founder'; readonly address: string }
+  | { readonly type: 'startup-checks' | 'leader'; readonly replies: Replies }
+  | { readonly type: 'cluster'; readonly address: string; readonly replies: Replies }
+  | { readonly type: 'founders'; readonly differing: Replies; readonly replies: Replies }
 
 /** Log index of the initial membership. */
 const FOUNDING_INDEX = 1
@@ -39,6 +53,42 @@ export function foundingDelayMs(settings: Settings): number {
 }
 
 /**
+ * Decides the next step from the member's observations. Throws if the member was removed, or if its
+ * directory is a copy.
+ */
+export function decideStartup(
+  self: Peer,
+  founders: readonly string[],
+  observed: Observations,
+  isDelayOver: boolean,
+): Decision {
+  const { replies } = observed
+  const newest = newestReply(membersAmong(replies))
+  throwIfRemoved(self, replies)
+  throwIfCopy(self, findAddress(self.id, newest), replies)
+  const admission = findAdmission(self.id, replies)
+  if (admission !== null && hasProbedFormerAddress(self, newest, replies))
+    return { type: 'join', admission }
+  const membership = foundingMembership(self, founders, replies)
+  if (membership !== null && isDelayOver && listObstacles(observed).length === 0)
+    return { type: 'bootstrap', membership }
+  return { type: 'wait', reason: findReason(self, founders, observed) }
+}
+
+/**
+ * Checks that the address that `member` lists for this member has been probed. If the data directory
+ * was copied, the original process may still be running there with the same member ID.
+ */
+export function hasProbedFormerAddress(
+  self: Peer,
+  member: MemberReply | undefined,
+  replies: Replies,
+): boolean {
+  const listed = findAddress(self.id, member)
+  return listed === undefined || listed === self.address || replies.has(listed)
+}
+
+/**
  * Returns the initial membership if this member may bootstrap the cluster, otherwise null. Only the
  * first member in `founders` may bootstrap. Every other initial member must have reported empty
  * storage, because an unreachable member could have the last copy of the data.
@@ -62,15 +112,6 @@ export function foundingMembership(
   return bootstrapMembership(peers)
 }
 
-/** Selects the cluster that a majority of the given members belong to. */
-export function chooseCluster(members: readonly MemberReply[]): MemberReply | undefined {
-  for (const member of members) {
-    const same = members.filter((other) => isSameCluster(member, other))
-    if (2 * same.length > members.length) return newestReply(same)
-  }
-  return undefined
-}
-
 /** Returns the start options for `id` if a reply lists it as a member, otherwise null. */
 export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   for (const { membership, membershipIndex, isCommitted } of membersAmong(replies)) {
@@ -87,29 +128,30 @@ export function findAdmission(id: NodeId, replies: Replies): Admission | null {
   return null
 }
 
-/** Describes what a member with no data is waiting for. */
-export function awaitedByEmpty(self: Peer, founders: readonly string[], replies: Replies): string {
-  const unreachable = describeUnreachable(replies)
+function findReason(self: Peer, founders: readonly string[], observed: Observations): WaitReason {
+  const { replies } = observed
   const members = membersAmong(replies)
-  if (members.length > 0 && chooseCluster(members) === undefined)
-    return 'its contacts to belong to one cluster: correct founders and join'
-  const checking = [...replies].flatMap(([at, { state }]) => (state === 'checking' ? at : []))
-  if (members.length === 0 && checking.length > 0)
-    return `the startup checks of ${checking.toSorted().join(' and ')}${listReasons(unreachable)}`
-  if ([...replies.values()].some(knowsCluster))
-    return `a leader to add this member${listReasons(unreachable)}`
-  if (!founders.includes(self.address))
-    return `a cluster to join, since ${self.address} is not a founder${listReasons(unreachable)}`
-  const differing = [...replies].flatMap(([address, reply]) =>
-    reply.state === 'empty' && founders.includes(address) && !isSameList(reply.founders, founders)
-      ? [`${address} has other founders (${reply.founders.join(', ')})`]
-      : [],
+  const obstacles = listObstacles(observed)
+  const silent = obstacles.filter((at) => replies.get(at)?.state === 'unreachable')
+  if (members.length > 0)
+    return chooseCluster(members) ? { type: 'leader', replies } : { type: 'one-cluster' }
+  if ([...replies.values()].some(hasData)) return { type: 'startup-checks', replies }
+  if (silent.length > 0) return { type: 'silent-survivors', addresses: silent }
+  if (obstacles.length > 0 || [...replies.values()].some(knowsCluster))
+    return { type: 'leader', replies }
+  if (!founders.includes(self.address)) return { type: 'cluster', address: self.address, replies }
+  const differing = new Map(
+    [...replies].filter(
+      ([address, reply]) =>
+        reply.state === 'empty' &&
+        founders.includes(address) &&
+        !isSameList(reply.founders, founders),
+    ),
   )
-  const obstacles = [...unreachable, ...differing]
-  if (obstacles.length > 0) return `all founders${listReasons(obstacles)}`
-  return founders[0] === self.address
-    ? 'any existing cluster to make contact before it bootstraps a new one'
-    : `${founders[0]} to bootstrap the cluster`
+  if (differing.size > 0 || [...replies.values()].some(({ state }) => state === 'unreachable'))
+    return { type: 'founders', differing, replies }
+  const [first = self.address] = founders
+  return first === self.address ? { type: 'delay' } : { type: 'first-founder', address: first }
 }
 
 export function isSameList(a: readonly string[], b: readonly string[]): boolean {

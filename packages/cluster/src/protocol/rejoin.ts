@@ -1,5 +1,5 @@
 /** Safety checks that a member with existing data must pass before starting its node. */
-import { type Peer, type Position, RaftError } from '@coracle/raft-core'
+import { type NodeId, type Peer, type Position, RaftError } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
 import { describeChoice } from './advice.ts'
 import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
@@ -24,10 +24,15 @@ export interface RejoinState {
    * write the current membership.
    */
   readonly recoveredAt: Position | null
+  /** The removed member that an earlier run saw with writes that the recovery would discard. */
+  readonly disputedBy: Peer | undefined
   readonly founders: readonly string[]
   /** The seed peer addresses from `founders` and `join`, excluding this member's own address. */
   readonly contacts: readonly string[]
+  /** The replies of the latest round. */
   readonly replies: Replies
+  /** The result of {@link updateConflicts} after all rounds. */
+  readonly conflicts: Replies
   /** Time since the member started accepting peer requests, in election timeouts. */
   readonly listenedTimeouts: number
 }
@@ -57,16 +62,38 @@ export function checkRejoin(situation: RejoinState): string | null {
   )
 }
 
+/**
+ * Returns the latest response of each peer that this member has removed, or that belongs to another
+ * cluster in the same deployment. Silence never removes a peer, because it may only be paused or
+ * restarting. `apps/sim/models/recovery.pml` models this rule.
+ */
+export function updateConflicts(own: MemberReply, conflicts: Replies, replies: Replies): Replies {
+  const { contacts: options = [] } = own
+  const isConflict = (reply: MemberReply): boolean =>
+    isSameCluster(own, reply)
+      ? own.membership.removed.some(({ id }) => id === reply.from?.id)
+      : options.length > 0 && isDeployedWith(options, reply)
+  const responses = [...replies].filter(([, { state }]) => state !== 'unreachable')
+  const latest = new Map([...conflicts, ...responses])
+  return new Map([...latest].filter(([, reply]) => hasData(reply) && isConflict(reply)))
+}
+
+/** Returns a removed member whose writes this member's recovery may discard, if one was seen. */
+export function findDisputant(situation: RejoinState): NodeId | undefined {
+  if (situation.recoveredAt === null) return undefined
+  return [...listRemovedMajority(situation), ...listNewerLogs(situation)][0]?.from?.id
+}
+
 /** Whether the startup check can finish without waiting for the remaining replies. */
 export function isConfirmed(situation: RejoinState): boolean {
   const { self, own, founders, contacts, replies } = situation
-  if (isFormingCluster(situation) || !isRunning(own, replies)) return false
+  if (isFormingCluster(situation) || !isRunning(situation)) return false
   if (
     findAddress(self.id, own) !== self.address ||
     listFormerAddresses(self, own, replies).length > 0
   )
     return false
-  if (listRemovedPeers(own, replies).length > 0) return false
+  if (listRemovedPeers(situation).length > 0) return false
   const { friends } = sortContacts(own, contacts, replies)
   const selves = Number(founders.includes(self.address))
   return friends.length > 0 && 2 * (friends.length + selves) > contacts.length + selves
@@ -82,14 +109,17 @@ export function listProbeTargets({
   recoveredAt,
   contacts,
   replies,
+  conflicts,
 }: RejoinState): readonly string[] {
-  const members = [own, ...repliesOfCluster(own, replies)].flatMap((each) => each.membership.peers)
+  const known = [own, ...repliesOfCluster(own, replies), ...repliesOfCluster(own, conflicts)]
+  const members = known.flatMap((each) => each.membership.peers)
   const removedPeers = recoveredAt === null ? [] : own.membership.removed.slice(-MAX_REMOVED_PROBES)
   return [
     ...contacts,
     ...[...members, ...removedPeers].map(({ address }) => address),
     ...listFormerAddresses(self, own, replies),
     ...listReportedPeers(pick(contacts, replies)),
+    ...conflicts.keys(),
   ]
 }
 
@@ -131,18 +161,15 @@ function checkPeerClusters({ self, own, founders, contacts, replies }: RejoinSta
  * skipped if this member's own cluster is already running.
  */
 function checkSplitBrain(situation: RejoinState): string | null {
-  const { self, own, replies } = situation
-  const { contacts: options = [] } = own
-  if (options.length === 0 || isRunning(own, replies)) return null
+  const { self, own, conflicts } = situation
+  if (isRunning(situation)) return null
   const isRival = (reply: MemberReply): boolean =>
-    !isSameCluster(own, reply) &&
-    isDeployedWith(options, reply) &&
-    (reply.state === 'member' || isFormingCluster(situation))
-  const rivals = new Map([...replies].filter(([, reply]) => hasData(reply) && isRival(reply)))
+    !isSameCluster(own, reply) && (reply.state === 'member' || isFormingCluster(situation))
+  const rivals = new Map([...conflicts].filter(([, reply]) => hasData(reply) && isRival(reply)))
   if (rivals.size === 0) return null
   return (
     `${[...rivals.keys()].join(' and ')} to stop, because another cluster is running there ` +
-    `in the same deployment. ${describeChoice(self, rivals)}`
+    `in the same deployment. ${describeChoice(self, rivals)}. If they have stopped permanently, restart this member`
   )
 }
 
@@ -185,32 +212,48 @@ function awaitedAfterMove({ self, own, replies }: RejoinState): string | null {
 
 /**
  * Guards against a mistaken call to `recoverMember`, which removes all other members. Startup is
- * blocked if the removed members still have a quorum or a newer log, because their writes would be
- * lost.
+ * blocked if the removed members were seen with a quorum or a newer log, because their writes would
+ * be lost.
  */
-function awaitedAfterRecovery({ self, own, recoveredAt, replies }: RejoinState): string | null {
-  const removedPeers = listRemovedPeers(own, replies)
-  const { voters = [], peers = [] } = newestReply(removedPeers)?.membership ?? {}
+function awaitedAfterRecovery(situation: RejoinState): string | null {
+  const { self, recoveredAt, disputedBy, replies } = situation
+  const { peers = [] } = newestReply(listRemovedPeers(situation))?.membership ?? {}
   const unprobed = peers.find(({ address }) => address !== self.address && !replies.has(address))
   if (unprobed !== undefined) return `a reply from ${unprobed.address}`
-  const running = removedPeers.flatMap(({ from }) =>
-    from && voters.includes(from.id) ? from.address : [],
-  )
   const instructions =
-    'To keep the local data, stop those members and move their directories aside. ' +
-    'If this member was recovered by mistake, move the local directory aside instead'
-  if (2 * new Set(running).size > voters.length)
-    return `${running.join(' and ')} to stop: it has removed these members, but they still form a majority. ${instructions}`
+    'If this member was recovered by mistake, move the local directory aside. To keep the local data instead, ' +
+    `stop those members, move their directories aside, and ${recoveredAt === null ? 'restart this member' : 'run the recovery again on this member'}`
+  const majority = listRemovedMajority(situation).map(({ from }) => from?.address)
+  if (majority.length > 0)
+    return `${majority.join(' and ')} to stop: it has removed these members, but they still form a majority. ${instructions}`
   if (recoveredAt === null) return null
-  const ahead = removedPeers.flatMap(({ from, last }) =>
-    from && last && isAhead(last, recoveredAt)
-      ? `the log of ${from.address} ${describeEnd(last)}`
-      : [],
+  const ahead = listNewerLogs(situation).map(
+    ({ from, last = recoveredAt }) => `the log of ${from?.address} ${describeEnd(last)}`,
   )
-  if (ahead.length === 0) return null
+  if (ahead.length > 0)
+    return (
+      `the members that it has removed to stop, because they have newer logs${listReasons(ahead)}. ` +
+      `The local log ${describeEnd(recoveredAt)}. ${instructions}`
+    )
+  if (disputedBy === undefined) return null
   return (
-    `the members that it has removed to stop, because they have newer logs${listReasons(ahead)}. ` +
-    `The local log ${describeEnd(recoveredAt)}. ${instructions}`
+    'confirmation of its recovery: before its restart, it saw that the members that it has removed, ' +
+    `including ${disputedBy.address}, had a majority or a newer log. ${instructions}`
+  )
+}
+
+/** Lists the removed voters that were seen, or nothing if they are a minority of their cluster. */
+function listRemovedMajority(situation: RejoinState): readonly MemberReply[] {
+  const removedPeers = listRemovedPeers(situation)
+  const { voters = [] } = newestReply(removedPeers)?.membership ?? {}
+  const seen = voters.flatMap((id) => removedPeers.find(({ from }) => from?.id === id) ?? [])
+  return 2 * seen.length > voters.length ? seen : []
+}
+
+function listNewerLogs(situation: RejoinState): readonly MemberReply[] {
+  const { recoveredAt } = situation
+  return listRemovedPeers(situation).filter(
+    ({ last }) => last !== undefined && recoveredAt !== null && isAhead(last, recoveredAt),
   )
 }
 
@@ -239,8 +282,9 @@ function isFormingCluster({ self, own, recoveredAt }: RejoinState): boolean {
 }
 
 /** Whether another member of this cluster is running, excluding removed members. */
-function isRunning(own: MemberReply, replies: Replies): boolean {
-  const removedPeers = listRemovedPeers(own, replies)
+function isRunning(situation: RejoinState): boolean {
+  const { own, replies } = situation
+  const removedPeers = listRemovedPeers(situation)
   return repliesOfCluster(own, replies).some(
     (reply) => reply.state === 'member' && !removedPeers.includes(reply),
   )
@@ -258,11 +302,9 @@ function listReportedPeers(replies: Replies): readonly string[] {
   )
 }
 
-/** Returns the replies from peers that were removed according to the local membership. */
-function listRemovedPeers(own: MemberReply, replies: Replies): readonly MemberReply[] {
-  return repliesOfCluster(own, replies).filter(({ from }) =>
-    own.membership.removed.some(({ id }) => id === from?.id),
-  )
+/** Returns the latest responses of the peers that the local membership lists as removed. */
+function listRemovedPeers({ own, conflicts }: RejoinState): readonly MemberReply[] {
+  return repliesOfCluster(own, conflicts)
 }
 
 function sortContacts(
