@@ -124,7 +124,7 @@ export async function restoreEmbeddedAt(
  * Recovers from permanent quorum loss by turning a stopped member into a single-member cluster with
  * a higher term and revision. Writes that were not replicated to this member are lost, even if
  * acknowledged. Rejects with the same errors as `recoverMember` from `@coracle/cluster`. Call it
- * again if it is interrupted.
+ * again if it is interrupted, or if the recovered member logs that it needs confirmation.
  */
 export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<Recovery> {
   checkObject('options', options)

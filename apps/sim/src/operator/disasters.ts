@@ -192,6 +192,8 @@ async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promi
   for (const host of strays) host.wipe()
   if (chosen.member === null) {
     chosen.crash()
+    if (lastWarning.includes('run the recovery again'))
+      await recoverMember({ storage: chosen.disk.open() })
     chosen.start(deployment.options)
   }
   for (const host of strays) host.start(deployment.options)
