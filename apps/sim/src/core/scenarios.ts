@@ -13,6 +13,7 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
       // The new nodes connect, but the replies take longer than their election timeouts.
       world.spawn(a.pause(2.3 * ELECTION_MS))
       await deployment.start(others, configure, 0)
+      for (const { process } of others) process?.handlers?.onUp?.(a.id)
     } else await deployment.start(others, configure)
     await deployment.expectWarning(a, /ignores the membership/)
     await deployment.expectWarning(a, /rejects/)

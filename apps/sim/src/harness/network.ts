@@ -6,6 +6,8 @@ import { Dns } from './dns.ts'
 export interface Conditions extends Partial<NetworkConditions> {
   /** If true, a request to an address with no listener times out instead of being refused. */
   readonly hasBlackHoles?: boolean
+  /** Whether transports call `onUp`, which the transport contract leaves optional. Default: true. */
+  readonly reportsConnections?: boolean
 }
 
 /** The network's view of a process. */
@@ -41,7 +43,6 @@ const HANDSHAKE_TRIPS = 4
  */
 export class AddressNetwork extends VirtualNetwork {
   readonly dns: Dns
-  hasBlackHoles: boolean
   /** Number of requests delivered. Each request costs a TLS handshake in production. */
   requests = 0
   /** Called when a response is sent. Returns an extra delay in milliseconds. */
@@ -49,6 +50,7 @@ export class AddressNetwork extends VirtualNetwork {
   /** The end of the latest partition, or infinity while there is one. */
   partitionedUntilMs: number = -Infinity
   readonly #world: RecordedWorld
+  readonly #options: Conditions
   readonly #dropped = new Set<string>()
   readonly #listeners = new Map<string, { readonly client: Client; readonly handle: Handler }>()
 
@@ -63,7 +65,7 @@ export class AddressNetwork extends VirtualNetwork {
     })
     this.#world = world
     this.dns = new Dns(world.clock)
-    this.hasBlackHoles = conditions.hasBlackHoles ?? false
+    this.#options = conditions
   }
 
   override cut(from: string, to: string): void {
@@ -100,7 +102,9 @@ export class AddressNetwork extends VirtualNetwork {
           this.#transmit(to, from, extraMs, () => this.deliver(client, settle))
         const listener = this.#listeners.get(to)
         if (!listener?.client.isAlive())
-          return this.hasBlackHoles ? undefined : respond(() => reject(new Error('refused')))
+          return this.#options.hasBlackHoles
+            ? undefined
+            : respond(() => reject(new Error('refused')))
         const { client: server, handle } = listener
         this.requests += 1
         this.deliver(server, () => {
@@ -130,6 +134,7 @@ export class AddressNetwork extends VirtualNetwork {
   /** Creates the Raft transport of the node `id`. Dispose it when the client exits. */
   transport(client: Client, id: NodeId): Transport {
     const own = nameOf({ id, address: client.address })
+    const { reportsConnections = true } = this.#options
     let peers = new Map<NodeId, string>()
     let isOpen = true
     const isAlive = (): boolean => isOpen && client.isAlive()
@@ -154,7 +159,8 @@ export class AddressNetwork extends VirtualNetwork {
           onSnapshot: (message, open) => handlers.onSnapshot(incoming(message), open),
           onUnreachable: (name) => handlers.onUnreachable(idOf(name)),
           onDown: (name) => handlers.onDown?.(idOf(name)),
-          onUp: (name) => name === locate(idOf(name)) && handlers.onUp?.(idOf(name)),
+          onUp: (name) =>
+            reportsConnections && name === locate(idOf(name)) && handlers.onUp?.(idOf(name)),
         }),
       setPeers(all) {
         peers = new Map(all.map((peer) => [peer.id, peer.address]))

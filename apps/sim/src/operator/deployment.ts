@@ -1,5 +1,6 @@
 import type { ClusterOptions, RunningMember } from '@coracle/cluster'
 import { type Membership, RaftError } from '@coracle/raft-core'
+import { Invariants } from '../harness/invariants.ts'
 import { Host } from './host.ts'
 import { encodeCall } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
@@ -17,6 +18,7 @@ const CALL_TIMEOUTS = 4
 export class Deployment {
   readonly name: string
   readonly world: World
+  readonly invariants: Invariants<Host>
   hosts: Host[] = []
   /** Addresses of the initial members. If the list is empty, members use DNS discovery. */
   founders: readonly string[] = []
@@ -36,6 +38,15 @@ export class Deployment {
   constructor(name: string, world: World) {
     this.name = name
     this.world = world
+    this.invariants = new Invariants(world, {
+      hosts: () => this.hosts,
+      leaderView: (host) =>
+        host.member?.node.status().role === 'leader' && host.member.health().isReady
+          ? host.view
+          : null,
+      write: (host, write) => host.write(write),
+      read: (host) => host.read(),
+    })
     world.network.dns.records.set(name, () => this.hosts.map(({ address }) => address))
   }
 
@@ -100,20 +111,31 @@ export class Deployment {
     }
   }
 
-  /** Resolves once all hosts are ready and the cluster has the expected voters. */
+  /** Whether all hosts are ready and the cluster has the expected voters. */
+  get isHealthy(): boolean {
+    if (!this.hosts.every(({ member }) => member?.health().isReady)) return false
+    const { voters = [], outgoing = [] } = this.membership ?? {}
+    const voting = this.hosts.filter(({ member }) => voters.includes(member?.node.id ?? ''))
+    const preferred = this.hosts.filter(({ address }) => this.founders.includes(address))
+    return (
+      outgoing.length === 0 &&
+      voters.length === this.voters &&
+      voting.length === this.voters &&
+      preferred.every((host) => voting.includes(host))
+    )
+  }
+
   async waitUntilHealthy(): Promise<void> {
-    await this.world.eventually(`${this.name} is healthy with ${this.voters} voters`, () => {
-      if (!this.hosts.every(({ member }) => member?.health().isReady)) return false
-      const { voters = [], outgoing = [] } = this.membership ?? {}
-      const voting = this.hosts.filter(({ member }) => voters.includes(member?.node.id ?? ''))
-      const preferred = this.hosts.filter(({ address }) => this.founders.includes(address))
-      return (
-        outgoing.length === 0 &&
-        voters.length === this.voters &&
-        voting.length === this.voters &&
-        preferred.every((host) => voting.includes(host))
-      )
-    })
+    const what = `${this.name} is healthy with ${this.voters} voters`
+    await this.world.eventually(what, () => this.isHealthy)
+  }
+
+  /** Writes and reads at each host, and resolves with all applied writes. */
+  async checkProgress(hosts?: readonly Host[]): Promise<readonly number[]> {
+    const applied = await this.invariants.checkProgress(hosts)
+    // A write with an unknown outcome may have taken a sequence number.
+    this.lastSequence = applied.length
+    return applied
   }
 
   /** Requests the next sequence number from a random member, retrying until it succeeds. */

@@ -7,10 +7,10 @@
  */
 import { recoverMember, restoreBackup } from '@coracle/cluster'
 import { steadyEnvironment } from '@coracle/simulator/world'
+import { isSameCluster } from '../harness/invariants.ts'
 import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'
-import { TICK_MS } from './world.ts'
 
 export const DISASTERS: Readonly<Record<string, Operation>> = {
   async 'recover in any order'(deployment) {
@@ -43,7 +43,7 @@ interface RecoveryPlan {
   readonly leftRunning: readonly Host[]
 }
 
-async function prepareRestore({ world, hosts }: Deployment): Promise<Recover> {
+export async function prepareRestore({ world, hosts }: Deployment): Promise<Recover> {
   const backup: Uint8Array[] = []
   for await (const chunk of world.random.pick(hosts).member?.backup() ?? []) backup.push(chunk)
   return async (host) => {
@@ -128,36 +128,19 @@ async function startInAnyOrder(deployment: Deployment, chosen: Host): Promise<re
   const { world, hosts } = deployment
   const stopped = world.random.shuffle(hosts.filter(({ isUp }) => !isUp))
   const order = world.random.chance(0.5) ? [...new Set([chosen, ...stopped])] : stopped
-  const watch = async (timeouts: number): Promise<void> => {
-    const progress = { isOver: false }
-    world.spawn(world.sleepTimeouts(timeouts).then(() => (progress.isOver = true)))
-    while (!progress.isOver) {
-      checkOneCluster(deployment)
-      await world.clock.sleep(TICK_MS / 2)
-    }
-  }
   for (const host of hosts) host.mayBeRejected = true
   const spread = world.random.pick([0, 1, 8])
   for (const host of order) {
     host.start(deployment.options)
-    await watch(spread * world.random.next())
+    await world.sleepTimeouts(spread * world.random.next())
   }
-  await watch(20)
+  await world.sleepTimeouts(20)
   return order
-}
-
-function checkOneCluster({ world, hosts }: Deployment): void {
-  const leading = hosts.filter(({ member }) => {
-    const { isReady, id, leader } = member?.health() ?? {}
-    return isReady && leader === id
-  })
-  if (leading.some((a) => leading.some((b) => !isSameCluster(a, b))))
-    world.violated('one cluster', `${leading.map(({ address }) => address).join(' and ')} lead`)
 }
 
 /**
  * A restored member must not start while any member of the original cluster is running. This is
- * stricter than `checkOneCluster`, which fails only in the rare runs where both clusters have a
+ * stricter than the `one cluster` invariant, which fails only in the rare runs where both clusters have a
  * leader. Detection relies on the original members' probes reaching the initial members.
  */
 function checkOriginalDetected(
@@ -188,7 +171,9 @@ async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promi
   const isNamed = others.some(({ address }) => lastWarning.includes(address))
   if (chosen.member === null && chosen.errorCode !== 'REMOVED' && !isNamed)
     world.violated('a refusal names a machine', `${chosen.address} says: ${lastWarning}`)
-  const strays = others.filter((host) => !isSameCluster(host, chosen))
+  const strays = others.filter(
+    ({ view }) => !view || !chosen.view || !isSameCluster(view, chosen.view),
+  )
   for (const host of strays) host.wipe()
   if (chosen.member === null) {
     chosen.crash()
@@ -197,14 +182,4 @@ async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promi
     chosen.start(deployment.options)
   }
   for (const host of strays) host.start(deployment.options)
-}
-
-/**
- * Returns true if the hosts have the same cluster ID and neither lists the other as removed. The ID
- * alone is not sufficient, because disaster recovery forks the cluster without changing its ID.
- */
-function isSameCluster({ member: a }: Host, { member: b }: Host): boolean {
-  if (a === null || b === null || a.health().clusterId !== b.health().clusterId) return false
-  const removed = [a, b].flatMap(({ node }) => node.status().membership.removed)
-  return !removed.some(({ id }) => id === a.node.id || id === b.node.id)
 }

@@ -8,8 +8,8 @@ export class SequenceMachine implements StateMachine<number> {
   readonly durableIndex = 0
   #calls: number[] = []
 
-  get count(): number {
-    return this.#calls.length
+  get calls(): readonly number[] {
+    return [...this.#calls]
   }
 
   apply(commands: readonly { readonly data: Uint8Array }[]): readonly number[] {

@@ -1,5 +1,6 @@
 import type { Report } from '../report.ts'
 import { BOOTSTRAPS } from './bootstraps.ts'
+import { combineFaults } from './combined-faults.ts'
 import { Deployment } from './deployment.ts'
 import { DISASTERS } from './disasters.ts'
 import { OUTAGES } from './outages.ts'
@@ -8,6 +9,7 @@ import { ROLLOUTS } from './rollouts.ts'
 import { World } from './world.ts'
 
 const OPERATIONS = Object.entries({ ...ROLLOUTS, ...OUTAGES, ...MISTAKES, ...DISASTERS })
+const COMBINED = ['combined faults', combineFaults] as const
 
 /**
  * Simulates operating a cluster: rollouts, infrastructure failures, cloned disks and disaster
@@ -35,7 +37,7 @@ async function operate(world: World): Promise<void> {
   // Keep each run short so that more seeds can be tested.
   const count = world.random.pick([1, 1, 2])
   for (let done = 0; done < count;) {
-    const [name, operation] = world.random.pick(OPERATIONS)
+    const [name, operation] = world.random.chance(0.2) ? COMBINED : world.random.pick(OPERATIONS)
     world.trace.add(`next: ${name}`)
     if ((await operation(deployment)) === false) continue
     await check(name)

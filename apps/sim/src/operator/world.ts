@@ -16,6 +16,7 @@ export interface Plan {
    * refused.
    */
   readonly hasBlackHoles: boolean
+  readonly reportsConnections: boolean
   readonly snapshotEntries: number
   /** Mean disk latency. */
   readonly diskMs: number
@@ -32,6 +33,7 @@ export class World extends HostWorld {
       hasBlackHoles: random.chance(0.3),
       snapshotEntries: random.pick([0, 6]),
       diskMs: random.pick([0.1, 1]),
+      reportsConnections: random.chance(0.5),
       ...fixed,
     }
     super(random, traceLines, {

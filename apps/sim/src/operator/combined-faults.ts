@@ -1,0 +1,97 @@
+/** Operator actions on disks and backups, while transient faults overlap and clients keep writing. */
+import { recoverMember } from '@coracle/cluster'
+import { transientFaults } from '../harness/faults.ts'
+import type { Deployment } from './deployment.ts'
+import { prepareRestore } from './disasters.ts'
+import type { Host } from './host.ts'
+import type { Operation } from './rollouts.ts'
+import { ELECTION_MS } from './world.ts'
+
+type Action = (host: Host) => Promise<void> | void
+
+export const combineFaults: Operation = async (deployment) => {
+  const { world, invariants } = deployment
+  const { random } = world
+  if (deployment.founders.length !== deployment.hosts.length || random.chance(0.5)) {
+    deployment.founders = []
+    await deployment.startAll(deployment.addHosts(random.whole(0, 1)))
+  }
+  const actions = Object.entries(await prepareActions(deployment))
+  const start = (host: Host): void => {
+    if (!host.isUp && deployment.hosts.includes(host)) deployment.start(host)
+  }
+  const faults = Object.entries(transientFaults(world, () => deployment.hosts, start))
+  await invariants.underLoad(async () => {
+    const ongoing: Promise<void>[] = []
+    for (let left = random.whole(4, 12); left > 0; left--) {
+      await world.sleepTimeouts(random.exponential(1.5))
+      const host = random.pick(deployment.hosts)
+      if (random.chance(0.3)) {
+        const [name, act] = random.pick(actions)
+        world.record(`operator: ${name}`, host.address)
+        await act(host)
+        for (const each of random.shuffle(deployment.hosts)) start(each)
+      } else {
+        const [name, inject] = random.pick(faults)
+        world.record(`fault: ${name}`, host.address)
+        ongoing.push(inject(host, random.next() * random.pick([1, 4, 10]) * ELECTION_MS))
+      }
+    }
+    await Promise.all(ongoing)
+  })
+  await deployment.checkProgress()
+  await deployment.waitUntilHealthy()
+  await deployment.retire(deployment.hosts.slice(deployment.voters))
+}
+
+async function prepareActions(deployment: Deployment): Promise<Record<string, Action>> {
+  const { invariants, founders } = deployment
+  const saved = await deployment.checkProgress()
+  const restore = await prepareRestore(deployment)
+
+  /** Rebuilds the cluster from one host. Meanwhile, no fault restarts or crashes that host. */
+  const rebuild = async (source: Host, prepare: (host: Host) => Promise<unknown>) => {
+    const copy = deployment.createHost(source.address)
+    source.copyDiskTo(copy)
+    const { hosts } = deployment
+    const replacements = hosts.map((host) =>
+      host === source ? copy : deployment.createHost(host.address),
+    )
+    for (const host of hosts) host.wipe()
+    deployment.hosts = replacements.filter((host) => host !== copy)
+    deployment.clusterId = null
+    deployment.voters = Math.max(3, founders.length)
+    await prepare(copy)
+    deployment.hosts = replacements
+  }
+
+  return {
+    'wipe a disk'(host) {
+      // A second loss before the first member is replaced would destroy the quorum.
+      if (deployment.isHealthy) host.wipe()
+    },
+
+    'copy a disk to a new host'(host) {
+      if (founders.length > 0) return
+      const copy = deployment.createHost()
+      host.crash()
+      host.copyDiskTo(copy)
+      deployment.hosts = deployment.hosts.map((each) => (each === host ? copy : each))
+    },
+
+    async 'restore a backup'(host) {
+      await rebuild(host, restore)
+      invariants.confirmLoss(saved)
+    },
+
+    /** The most up-to-date log contains every acknowledged write, so none may be lost. */
+    async 'recover the newest log'() {
+      for (const host of deployment.hosts) host.crash()
+      const [newest] = deployment.hosts.toSorted(
+        ({ disk: { lastPosition: a } }, { disk: { lastPosition: b } }) =>
+          b.term - a.term || b.index - a.index,
+      )
+      await rebuild(newest as Host, ({ disk }) => recoverMember({ storage: disk.open() }))
+    },
+  }
+}
