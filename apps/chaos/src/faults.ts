@@ -181,13 +181,21 @@ async function stopOne({ cluster, random, report }: FaultContext): Promise<void>
   member.start()
 }
 
-/** Upgrades one member using the documented rolling upgrade procedure. */
-export async function upgrade(member: Member, { report }: FaultContext): Promise<void> {
-  await member.stop()
-  member.upgrade()
+/**
+ * Restarts one member on the earlier release's `program`, or on the current version. The member is
+ * sometimes killed, so that one release replays the log that the other has written.
+ */
+export async function changeRelease(
+  member: Member,
+  program: string | undefined,
+  { random, report }: FaultContext,
+): Promise<void> {
+  await (random.pick([true, false]) ? member.kill() : member.stop())
+  member.install(program)
   member.start()
-  report.log(`${member.name} upgraded`)
-  report.count('members upgraded')
+  const change = program === undefined ? 'upgraded' : 'rolled back'
+  report.log(`${member.name} ${change}`)
+  report.count(`members ${change}`)
 }
 
 async function isolate({ cluster, random, report }: FaultContext): Promise<void> {

@@ -24,7 +24,7 @@ Exits with code 1 if an invariant is violated.
                         checks linearizability, watches, leases and locks
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
   --other FILE          run a different server version on the first member
-  --upgrade-from FILE   start on an earlier release and perform a rolling upgrade`
+  --upgrade-from FILE   start on an earlier release, then upgrade, roll back and upgrade again`
 
 /** An interrupted run still prints its summary. */
 const interruption = new AbortController()

@@ -60,8 +60,8 @@ export class Member extends SupervisedMember {
     await this.client.defragment({ timeoutMs })
   }
 
-  /** Switches to the current server version on the next start. */
-  upgrade(): void {
-    this.product = coracle()
+  /** Switches to another server executable on the next start. Default: the current version. */
+  install(program?: string): void {
+    this.product = coracle(program)
   }
 }

@@ -9,10 +9,10 @@ import {
   type FaultContext,
   injectFaults,
   leaveBehind,
+  changeRelease,
   restoreElsewhere,
   SERVER_COMBINATIONS,
   type ServerContext,
-  upgrade,
 } from './faults.ts'
 import { expectBurstsEverywhere } from './load/bursts.ts'
 import { catchUp, catchUpRepeatedly, plainWatch } from './load/catch-up.ts'
@@ -49,7 +49,7 @@ interface Scenario<Context> {
   readonly combinations: Combinations<Context>
   /** Faults that follow the random ones, so that even a short run includes them. */
   readonly finalFaults: readonly Fault<Context>[]
-  /** The steps of a rolling upgrade. */
+  /** The steps of rolling upgrades and rollbacks. */
   readonly upgrades?: readonly Fault<Context>[]
   /** Starts workloads in addition to registers, watchers and leases. */
   readonly workloads?: (checker: WatchChecker, signal: AbortSignal) => readonly Promise<void>[]
@@ -99,11 +99,17 @@ async function testServers(context: ServerContext, options: RunOptions): Promise
   const levels = new Map<Member, Resources>()
   for (const member of cluster.members)
     levels.set(member, await until('resources are measured', () => resourcesOf(member)))
-  const outdated = options.earlierProgram === null ? [] : random.shuffled(cluster.members)
+  // Upgrade, roll back, and upgrade again.
+  const { earlierProgram } = options
+  const programs = earlierProgram === null ? [] : [undefined, earlierProgram, undefined]
   await loadUnderFaults(context, options, {
     combinations: cluster.isEmbedded ? EMBEDDED_COMBINATIONS : SERVER_COMBINATIONS,
     finalFaults: [leaveBehind],
-    upgrades: outdated.map((member) => () => upgrade(member, context)),
+    upgrades: programs.flatMap((program) =>
+      random
+        .shuffled(cluster.members)
+        .map((member) => () => changeRelease(member, program, context)),
+    ),
     workloads: (checker, signal) => [
       rewriteObjects(cluster, report, signal),
       catchUpRepeatedly(cluster, history, report, signal),
@@ -162,7 +168,7 @@ async function loadUnderFaults<Context extends FaultContext>(
       await expectRecovery()
     }
   }
-  // Divide the time evenly between the stages of the rolling upgrade.
+  // Divide the time evenly between the stages of the upgrades.
   const share = options.seconds / (upgrades.length + 1)
   await injectFor(share)
   for (const upgradeOne of upgrades) {

@@ -3,6 +3,7 @@
  * still be well-formed.
  */
 import { crc32 } from 'node:zlib'
+import { newerFormatError } from '@coracle/raft-core'
 import { decodeText } from '../../base/text/text-file.ts'
 
 /** Serializes `value` as JSON, and adds a checksum of the listed fields. */
@@ -26,6 +27,15 @@ export function decodeChecksummed<Value>(
   } catch {
     return null
   }
+}
+
+/**
+ * Throws `NEWER_FORMAT` if a later release wrote this file in the directory `location`. The checksum
+ * is ignored, because a newer format may cover other fields.
+ */
+export function throwIfNewerFormat(bytes: Uint8Array, location: string): void {
+  const found = Number(/"format": *(\d+)/.exec(Buffer.from(bytes).toString())?.[1])
+  if (found > 1) throw newerFormatError(location, { found, supported: 1 })
 }
 
 function computeChecksum<Value>(value: Value, covered: readonly (keyof Value)[]): string {

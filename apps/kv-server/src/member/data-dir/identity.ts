@@ -17,7 +17,7 @@ import { hasNewEtcdData } from './etcd-data.ts'
 import { type Files, isIgnored, localFiles, readFileNames } from './files.ts'
 import { ETCD_MEMBER, findDirectoryConflict } from './foreign-files.ts'
 import { readRestored, RESTORED_FILE } from './restored.ts'
-import { decodeChecksummed, encodeChecksummed } from './checksummed-json.ts'
+import { decodeChecksummed, encodeChecksummed, throwIfNewerFormat } from './checksummed-json.ts'
 
 /** The data directory is unusable for this member. The message includes the path. */
 export class DirectoryError extends OperatorError {
@@ -381,8 +381,10 @@ function checkIdentity(config: ServerConfig, found: Identity): void {
 }
 
 export async function readIdentity(dataDir: string, files: Files = localFiles): Promise<Identity> {
-  const identity = parse(files.read(join(dataDir, FILE)))
+  const bytes = files.read(join(dataDir, FILE))
+  const identity = parse(bytes)
   if (identity !== null) return identity
+  throwIfNewerFormat(bytes, dataDir)
   const why = `is corrupted: ${FILE} cannot be read; replace this member of the cluster by a new one`
   throw new StorageError('CORRUPT', why, { location: dataDir })
 }

@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import type { InitialClusterSettings } from '../config/initial-cluster.ts'
 import { type Files, localFiles } from './files.ts'
-import { decodeChecksummed, encodeChecksummed } from './checksummed-json.ts'
+import { decodeChecksummed, encodeChecksummed, throwIfNewerFormat } from './checksummed-json.ts'
 
 export const RESTORED_FILE = 'restored.json'
 const CHECKSUMMED_FIELDS = ['state', 'origin', 'beginning'] as const
@@ -34,8 +34,10 @@ export interface Restored {
 export function readRestored(dataDir: string, files: Files = localFiles): Restored | null {
   const path = join(dataDir, RESTORED_FILE)
   if (!files.exists(path)) return null
-  const restored = decodeChecksummed<Restored>(files.read(path), CHECKSUMMED_FIELDS)
+  const bytes = files.read(path)
+  const restored = decodeChecksummed<Restored>(bytes, CHECKSUMMED_FIELDS)
   if (restored?.format === 1) return restored as Restored
+  throwIfNewerFormat(bytes, dataDir)
   throw new Error(
     `${RESTORED_FILE} is corrupted: empty the directory, and restore the snapshot again`,
   )
