@@ -20,6 +20,7 @@ export const COMMANDS: ReadonlyMap<string, Entry> = new Map(
     },
     cluster: { load: async () => (await import('./tools/cluster/command.ts')).runLocalCluster },
     migrate: { load: async () => (await import('./tools/migrate/command.ts')).runMigrateCommand },
+    prepare: { load: async () => (await import('./tools/prepare/command.ts')).runPrepareCommand },
     repair: { load: async () => (await import('./tools/repair/command.ts')).runRepairCommand },
     get: CLIENT,
     put: CLIENT,

@@ -207,7 +207,10 @@ async function announceReady(
  * Forces a single-member cluster, as a last resort after permanent quorum loss. Entries that were
  * not replicated to this member are lost. The removed members' IDs are never reused.
  */
-async function forceNewCluster({ member, ...config }: ServerConfig, log: Log): Promise<void> {
+export async function forceNewCluster(
+  { member, ...config }: ServerConfig,
+  log: Log,
+): Promise<void> {
   await using storage = await openStorage(config)
   await using state = openState(config)
   const members = [{ id: member.nodeId, address: joinPeerUrls(member.peerUrls) }]

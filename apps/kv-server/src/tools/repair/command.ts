@@ -4,6 +4,7 @@
  */
 import { stat } from 'node:fs/promises'
 import type { CommandContext } from '../../base/arguments/command.ts'
+import { takeFlags } from '../../base/arguments/take-flags.ts'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { explain } from '../../base/log/explain.ts'
 import { createLog } from '../../base/log/log.ts'
@@ -41,15 +42,10 @@ export async function runRepairCommand(
   args: readonly string[],
   { commands }: CommandContext,
 ): Promise<number> {
-  const words = args.flatMap(
-    (arg) => /^(--(?:from|user|password))=(.*)$/s.exec(arg)?.slice(1) ?? [arg],
-  )
-  const take = (flag: string): string | undefined =>
-    words.includes(flag) ? words.splice(words.indexOf(flag), 2)[1] : undefined
-  const from = take('--from')
-  const user = take('--user') ?? process.env['ETCDCTL_USER']
-  const password = take('--password') ?? process.env['ETCDCTL_PASSWORD']
-  const parsed = parseCommandLine(words, process.env, { isTerminal: false, commands })
+  const { taken, rest } = takeFlags(args, ['from', 'user', 'password'])
+  const { from, user = process.env['ETCDCTL_USER'] } = taken
+  const { password = process.env['ETCDCTL_PASSWORD'] } = taken
+  const parsed = parseCommandLine(rest, process.env, { isTerminal: false, commands })
   if (parsed.type !== 'run') {
     process.stdout.write(HELP)
     return OK

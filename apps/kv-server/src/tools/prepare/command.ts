@@ -1,0 +1,73 @@
+/**
+ * `coracle prepare`. Accepts the server's flags and variables, so that an init container or a job
+ * can share the member's configuration.
+ */
+import type { CommandContext } from '../../base/arguments/command.ts'
+import { takeFlags } from '../../base/arguments/take-flags.ts'
+import { UsageError } from '../../base/arguments/usage.ts'
+import { explain } from '../../base/log/explain.ts'
+import { createLog, type Log } from '../../base/log/log.ts'
+import { OperatorError } from '../../base/operator-error.ts'
+import { resolveConfig, resolveDataDir, type ServerConfig } from '../../member/config/config.ts'
+import { claimDirectory, isInitialized, withIdentity } from '../../member/data-dir/identity.ts'
+import { parseCommandLine } from '../../member/flags/parse.ts'
+import { forceNewCluster } from '../../member/start/run-member.ts'
+import { restoreIfNew } from './initial-snapshot.ts'
+
+const OK = 0
+const FAILED = 1
+
+const HELP = `Usage: coracle prepare --snapshot FILE [--bump-revision N] [member flags]
+       coracle prepare --force-new-cluster [member flags]
+
+Prepares the data directory of a stopped member, and exits. Pass the member's own flags or variables.
+
+Flags:
+  --snapshot <file>         start a new cluster from a snapshot. Safe to run before every start of every member:
+                            only the first member in --initial-cluster restores it, and only after all others
+                            report that no cluster exists. Requires --auto-join
+  --bump-revision <number>  increase the snapshot's revision, and mark earlier revisions as compacted
+  --force-new-cluster       remove all other members, after permanent quorum loss
+`
+
+/**
+ * Runs `coracle prepare` and returns its exit code. Rejects with a {@link UsageError} for invalid
+ * flags.
+ */
+export async function runPrepareCommand(
+  args: readonly string[],
+  { commands }: CommandContext,
+): Promise<number> {
+  const { taken, rest } = takeFlags(args, ['snapshot', 'bump-revision'])
+  const parsed = parseCommandLine(rest, process.env, { isTerminal: false, commands })
+  if (parsed.type !== 'run') {
+    process.stdout.write(HELP)
+    return OK
+  }
+  const { settings } = parsed
+  const { snapshot, 'bump-revision': bump = '0' } = taken
+  if ((snapshot !== undefined) === settings['force-new-cluster'])
+    throw new UsageError('prepare needs either --snapshot or --force-new-cluster; see --help')
+  if (snapshot !== undefined && !settings['auto-join'])
+    throw new UsageError('--snapshot needs --auto-join, or the other members could start empty')
+  if (!/^\d{1,15}$/.test(bump)) throw new UsageError('--bump-revision must be a whole number')
+  const config = resolveConfig(settings, { isInitialized: isInitialized(resolveDataDir(settings)) })
+  const log = createLog('info', process.stderr)
+  // A container's first process ignores signals that it does not handle. Both steps can be retried.
+  process.once('SIGTERM', () => process.exit(FAILED))
+  try {
+    if (snapshot === undefined) await removeOtherMembers(config, log)
+    else await restoreIfNew(config, { snapshot, bumpRevision: Number(bump), log })
+    return OK
+  } catch (error) {
+    log.fatal(`the data directory was not prepared: ${explain(error)}`)
+    return FAILED
+  }
+}
+
+async function removeOtherMembers(config: ServerConfig, log: Log): Promise<void> {
+  const identity = isInitialized(config.dataDir) ? await claimDirectory(config, log) : null
+  if (identity === null)
+    throw new OperatorError(`no member has run in ${config.dataDir}; choose a member with data`)
+  await forceNewCluster(withIdentity(config, identity), log)
+}
