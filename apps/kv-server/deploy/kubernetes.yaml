@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 448bc9007cf7447c6e65282f983cfa1ea607bd1c9b5684b0ad70f1194ef6cbf6
+# 16b971a816072e0ab7dc225239b1b9cfbcd10c37e8529ca70646ac594b2047fa
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -89,7 +89,10 @@ metadata:
     app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "3a78a3dd370be52c604b4fb0072f17eda4a48a54b7ede647238a2ff39ff2230e"
+    checksum/rollout: "346675624b3d4aa18b34af91da952244b5a9163ce4a52b34e9158ded7f4c8523"
+    # Read by the checks of the next upgrade.
+    coracle/chart: "coracle"
+    coracle/replicas: "3"
 spec:
   replicas: 3
   serviceName: coracle-members
@@ -109,15 +112,15 @@ spec:
         app.kubernetes.io/managed-by: Helm
     spec:
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 30
       securityContext:
-        runAsNonRoot: true
-        # The image's `node` user.
-        runAsUser: 1000
-        runAsGroup: 1000
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 30
       containers:
         - name: coracle
           image: "coracle:0.5.0"
@@ -131,15 +134,19 @@ spec:
           env:
             - name: ETCD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # Use a subdirectory, because the volume's root may belong to another user.
-            - { name: ETCD_DATA_DIR, value: /var/lib/etcd/data }
-            - { name: ETCD_INITIAL_CLUSTER_TOKEN, value: coracle.default }
-            - { name: ETCD_LISTEN_PEER_URLS, value: 'http://0.0.0.0:2380' }
-            - { name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: 'http://$(ETCD_NAME).coracle-members.default.svc:2380' }
-            - { name: ETCD_LISTEN_CLIENT_URLS, value: 'http://0.0.0.0:2379' }
-            - { name: ETCD_ADVERTISE_CLIENT_URLS, value: 'http://$(ETCD_NAME).coracle-members.default.svc:2379' }
-            # Serves probes and metrics without requiring a client certificate.
-            - { name: ETCD_LISTEN_METRICS_URLS, value: 'http://0.0.0.0:2381' }
+            - { name: ETCD_ADVERTISE_CLIENT_URLS, value: "http://$(ETCD_NAME).coracle-members.default.svc:2379" }
+            - { name: ETCD_DATA_DIR, value: "/var/lib/etcd/data" }
+            - { name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: "http://$(ETCD_NAME).coracle-members.default.svc:2380" }
+            - { name: ETCD_INITIAL_CLUSTER_TOKEN, value: "coracle.default" }
+            - { name: ETCD_LISTEN_CLIENT_URLS, value: "http://0.0.0.0:2379" }
+            - { name: ETCD_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381" }
+            - { name: ETCD_LISTEN_PEER_URLS, value: "http://0.0.0.0:2380" }
+          resources:
+            requests:
+              cpu: 250m
+              memory: 512Mi
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/etcd }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
@@ -157,12 +164,6 @@ spec:
             httpGet: { path: /readyz, port: metrics }
             periodSeconds: 5
             timeoutSeconds: 15
-          resources:
-            requests:
-              cpu: 250m
-              memory: 512Mi
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/etcd }
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

@@ -1,11 +1,13 @@
 # Restores a backup archive into the first volume of the Helm release `coracle` in the namespace `default`.
-# Uninstall the release and delete all of its volume claims first. Adapt the image, the archive, the Secret and the
-# volume size. With tls.peerSecret, change both peer URLs to https.
+# Stop the cluster and delete its volume claims first. Adapt the image, the archive, the Secret, the volume and the
+# user IDs. With tls.peerSecret, change both peer URLs to https.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: data-coracle-0
   labels: { app.kubernetes.io/name: coracle, app.kubernetes.io/instance: coracle }
+  # Prevents the chart from bootstrapping an empty cluster alongside the restored one.
+  annotations: { coracle/restored: 'true' }
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: 8Gi } }

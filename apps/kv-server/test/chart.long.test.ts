@@ -151,7 +151,8 @@ test.runIf(isInstalled('helm'))('a backup pod with a service account needs no se
 })
 
 test.runIf(isInstalled('helm'))('the chart renders with Helm values from release 0.3', () => {
-  expect(render(['backup=null', 'autoJoin=null', 'updateStrategy=null'])).toBe(render())
+  const added = 'backup autoJoin updateStrategy podSecurityContext auth initialSnapshot podLabels'
+  expect(render(added.split(' ').map((name) => `${name}=null`))).toBe(render())
   const pod = renderBackupPod('backup.envSecret=aws', 'backup.keep=null')
   expect(pod.containers[0].args).toContain('--keep=14d')
 })
@@ -164,6 +165,59 @@ test.runIf(isInstalled('helm'))(
       expect(render([setting])).not.toContain('ETCD_AUTO_JOIN')
   },
 )
+
+function renderKind(kind: string, ...settings: string[]) {
+  return parseAllDocuments(render(settings))
+    .find((each) => each.get('kind') === kind)!
+    .toJS()
+}
+
+const BACKUP = ['backup.to=s3://bucket/prod', 'backup.envSecret=aws']
+
+test.runIf(isInstalled('helm'))('the common pod values apply to members and backup agents', () => {
+  const digest = `sha256:${'0'.repeat(64)}`
+  const settings = [
+    ...BACKUP,
+    'enabled=true,fullnameOverride=store,priorityClassName=high,persistence.storageClass=-',
+    `image.digest=${digest},podLabels.team=7,podLabels.app\\.kubernetes\\.io/name=other`,
+    'podSecurityContext.enabled=false',
+  ]
+  const members = renderKind('StatefulSet', ...settings)
+  expect(members.metadata.name).toBe('store')
+  expect(members.spec.volumeClaimTemplates[0].spec.storageClassName).toBe('')
+  for (const { spec } of [members, renderKind('Deployment', ...settings)]) {
+    expect(spec.selector.matchLabels['app.kubernetes.io/instance']).toBe('store')
+    expect(spec.template).toMatchObject({
+      metadata: { labels: { ...spec.selector.matchLabels, team: '7' } },
+      spec: { priorityClassName: 'high', containers: [{ image: `coracle@${digest}` }] },
+    })
+    expect(JSON.stringify(spec.template.spec.securityContext)).not.toMatch(/\d|enabled/)
+  }
+})
+
+test.runIf(isInstalled('helm'))("`env` replaces the chart's variables and keeps numbers", () => {
+  const env = { ETCD_INITIAL_CLUSTER_TOKEN: 'mine', HALF: 0.5, LARGE: 8_589_934_592, ON: true }
+  const args = ['template', 'coracle', CHART, `--set-json=env=${JSON.stringify(env)}`]
+  const container = containerIn(execFileSync('helm', args, { encoding: 'utf8' }))
+  expect(container.env.filter(({ name }) => name in env)).toEqual(
+    Object.entries(env).map(([name, value]) => ({ name, value: String(value) })),
+  )
+})
+
+test.runIf(isInstalled('helm'))('only a new cluster with auto-join mounts the snapshot', () => {
+  const snapshot = 'initialSnapshot.claim=old'
+  expect(render([snapshot])).toContain('--snapshot=/snapshot/snapshot.db')
+  expect(render([snapshot, 'initialClusterState=existing'])).not.toContain('claimName')
+  expect(() => render([snapshot, 'autoJoin=false'])).toThrow('requires autoJoin')
+})
+
+test.runIf(isInstalled('helm'))('no member runs while a new cluster is forced', () => {
+  const force = 'forceNewCluster=coracle-1'
+  expect(renderKind('StatefulSet', force, 'stopped=true').spec.replicas).toBe(0)
+  expect(() => render([force])).toThrow('requires stopped=true')
+  expect(() => render(['forceNewCluster=coracle-3', 'stopped=true'])).toThrow('must be one of')
+  expect(() => render(['env.ETCD_FORCE_NEW_CLUSTER=true'])).toThrow('separate cluster')
+})
 
 test('the committed manifests match the chart checksum', compareChecksum)
 

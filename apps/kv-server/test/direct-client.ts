@@ -4,6 +4,7 @@ import {
   type EtcdClient,
   etcdClient,
   type RangeOptions,
+  type User,
 } from '@coracle/etcd-client'
 import { toSafeInteger } from '@coracle/etcd-protocol'
 
@@ -11,10 +12,11 @@ import { toSafeInteger } from '@coracle/etcd-protocol'
  * Creates a client for `host:port` or a Unix socket URL. Requests fail immediately if the server is
  * down.
  */
-export function directClient(address: string, tls?: ClientTls): EtcdClient {
+export function directClient(address: string, tls?: ClientTls, user?: User): EtcdClient {
   return etcdClient({
     endpoints: address,
     tls,
+    user,
     // A safeguard against hangs. Tests that expect a timeout override it.
     timeoutMs: 30_000,
     retry: false,

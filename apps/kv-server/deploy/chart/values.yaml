@@ -1,3 +1,5 @@
+# Replaces the name `RELEASE-coracle`. It cannot be changed after installation.
+fullnameOverride: ''
 # Number of members. Use an odd number: the cluster tolerates the loss of fewer than half.
 replicas: 3
 # `existing` prevents members from bootstrapping a cluster. Upgrading a running release sets it automatically.
@@ -7,21 +9,42 @@ initialClusterState: new
 autoJoin: true
 # With `OnDelete`, an upgrade restarts no pods. Use it to repair a pod that is down without losing quorum.
 updateStrategy: RollingUpdate
+# Stops all pods, keeps their volumes, and disables bootstrapping. Used for restores and after quorum loss.
+stopped: false
+# After quorum loss, the pod whose data survives, such as coracle-1. See "Quorum loss" in the Kubernetes guide.
+forceNewCluster: ''
+
+# Starts a new cluster with authentication enabled. Changing the Secret later does not change the password.
+auth:
+  rootPasswordSecret: ''
+  rootPasswordKey: password
+
+# Starts a new cluster from an etcd or Coracle snapshot. An existing cluster is never overwritten.
+initialSnapshot:
+  # A PersistentVolumeClaim that all pods can mount until the first upgrade.
+  claim: ''
+  # The file in that volume. It must be readable by the pods' user.
+  path: snapshot.db
+  # Added to the revision, so that clients with caches reload. Use 1000000000 if the snapshot is outdated.
+  bumpRevision: 0
 
 image:
   # Build the image with apps/kv-server/deploy/Dockerfile and push it to a registry that your nodes can pull from.
   repository: coracle
   # Default: the version of this chart.
   tag: ''
+  # Such as sha256:0123…. If set, it is used instead of the tag.
+  digest: ''
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Additional environment variables, such as ETCD_QUOTA_BACKEND_BYTES: '8589934592'.
+# Additional environment variables, such as ETCD_QUOTA_BACKEND_BYTES: '8589934592'. They override the chart's own.
 env: {}
 
 persistence:
   size: 8Gi
-  # Default: the default storage class. The disks' fsync latency limits write throughput.
+  # Default: the default storage class. `-` disables dynamic provisioning.
+  # The disks' fsync latency limits write throughput.
   storageClass: ''
 
 resources:
@@ -48,7 +71,7 @@ backup:
   # One agent is active, and the others are on standby.
   replicas: 1
   # A secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and optionally AWS_REGION, AWS_ENDPOINT_URL and
-  # ETCDCTL_USER.
+  # ETCDCTL_USER. Without ETCDCTL_USER or tlsSecret, the agent uses auth.rootPasswordSecret.
   envSecret: ''
   # An existing service account that is bound to an IAM role. It replaces the access key; envSecret is then optional.
   serviceAccountName: ''
@@ -61,8 +84,17 @@ backup:
       cpu: 100m
       memory: 256Mi
 
+podSecurityContext:
+  # If false, the three IDs are left to the platform, as OpenShift requires. The default is the image's `node` user.
+  enabled: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+
+priorityClassName: ''
 nodeSelector: {}
 tolerations: []
 # Default: members prefer different nodes.
 affinity: {}
 podAnnotations: {}
+podLabels: {}

@@ -1,6 +1,6 @@
 /** A fake scheduler and kubelet that runs pods as local processes and reports their readiness. */
 import { mkdtempSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,6 +15,7 @@ interface Worker {
   readonly name: string
   child?: Child
   exit?: Exit | undefined
+  isInitialized?: boolean
   isTerminating?: boolean
   syncing?: Promise<void> | undefined
   restartAtMs: number
@@ -42,6 +43,15 @@ export class Kubelet implements AsyncDisposable {
   logs(): string {
     const latest = new Map([...this.#workers.values()].map(({ name, child }) => [name, child]))
     return [...latest].map(([name, child]) => `--- ${name}\n${child?.output ?? ''}`).join('\n')
+  }
+
+  /** Writes a file into the volume of a PersistentVolumeClaim. */
+  async upload(claim: string, file: string, content: Uint8Array): Promise<void> {
+    const { metadata } = await this.#api.call<Pick<Pod, 'metadata'>>(
+      `persistentvolumeclaims/${claim}`,
+    )
+    await mkdir(join(this.#directory, metadata.uid), { recursive: true })
+    await writeFile(join(this.#directory, metadata.uid, file), content)
   }
 
   async #run(): Promise<void> {
@@ -77,20 +87,32 @@ export class Kubelet implements AsyncDisposable {
 
   async #start(pod: Pod, worker: Worker): Promise<void> {
     const { name, uid } = pod.metadata
-    const { args, env } = await prepareProcess(this.#api, pod, this.#directory)
+    const init = worker.isInitialized ? undefined : pod.spec.initContainers?.[0]
+    const container = init ?? pod.spec.containers[0]
+    const { command, args, env } = await prepareProcess(this.#api, pod, container, this.#directory)
     const binding = { metadata: { name, uid }, target: { name: 'node' } }
     if (!pod.spec.nodeName) await this.#api.call(`pods/${name}/binding`, 'POST', binding)
-    const program = this.#programOf(pod.spec.containers[0].image)
-    worker.child = new Child([process.execPath, program, ...args], { env })
+    const PATH = `${await this.#install(container.image, uid)}:${process.env['PATH']}`
+    worker.child = new Child([...(command ?? ['coracle']), ...args], { env: { ...env, PATH } })
     worker.exit = undefined
     const onExit = (exit: Exit): void => {
       if (exit.code !== 0) console.log(`  ${name} failed: ${describeExit(exit)}`)
       worker.exit = exit
       worker.failedProbes = Infinity
-      worker.restartAtMs =
-        pod.spec.restartPolicy === 'Never' ? Infinity : performance.now() + RESTART_DELAY_MS
+      if (init !== undefined && exit.code === 0) worker.isInitialized = true
+      else if (pod.spec.restartPolicy === 'Never') worker.restartAtMs = Infinity
+      else worker.restartAtMs = performance.now() + RESTART_DELAY_MS
     }
     worker.child.exited.then(onExit, console.error)
+  }
+
+  /** Returns a directory with the image's `coracle` command. */
+  async #install(image: string, uid: string): Promise<string> {
+    const bin = join(this.#directory, `${uid}-bin`)
+    const script = `#!/bin/sh\nexec '${process.execPath}' '${this.#programOf(image)}' "$@"\n`
+    await mkdir(bin, { recursive: true })
+    await writeFile(join(bin, 'coracle'), script, { mode: 0o700 })
+    return bin
   }
 
   async #report(pod: Pod, worker: Worker): Promise<void> {

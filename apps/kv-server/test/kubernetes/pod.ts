@@ -12,8 +12,9 @@ interface Resource {
   readonly data?: Readonly<Record<string, string>>
 }
 
-interface Container extends Named {
+export interface Container extends Named {
   readonly image: string
+  readonly command?: readonly string[]
   readonly args?: readonly string[]
   readonly env?: readonly (Named & { readonly value?: string })[]
   readonly envFrom?: readonly { readonly configMapRef?: Named; readonly secretRef?: Named }[]
@@ -28,13 +29,17 @@ interface Container extends Named {
 
 interface Volume extends Named {
   readonly persistentVolumeClaim?: { readonly claimName: string }
-  readonly secret?: { readonly secretName: string }
+  readonly secret?: {
+    readonly secretName: string
+    readonly items?: readonly { readonly key: string; readonly path: string }[]
+  }
 }
 
 export interface Pod extends Resource {
   readonly spec: {
     readonly nodeName?: string
     readonly restartPolicy: 'Always' | 'Never'
+    readonly initContainers?: readonly [Container]
     readonly containers: readonly [Container]
     readonly volumes: readonly Volume[]
   }
@@ -49,14 +54,21 @@ export function addressOf(pod: string): string {
   return `127.22.${process.pid % 256}.${Number(ordinal) + 1}`
 }
 
+interface Process {
+  /** Replaces the image's entry point. */
+  readonly command: readonly string[] | undefined
+  readonly args: readonly string[]
+  readonly env: Record<string, string>
+}
+
 export async function prepareProcess(
   api: ControlPlane,
   pod: Pod,
+  container: Container,
   directory: string,
-): Promise<{ readonly args: readonly string[]; readonly env: Record<string, string> }> {
+): Promise<Process> {
   const { name } = pod.metadata
-  const [container] = pod.spec.containers
-  const mounts = await mountVolumes(api, pod, directory)
+  const mounts = await mountVolumes(api, pod, container, directory)
   const localize = (value: string): string => {
     const local = value
       .replaceAll(/(coracle-\d)\.coracle-members\.default\.svc/g, (_, each: string) =>
@@ -75,16 +87,22 @@ export async function prepareProcess(
   // The chart's only `valueFrom` is the pod name.
   for (const each of container.env ?? [])
     env[each.name] = each.value?.replaceAll(/\$\((\w+)\)/g, (_, key: string) => env[key]!) ?? name
-  return { args: (container.args ?? []).map(localize), env: mapValues(env, localize) }
+  const { command, args = [] } = container
+  return {
+    command: command?.map(localize),
+    args: args.map(localize),
+    env: mapValues(env, localize),
+  }
 }
 
 async function mountVolumes(
   api: ControlPlane,
   { metadata, spec }: Pod,
+  container: Container,
   directory: string,
 ): Promise<ReadonlyMap<string, string>> {
   const mounts = new Map<string, string>()
-  for (const { name, mountPath } of spec.containers[0].volumeMounts) {
+  for (const { name, mountPath } of container.volumeMounts) {
     const { persistentVolumeClaim: claim, secret } = spec.volumes.find(
       (each) => each.name === name,
     )!
@@ -93,10 +111,11 @@ async function mountVolumes(
       : metadata
     if (owner.deletionTimestamp && !spec.nodeName)
       throw new Error(`unschedulable: ${owner.name} is being deleted`)
-    const path = join(directory, owner.uid, name)
+    const path = join(directory, owner.uid, claim ? '' : name)
     await mkdir(path, { recursive: true })
     const files = secret ? await readSecret(api, secret.secretName) : {}
-    for (const [file, content] of Object.entries(files)) await writeFile(join(path, file), content)
+    const items = secret?.items ?? Object.keys(files).map((key) => ({ key, path: key }))
+    for (const item of items) await writeFile(join(path, item.path), files[item.key]!)
     mounts.set(mountPath, path)
   }
   return mounts

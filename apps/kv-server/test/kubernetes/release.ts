@@ -1,12 +1,10 @@
-/**
- * Manages a Helm release with mutual TLS, and generates write load while recording acknowledged
- * writes.
- */
+/** Manages a Helm release, and generates write load while recording acknowledged writes. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import type { EtcdClient } from '@coracle/etcd-client'
 import { builtProgram } from '@coracle/tooling-processes'
 import { Authority } from '../authority.ts'
 import { directClient, listTexts } from '../direct-client.ts'
@@ -15,21 +13,22 @@ import { addressOf } from './pod.ts'
 import { waitFor } from './wait.ts'
 
 export const DEPLOY: string = join(import.meta.dirname, '../../deploy')
-const CHART = join(DEPLOY, 'chart')
+export const CHART: string = join(DEPLOY, 'chart')
 const HOSTS = [0, 1, 2, 3, 4].map((ordinal) => addressOf(`coracle-${ordinal}`))
+const PASSWORD = 'a "secret": $HOME'
+
+/** How the test's clients identify themselves. */
+type Credentials = 'certificate' | 'password' | 'none'
 
 export class Release implements AsyncDisposable {
   readonly acknowledged: Set<string> = new Set()
   readonly #api: ControlPlane
   readonly #authority = new Authority()
   readonly #root = this.#authority.issue({ commonName: 'root' })
-  readonly #clients = HOSTS.map((host) =>
-    directClient(`${host}:2379`, {
-      ca: this.#authority.ca,
-      cert: this.#root.cert,
-      key: this.#root.key,
-    }),
-  )
+  #clients: readonly EtcdClient[] = []
+  #credentials: Credentials = 'none'
+  /** The chart that upgrades use. Any other chart is a parent that has Coracle as a dependency. */
+  #chart = CHART
   #attempts = 0
 
   constructor(api: ControlPlane) {
@@ -44,21 +43,53 @@ export class Release implements AsyncDisposable {
       const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': this.#authority.ca }
       await this.#api.call('secrets', 'POST', { metadata: { name }, stringData })
     }
+    const stringData = { root: `${PASSWORD}\n` }
+    await this.#api.call('secrets', 'POST', { metadata: { name: 'password' }, stringData })
   }
 
+  /** Replaces the clients. Call it while there is no load. */
+  async connect(credentials: Credentials): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.close()))
+    const { cert, key } = this.#root
+    const tls = credentials === 'certificate' ? { ca: this.#authority.ca, cert, key } : undefined
+    const user = credentials === 'password' ? { name: 'root', password: PASSWORD } : undefined
+    this.#credentials = credentials
+    this.#clients = HOSTS.map((host) => directClient(`${host}:2379`, tls, user))
+  }
+
+  /** Installs a version of the chart. Upgrades use the current version. */
   async install(values: string, chart: string = CHART): Promise<void> {
-    const tls = '--set=tls.clientSecret=member,tls.peerSecret=member'
-    await this.#api.run('helm', 'install', 'coracle', chart, tls, `--set=${values}`)
+    this.#chart = CHART
+    await this.#api.run('helm', 'install', 'coracle', chart, this.#set(values))
+  }
+
+  /** Installs a parent chart. `values` are those of its dependency, as in later upgrades. */
+  async installParent(values: string, chart: string): Promise<void> {
+    this.#chart = chart
+    await this.#api.run('helm', 'install', 'coracle', chart, this.#set(values))
   }
 
   async upgrade(values: string, ...flags: string[]): Promise<void> {
-    const args = ['--reuse-values', `--set=${values}`, ...flags]
-    await this.#api.run('helm', 'upgrade', 'coracle', CHART, ...args)
+    const args = ['--reuse-values', this.#set(values), ...flags]
+    await this.#api.run('helm', 'upgrade', 'coracle', this.#chart, ...args)
+  }
+
+  #set(values: string): string {
+    const prefix = this.#chart === CHART ? '' : 'coracle.'
+    return `--set=${values
+      .split(',')
+      .map((each) => prefix + each)
+      .join(',')}`
   }
 
   async uninstall(): Promise<void> {
     await this.#api.run('helm', 'uninstall', 'coracle')
-    await this.#api.run('kubectl', 'delete', 'pvc', '-l', 'app.kubernetes.io/instance=coracle')
+    await this.#api.run('kubectl', 'delete', 'pvc', '--all')
+    await this.awaitNoPods()
+    this.acknowledged.clear()
+  }
+
+  async awaitNoPods(): Promise<void> {
     await waitFor('all pods are deleted', async () => {
       assert.deepEqual((await this.#api.call<{ items: unknown[] }>('pods')).items, [])
     })
@@ -66,11 +97,18 @@ export class Release implements AsyncDisposable {
 
   /** Runs a client command as root. */
   async coracle(...args: string[]): Promise<string> {
+    const identity = {
+      certificate: {
+        ETCDCTL_CACERT: this.#authority.caFile,
+        ETCDCTL_CERT: this.#root.certFile,
+        ETCDCTL_KEY: this.#root.keyFile,
+      },
+      password: { ETCDCTL_USER: `root:${PASSWORD}` },
+      none: {},
+    }[this.#credentials]
     const env = {
-      ETCDCTL_ENDPOINTS: `https://${HOSTS[0]}:2379`,
-      ETCDCTL_CACERT: this.#authority.caFile,
-      ETCDCTL_CERT: this.#root.certFile,
-      ETCDCTL_KEY: this.#root.keyFile,
+      ...identity,
+      ETCDCTL_ENDPOINTS: `${HOSTS[0]}:2379`,
       ETCDCTL_COMMAND_TIMEOUT: '60s',
     }
     const command = [builtProgram('main'), ...args]

@@ -1,10 +1,39 @@
-{{/* Checks against the live release. `lookup` returns nothing under `helm template`, which skips them. */}}
+{{/* Rejects unsafe changes. `lookup` returns nothing under `helm template`, which skips most of the checks. */}}
 
-{{/* Non-empty if the pod is ready. */}}
-{{- define "coracle.isReady" -}}
-{{- if not (dig "metadata" "deletionTimestamp" "" .) }}
-{{- range dig "status" "conditions" list . }}
-{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end }}
+{{- define "coracle.checkValues" -}}
+{{- if and (include "coracle.snapshot" .) (not (include "coracle.autoJoin" .)) (eq (include "coracle.clusterState" .) "new") }}
+{{- fail "initialSnapshot requires autoJoin, because the other pods could otherwise bootstrap an empty cluster" }}
+{{- end }}
+{{- $isForced := has (get (.Values.env | default dict) "ETCD_FORCE_NEW_CLUSTER" | toString | lower) (list "true" "t" "1") }}
+{{- if and $isForced (gt (int .Values.replicas) 1) (ne (toString .Values.updateStrategy) "OnDelete") }}
+{{- fail "ETCD_FORCE_NEW_CLUSTER would turn every pod into a separate cluster. Nothing was changed. Use the value `forceNewCluster`; see \"Quorum loss\" in the Kubernetes guide" }}
+{{- end }}
+{{- end }}
+
+{{/* Settings for a new cluster must not appear to succeed on an existing one. */}}
+{{- define "coracle.checkInitialSettings" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .) }}
+{{- if and $live (include "coracle.exists" .) }}
+{{- $recorded := dig "metadata" "annotations" dict $live }}
+{{- if not (has (include "coracle.snapshot" .) (list "" (get $recorded "coracle/snapshot"))) }}
+{{- fail "initialSnapshot applies only to a new cluster. Nothing was changed. Clear initialSnapshot.claim, or see \"Backup and restore\" in the Kubernetes guide to replace the data" }}
+{{- end }}
+{{- if and (include "coracle.rootPasswordSecret" .) (not (get $recorded "coracle/root-password")) }}
+{{- fail "auth.rootPasswordSecret applies only to a new cluster. Nothing was changed. Clear it, and run `coracle user add root` and `coracle auth enable`" }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Under another name, Helm would replace the cluster with an empty one. */}}
+{{- define "coracle.checkRename" -}}
+{{- if and .Release.IsUpgrade (not (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .))) }}
+{{- range dig "items" list (lookup "apps/v1" "StatefulSet" .Release.Namespace "") }}
+{{- $recorded := dig "metadata" "annotations" dict . }}
+{{- $isCoracle := eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "coracle" }}
+{{- $isSameAlias := has (get $recorded "coracle/chart") (list "" $.Chart.Name) }}
+{{- if and $isCoracle $isSameAlias (eq (get $recorded "meta.helm.sh/release-name") $.Release.Name) }}
+{{- fail (printf "cannot rename the cluster %s, because its volumes and peer URLs contain the name. Nothing was changed. Set fullnameOverride=%s" .metadata.name .metadata.name) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -13,13 +42,10 @@
 {{- define "coracle.checkScaleDown" -}}
 {{- $name := include "coracle.name" . }}
 {{- $namespace := .Release.Namespace }}
-{{- $live := lookup "apps/v1" "StatefulSet" $namespace $name }}
 {{- $remaining := list }}
-{{- range untilStep (int .Values.replicas) (int (dig "spec" "replicas" 0 $live)) 1 }}
+{{- range untilStep (int .Values.replicas) (int (include "coracle.liveReplicas" .)) 1 }}
 {{- $pod := printf "%s-%d" $name . }}
-{{- $claim := lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s" $pod) }}
-{{- $hasVolume := and $claim (not (dig "metadata" "deletionTimestamp" "" $claim)) }}
-{{- if or $hasVolume (include "coracle.isReady" (lookup "v1" "Pod" $namespace $pod)) }}
+{{- if or (include "coracle.hasVolume" (list $ .)) (include "coracle.isReady" (lookup "v1" "Pod" $namespace $pod)) }}
 {{- $remaining = prepend $remaining $pod }}
 {{- end }}
 {{- end }}
@@ -28,12 +54,67 @@
 {{- end }}
 {{- end }}
 
+{{/*
+If the upgrade times out, a rollback deletes the new pods, although they may have become voters. The chart cannot see
+Helm's flags, but Helm does not wait for a StatefulSet with `OnDelete`. Pods that still have a volume are returning
+after an accidental scale-down.
+*/}}
+{{- define "coracle.checkScaleUp" -}}
+{{- $current := int (include "coracle.liveReplicas" .) }}
+{{- $doubles := and $current (ge (int .Values.replicas) (mul 2 $current)) }}
+{{- if and $doubles (include "coracle.autoJoin" .) (ne (toString .Values.updateStrategy) "OnDelete") (not (include "coracle.hasVolume" (list . $current))) }}
+{{- fail (printf "if scaling from %d to %d members timed out, an automatic rollback would lose quorum. Nothing was changed. Change only `replicas`, and add `--set updateStrategy=OnDelete` (with Helm 4, also `--server-side=false`), so that Helm does not wait. Then upgrade with `--set updateStrategy=RollingUpdate`" $current (int .Values.replicas)) }}
+{{- end }}
+{{- end }}
+
+{{/* Members with different peer URL schemes cannot connect, so only a single member can change its scheme. */}}
+{{- define "coracle.checkPeerTls" -}}
+{{- $previous := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-initial" (include "coracle.name" .)) }}
+{{- $members := dig "data" "ETCD_INITIAL_CLUSTER" "" $previous }}
+{{- $isChanged := and $members (not (contains (printf "=%s://" (include "coracle.peerScheme" .)) $members)) }}
+{{- if and $isChanged (include "coracle.exists" .) (gt (max .Values.replicas (include "coracle.liveReplicas" .)) 1) }}
+{{- fail "cannot enable or disable peer TLS with more than one member, because the rollout would stall. Nothing was changed. Take a snapshot, scale down to one member, change tls.peerSecret, wait for the rollout, and scale up again. To undo a change that has stalled, use `helm rollback`" }}
+{{- end }}
+{{- end }}
+
+{{/* The other members must be unable to return, because they could regain a quorum without the survivor. */}}
+{{- define "coracle.checkForceNewCluster" -}}
+{{- $name := include "coracle.name" . }}
+{{- $survivor := .Values.forceNewCluster }}
+{{- if not .Values.stopped }}
+{{- fail "forceNewCluster requires stopped=true. Nothing was changed. After the recovery, clear both values together" }}
+{{- end }}
+{{- $pods := list }}
+{{- range until (int .Values.replicas) }}
+{{- $pods = append $pods (printf "%s-%d" $name .) }}
+{{- end }}
+{{- if not (has $survivor $pods) }}
+{{- fail (printf "forceNewCluster must be one of %s. Nothing was changed" (join ", " $pods)) }}
+{{- end }}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $others := list }}
+{{- range $ordinal, $pod := $pods }}
+{{- if lookup "v1" "Pod" $.Release.Namespace $pod }}
+{{- fail (printf "cannot force a new cluster while pod %s exists. Nothing was changed. First upgrade with only stopped=true, and wait until all pods are deleted" $pod) }}
+{{- end }}
+{{- if include "coracle.hasVolume" (list $ $ordinal) }}
+{{- if ne $pod $survivor }}{{ $others = append $others (printf "data-%s" $pod) }}{{ end }}
+{{- else if eq $pod $survivor }}
+{{- fail (printf "cannot force a new cluster from %s, because it has no volume. Nothing was changed" $pod) }}
+{{- end }}
+{{- end }}
+{{- if $others }}
+{{- fail (printf "cannot force a new cluster while other members have volumes. Nothing was changed. If %s has the latest data, run `kubectl -n %s delete pvc %s`, and retry" $survivor .Release.Namespace (join " " $others)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* A rolling update starts at the highest ordinal, and ignores unavailable pods with lower ordinals. */}}
 {{- define "coracle.checkRollout" -}}
 {{- $name := include "coracle.name" . }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $isChanged := ne (dig "metadata" "annotations" "checksum/rollout" "" $live) (include "coracle.rolloutChecksum" .) }}
-{{- if and $live $isChanged (ne (toString .Values.updateStrategy) "OnDelete") }}
+{{- if and $live $isChanged (not .Values.stopped) (ne (toString .Values.updateStrategy) "OnDelete") }}
 {{- $members := min $live.spec.replicas .Values.replicas }}
 {{- $down := list }}
 {{- $ignored := list }}

@@ -2,20 +2,30 @@
 Limited to 52 characters, because Kubernetes appends 11 in a pod label of at most 63. A hash keeps
 truncated names unique.
 */}}
-{{- define "coracle.name" -}}
+{{- define "coracle.defaultName" -}}
 {{- $name := contains "coracle" .Release.Name | ternary .Release.Name (printf "%s-coracle" .Release.Name) }}
 {{- if le (len $name) 52 }}{{ $name }}{{ else }}{{ trunc 43 $name }}-{{ sha256sum $name | trunc 8 }}{{ end }}
 {{- end }}
 
-{{- define "coracle.selector" -}}
-app.kubernetes.io/name: coracle
-app.kubernetes.io/instance: {{ .Release.Name }}
+{{- define "coracle.name" -}}
+{{ .Values.fullnameOverride | default (include "coracle.defaultName" .) }}
 {{- end }}
 
-{{/* Backup pods use a different name so that the Services do not route clients to them. */}}
+{{/* A renamed cluster has its own instance label, so that one release can contain several clusters. */}}
+{{- define "coracle.instance" -}}
+{{- $name := include "coracle.name" . }}
+{{- eq $name (include "coracle.defaultName" .) | ternary .Release.Name $name | toYaml }}
+{{- end }}
+
+{{- define "coracle.selector" -}}
+app.kubernetes.io/name: coracle
+app.kubernetes.io/instance: {{ include "coracle.instance" . }}
+{{- end }}
+
+{{/* Other pods use different names so that the Services do not route clients to them. */}}
 {{- define "coracle.backupSelector" -}}
 app.kubernetes.io/name: coracle-backup
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ include "coracle.instance" . }}
 {{- end }}
 
 {{- define "coracle.labels" -}}
@@ -45,4 +55,13 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{/* Non-empty if members join automatically. `autoJoin` is missing from the reused values of older charts. */}}
 {{- define "coracle.autoJoin" -}}
 {{ if not (or (eq (toString .Values.autoJoin) "false") (include "coracle.isOldImage" .)) }}true{{ end }}
+{{- end }}
+
+{{/* Identifies the snapshot in the values, if any. */}}
+{{- define "coracle.snapshot" -}}
+{{- with .Values.initialSnapshot }}{{ if .claim }}{{ .claim }}/{{ .path | default "snapshot.db" }}{{ end }}{{ end }}
+{{- end }}
+
+{{- define "coracle.rootPasswordSecret" -}}
+{{ (.Values.auth | default dict).rootPasswordSecret | default "" }}
 {{- end }}

@@ -1,65 +1,27 @@
 {{/* The pod template of the members. Any change restarts them, so it must not depend on `replicas`. */}}
 {{- define "coracle.pod" -}}
-{{- $name := include "coracle.name" . }}
-{{- $domain := include "coracle.domain" . }}
-{{- $peerScheme := include "coracle.peerScheme" . -}}
 metadata:
-  labels: {{- include "coracle.labels" . | nindent 4 }}
+  labels: {{- include "coracle.podLabels" (list . (include "coracle.labels" .)) | nindent 4 }}
   {{- with .Values.podAnnotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  automountServiceAccountToken: false
+  {{- include "coracle.podSettings" . | nindent 2 }}
   terminationGracePeriodSeconds: 30
-  {{- with .Values.image.pullSecrets }}
-  imagePullSecrets: {{- toYaml . | nindent 4 }}
+  {{- if include "coracle.mountsSnapshot" . }}
+  initContainers:
+    # Restores only in pod 0, and only after all other pods report that no cluster exists.
+    - name: snapshot
+      args:
+        - prepare
+        - {{ printf "--snapshot=/snapshot/%s" (.Values.initialSnapshot.path | default "snapshot.db") | quote }}
+        - --bump-revision={{ int64 .Values.initialSnapshot.bumpRevision }}
+      {{- include "coracle.member" (list . "") | nindent 6 }}
+        - { name: snapshot, mountPath: /snapshot, readOnly: true }
   {{- end }}
-  securityContext:
-    runAsNonRoot: true
-    # The image's `node` user.
-    runAsUser: 1000
-    runAsGroup: 1000
-    fsGroup: 1000
-    fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: { type: RuntimeDefault }
   containers:
     - name: coracle
-      image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-      imagePullPolicy: {{ .Values.image.pullPolicy }}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities: { drop: [ALL] }
-      envFrom:
-        - configMapRef: { name: {{ $name }}-initial }
-      env:
-        - name: ETCD_NAME
-          valueFrom: { fieldRef: { fieldPath: metadata.name } }
-        # Use a subdirectory, because the volume's root may belong to another user.
-        - { name: ETCD_DATA_DIR, value: /var/lib/etcd/data }
-        - { name: ETCD_INITIAL_CLUSTER_TOKEN, value: {{ printf "%s.%s" $name .Release.Namespace }} }
-        - { name: ETCD_LISTEN_PEER_URLS, value: '{{ $peerScheme }}://0.0.0.0:2380' }
-        - { name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: '{{ $peerScheme }}://$(ETCD_NAME).{{ $domain }}:2380' }
-        - { name: ETCD_LISTEN_CLIENT_URLS, value: '{{ include "coracle.clientScheme" . }}://0.0.0.0:2379' }
-        - { name: ETCD_ADVERTISE_CLIENT_URLS, value: '{{ include "coracle.clientScheme" . }}://$(ETCD_NAME).{{ $domain }}:2379' }
-        # Serves probes and metrics without requiring a client certificate.
-        - { name: ETCD_LISTEN_METRICS_URLS, value: 'http://0.0.0.0:2381' }
-        {{- if .Values.tls.clientSecret }}
-        - { name: ETCD_CERT_FILE, value: /etc/coracle/client/tls.crt }
-        - { name: ETCD_KEY_FILE, value: /etc/coracle/client/tls.key }
-        - { name: ETCD_TRUSTED_CA_FILE, value: /etc/coracle/client/ca.crt }
-        - { name: ETCD_CLIENT_CERT_AUTH, value: 'true' }
-        {{- end }}
-        {{- if .Values.tls.peerSecret }}
-        - { name: ETCD_PEER_CERT_FILE, value: /etc/coracle/peer/tls.crt }
-        - { name: ETCD_PEER_KEY_FILE, value: /etc/coracle/peer/tls.key }
-        - { name: ETCD_PEER_TRUSTED_CA_FILE, value: /etc/coracle/peer/ca.crt }
-        - { name: ETCD_PEER_CLIENT_CERT_AUTH, value: 'true' }
-        {{- end }}
-        {{- range $variable, $value := .Values.env }}
-        {{- /* Helm parses numbers as float64, which would print 8.6e+09. */}}
-        - { name: {{ $variable }}, value: {{ kindIs "float64" $value | ternary (int64 $value) $value | toString | quote }} }
-        {{- end }}
+      {{- include "coracle.member" (list . "") | nindent 6 }}
       ports:
         - { name: client, containerPort: 2379 }
         - { name: peer, containerPort: 2380 }
@@ -77,31 +39,8 @@ spec:
         httpGet: { path: /readyz, port: metrics }
         periodSeconds: 5
         timeoutSeconds: 15
-      {{- with .Values.resources }}
-      resources: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      volumeMounts:
-        - { name: data, mountPath: /var/lib/etcd }
-        {{- if .Values.tls.clientSecret }}
-        - { name: client-tls, mountPath: /etc/coracle/client, readOnly: true }
-        {{- end }}
-        {{- if .Values.tls.peerSecret }}
-        - { name: peer-tls, mountPath: /etc/coracle/peer, readOnly: true }
-        {{- end }}
-  {{- if or .Values.tls.clientSecret .Values.tls.peerSecret }}
-  volumes:
-    {{- with .Values.tls.clientSecret }}
-    - { name: client-tls, secret: { secretName: {{ . }} } }
-    {{- end }}
-    {{- with .Values.tls.peerSecret }}
-    - { name: peer-tls, secret: { secretName: {{ . }} } }
-    {{- end }}
-  {{- end }}
-  {{- with .Values.nodeSelector }}
-  nodeSelector: {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .Values.tolerations }}
-  tolerations: {{- toYaml . | nindent 4 }}
+  {{- with include "coracle.memberVolumes" . }}
+  volumes: {{- trim . | nindent 4 }}
   {{- end }}
   affinity:
     {{- if .Values.affinity }}
@@ -115,4 +54,99 @@ spec:
             labelSelector:
               matchLabels: {{- include "coracle.selector" . | nindent 16 }}
     {{- end }}
+{{- end }}
+
+{{/*
+A container with a member's configuration. Takes the root context and the member name (default: the pod name).
+Ends with `volumeMounts`, so that callers can add to the list.
+*/}}
+{{- define "coracle.member" -}}
+{{- $member := last . }}
+{{- with first . }}
+{{- include "coracle.containerSettings" . }}
+envFrom:
+  - configMapRef: { name: {{ include "coracle.name" . }}-initial }
+env:
+  {{- $env := .Values.env | default dict }}
+  {{- if kindIs "invalid" $env.ETCD_NAME }}
+  - name: ETCD_NAME
+    {{- if $member }}
+    value: {{ $member }}
+    {{- else }}
+    valueFrom: { fieldRef: { fieldPath: metadata.name } }
+    {{- end }}
+  {{- else }}
+  {{- /* First, because other variables refer to it. */}}
+  - { name: ETCD_NAME, value: {{ quote $env.ETCD_NAME }} }
+  {{- end }}
+  {{- range $variable, $value := include "coracle.variables" . | fromYaml }}
+  {{- if kindIs "invalid" (index $env $variable) }}
+  - { name: {{ $variable }}, value: {{ quote $value }} }
+  {{- end }}
+  {{- end }}
+  {{- range $variable, $value := omit $env "ETCD_NAME" }}
+  {{- if not (kindIs "invalid" $value) }}
+  {{- /* Helm parses numbers as float64, which `toString` would print as 8.6e+09. */}}
+  - { name: {{ $variable }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
+  {{- end }}
+  {{- end }}
+{{- with .Values.resources }}
+resources: {{- toYaml . | nindent 2 }}
+{{- end }}
+volumeMounts:
+  - { name: data, mountPath: /var/lib/etcd }
+  {{- if .Values.tls.clientSecret }}
+  - { name: client-tls, mountPath: /etc/coracle/client, readOnly: true }
+  {{- end }}
+  {{- if .Values.tls.peerSecret }}
+  - { name: peer-tls, mountPath: /etc/coracle/peer, readOnly: true }
+  {{- end }}
+  {{- if include "coracle.rootPasswordSecret" . }}
+  - { name: root-password, mountPath: /etc/coracle/root, readOnly: true }
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The variables that `env` can override. */}}
+{{- define "coracle.variables" -}}
+{{- $host := printf "$(ETCD_NAME).%s" (include "coracle.domain" .) }}
+# Use a subdirectory, because the volume's root may belong to another user.
+ETCD_DATA_DIR: /var/lib/etcd/data
+ETCD_INITIAL_CLUSTER_TOKEN: {{ include "coracle.name" . }}.{{ .Release.Namespace }}
+ETCD_LISTEN_PEER_URLS: {{ include "coracle.peerScheme" . }}://0.0.0.0:2380
+ETCD_INITIAL_ADVERTISE_PEER_URLS: {{ include "coracle.peerScheme" . }}://{{ $host }}:2380
+ETCD_LISTEN_CLIENT_URLS: {{ include "coracle.clientScheme" . }}://0.0.0.0:2379
+ETCD_ADVERTISE_CLIENT_URLS: {{ include "coracle.clientScheme" . }}://{{ $host }}:2379
+# Serves probes and metrics without requiring credentials.
+ETCD_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+{{- if .Values.tls.clientSecret }}
+ETCD_CERT_FILE: /etc/coracle/client/tls.crt
+ETCD_KEY_FILE: /etc/coracle/client/tls.key
+ETCD_TRUSTED_CA_FILE: /etc/coracle/client/ca.crt
+ETCD_CLIENT_CERT_AUTH: true
+{{- end }}
+{{- if .Values.tls.peerSecret }}
+ETCD_PEER_CERT_FILE: /etc/coracle/peer/tls.crt
+ETCD_PEER_KEY_FILE: /etc/coracle/peer/tls.key
+ETCD_PEER_TRUSTED_CA_FILE: /etc/coracle/peer/ca.crt
+ETCD_PEER_CLIENT_CERT_AUTH: true
+{{- end }}
+{{- if include "coracle.rootPasswordSecret" . }}
+ETCD_INITIAL_ROOT_PASSWORD_FILE: /etc/coracle/root/password
+{{- end }}
+{{- end }}
+
+{{- define "coracle.memberVolumes" -}}
+{{- with .Values.tls.clientSecret }}
+- { name: client-tls, secret: { secretName: {{ . }} } }
+{{- end }}
+{{- with .Values.tls.peerSecret }}
+- { name: peer-tls, secret: { secretName: {{ . }} } }
+{{- end }}
+{{- if include "coracle.rootPasswordSecret" . }}
+{{ include "coracle.rootPasswordVolume" . }}
+{{- end }}
+{{- if include "coracle.mountsSnapshot" . }}
+- { name: snapshot, persistentVolumeClaim: { claimName: {{ quote .Values.initialSnapshot.claim }}, readOnly: true } }
+{{- end }}
 {{- end }}

@@ -2,6 +2,7 @@
 {{- if (.Values.backup | default dict).to }}
 {{- $name := include "coracle.name" . }}
 {{- $tlsSecret := and .Values.tls.clientSecret (.Values.backup.tlsSecret | default .Values.tls.clientSecret) }}
+{{- $usesRootPassword := and (include "coracle.rootPasswordSecret" .) (not (and $tlsSecret .Values.backup.tlsSecret)) }}
 {{- $hasProbes := not (include "coracle.isOldImage" .) }}
 {{- if not (or .Values.backup.envSecret .Values.backup.serviceAccountName) }}
 {{- fail "set backup.envSecret to a secret with the AWS variables, or backup.serviceAccountName to use an IAM role" }}
@@ -12,7 +13,7 @@ metadata:
   name: {{ $name }}-backup
   labels: {{- include "coracle.labels" . | nindent 4 }}
 spec:
-  replicas: {{ dig "replicas" 1 .Values.backup }}
+  replicas: {{ if .Values.stopped }}0{{ else }}{{ dig "replicas" 1 .Values.backup }}{{ end }}
   # No pod is ready while the active agent reports a problem, so an update must not wait for ready pods.
   strategy:
     rollingUpdate: { maxUnavailable: 100% }
@@ -20,29 +21,23 @@ spec:
     matchLabels: {{- include "coracle.backupSelector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "coracle.backupSelector" . | nindent 8 }}
+      labels: {{- include "coracle.podLabels" (list . (include "coracle.backupSelector" .)) | nindent 8 }}
     spec:
-      automountServiceAccountToken: false
+      {{- include "coracle.podSettings" . | nindent 6 }}
       {{- with .Values.backup.serviceAccountName }}
       serviceAccountName: {{ . | quote }}
       {{- end }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: backup
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          {{- include "coracle.containerSettings" . | nindent 10 }}
+          {{- if $usesRootPassword }}
+          # The shell lets a user in backup.envSecret take precedence. Like the server, it drops trailing newlines.
+          command:
+            - sh
+            - -c
+            - export ETCDCTL_USER="${ETCDCTL_USER:-root:`cat /etc/coracle/root/password`}"; exec coracle "$@"
+            - sh
+          {{- end }}
           args:
             - backup
             - run
@@ -85,6 +80,9 @@ spec:
             {{- if $tlsSecret }}
             - { name: client-tls, mountPath: /etc/coracle/client, readOnly: true }
             {{- end }}
+            {{- if $usesRootPassword }}
+            - { name: root-password, mountPath: /etc/coracle/root, readOnly: true }
+            {{- end }}
       volumes:
         - { name: scratch, emptyDir: {} }
         {{- with .Values.backup.keySecret }}
@@ -93,10 +91,7 @@ spec:
         {{- with $tlsSecret }}
         - { name: client-tls, secret: { secretName: {{ . }} } }
         {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- if $usesRootPassword }}
+        {{- include "coracle.rootPasswordVolume" . | nindent 8 }}
+        {{- end }}
 {{- end }}

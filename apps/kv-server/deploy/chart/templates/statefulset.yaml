@@ -1,5 +1,10 @@
 {{- $name := include "coracle.name" . }}
+{{- include "coracle.checkValues" . }}
+{{- include "coracle.checkRename" . }}
+{{- include "coracle.checkInitialSettings" . }}
+{{- include "coracle.checkPeerTls" . }}
 {{- include "coracle.checkScaleDown" . }}
+{{- include "coracle.checkScaleUp" . }}
 {{- include "coracle.checkRollout" . }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -8,8 +13,17 @@ metadata:
   labels: {{- include "coracle.labels" . | nindent 4 }}
   annotations:
     checksum/rollout: {{ include "coracle.rolloutChecksum" . | quote }}
+    # Read by the checks of the next upgrade.
+    coracle/chart: {{ .Chart.Name | quote }}
+    coracle/replicas: {{ .Values.replicas | quote }}
+    {{- with include "coracle.snapshot" . }}
+    coracle/snapshot: {{ . | quote }}
+    {{- end }}
+    {{- with include "coracle.rootPasswordSecret" . }}
+    coracle/root-password: {{ . | quote }}
+    {{- end }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ if .Values.stopped }}0{{ else }}{{ .Values.replicas }}{{ end }}
   serviceName: {{ $name }}-members
   # Readiness needs a quorum, so members must not wait for each other.
   podManagementPolicy: Parallel
@@ -27,6 +41,6 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
         resources: { requests: { storage: {{ .Values.persistence.size }} } }

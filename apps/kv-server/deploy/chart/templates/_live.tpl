@@ -1,0 +1,48 @@
+{{/* Facts about the live release. `lookup` returns nothing under `helm template`. */}}
+
+{{/* Non-empty if the pod is ready. */}}
+{{- define "coracle.isReady" -}}
+{{- if not (dig "metadata" "deletionTimestamp" "" .) }}
+{{- range dig "status" "conditions" list . }}
+{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Non-empty if a pod has a volume claim that is not being deleted. Takes the root context and the ordinal. */}}
+{{- define "coracle.hasVolume" -}}
+{{- $root := first . }}
+{{- $name := printf "data-%s-%d" (include "coracle.name" $root) (last .) }}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" $root.Release.Namespace $name }}
+{{- if and $claim (not (dig "metadata" "deletionTimestamp" "" $claim)) }}true{{ end }}
+{{- end }}
+
+{{/* The current number of members, even while they are stopped. 0 before the installation. */}}
+{{- define "coracle.liveReplicas" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .) }}
+{{- dig "spec" "replicas" 0 $live | default (dig "metadata" "annotations" "coracle/replicas" 0 $live) }}
+{{- end }}
+
+{{/*
+Non-empty if the cluster has served or was restored. An upgrade then disables bootstrapping permanently. A failed
+install can still be repaired.
+*/}}
+{{- define "coracle.exists" -}}
+{{- $name := include "coracle.name" . }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $previous := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-initial" $name) }}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) }}
+{{- $wasExisting := eq (dig "data" "ETCD_INITIAL_CLUSTER_STATE" "" $previous) "existing" }}
+{{- $grows := and $live (gt (int .Values.replicas) (int (dig "spec" "replicas" 0 $live))) }}
+{{- $isRestored := dig "metadata" "annotations" "coracle/restored" "" $claim }}
+{{- if or $wasExisting $grows $isRestored (dig "status" "readyReplicas" 0 $live) }}true{{ end }}
+{{- end }}
+
+{{- define "coracle.clusterState" -}}
+{{ if or .Values.stopped (include "coracle.exists" .) }}existing{{ else }}{{ .Values.initialClusterState }}{{ end }}
+{{- end }}
+
+{{/* Non-empty if the pods mount the snapshot. Once the cluster exists, they no longer depend on its volume. */}}
+{{- define "coracle.mountsSnapshot" -}}
+{{ if and (include "coracle.snapshot" .) (eq (include "coracle.clusterState" .) "new") }}true{{ end }}
+{{- end }}

@@ -1,0 +1,69 @@
+/** The actions from which scenarios are composed. Each step ends with a check of the data. */
+import type { ControlPlane } from './control-plane.ts'
+import type { Kubelet } from './kubelet.ts'
+import type { Release } from './release.ts'
+import { waitFor } from './wait.ts'
+
+export const MUTUAL_TLS = 'tls.clientSecret=member,tls.peerSecret=member'
+
+export class Operator {
+  readonly api: ControlPlane
+  readonly kubelet: Kubelet
+  readonly release: Release
+
+  constructor(api: ControlPlane, kubelet: Kubelet, release: Release) {
+    this.api = api
+    this.kubelet = kubelet
+    this.release = release
+  }
+
+  kubectl(command: string): Promise<string> {
+    return this.api.run('kubectl', ...command.split(' '))
+  }
+
+  async step(title: string, replicas: number, run: () => Promise<unknown>): Promise<void> {
+    const startMs = performance.now()
+    await run()
+    await this.release.verify(replicas)
+    const seconds = Math.round((performance.now() - startMs) / 1_000)
+    const writes = this.release.acknowledged.size
+    console.log(`ok ${title} (${seconds} s, ${writes} acknowledged writes)`)
+  }
+
+  stepUnderLoad(title: string, replicas: number, run: () => Promise<unknown>): Promise<void> {
+    return this.step(title, replicas, async () => {
+      await using _ = this.release.startLoad()
+      await this.release.awaitWrites()
+      await run()
+      await this.release.verify(replicas)
+      await this.release.awaitWrites()
+    })
+  }
+
+  /** Installs the chart with mutual TLS, and enables authentication. */
+  async installSecurely(
+    replicas: number,
+    more: readonly string[] = [],
+    chart?: string,
+  ): Promise<void> {
+    const values = [`replicas=${replicas}`, ...more].join(',')
+    await this.release.connect('certificate')
+    await this.step(`install with ${values}`, replicas, () =>
+      this.release.install(`${values},${MUTUAL_TLS}`, chart),
+    )
+    await this.release.enableAuthentication()
+  }
+
+  async awaitReadiness(pod: string, isReady: boolean): Promise<void> {
+    await this.kubectl(`wait pod/${pod} --for=condition=Ready=${isReady} --timeout=5m`)
+  }
+
+  awaitLog(text: string): Promise<void> {
+    return waitFor(`a pod logs "${text}"`, () => this.kubelet.logs().includes(text))
+  }
+
+  async takeDown(pod: string): Promise<void> {
+    this.kubelet.down.add(pod)
+    await this.awaitReadiness(pod, false)
+  }
+}

@@ -1,0 +1,107 @@
+/** The procedures of the Kubernetes guide, with the rejections that guard them. */
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { startBucket } from '@coracle/tooling-processes'
+import { parseAllDocuments } from 'yaml'
+import type { Operator } from './operator.ts'
+import { DEPLOY } from './release.ts'
+import { waitFor } from './wait.ts'
+
+/** Removes the pods, which must be listed from the highest ordinal. */
+export async function scaleDown(operator: Operator, pods: readonly string[]): Promise<void> {
+  const { release } = operator
+  const values = `replicas=${pods.at(-1)!.at(-1)}`
+  await assert.rejects(release.upgrade(values), new RegExp(`removed: ${pods.join(', ')}`))
+  for (const pod of pods) {
+    await waitFor(`${pod} is removed`, async () => {
+      const lines = (await release.coracle('member', 'list')).split('\n')
+      const id = lines.find((line) => line.includes(pod))?.split(',')[0]
+      if (id !== undefined) await release.coracle('member', 'remove', id)
+    })
+    await operator.kubectl(`delete pvc data-${pod} --wait=false`)
+    await operator.awaitReadiness(pod, false)
+  }
+  await release.upgrade(values)
+}
+
+/** Scales from one member to three. One new pod fails, and Helm rolls back automatically. */
+export async function scaleUpWithFailure({ release, kubelet }: Operator): Promise<void> {
+  const automatic = ['--rollback-on-failure', '--timeout=20s']
+  await assert.rejects(release.upgrade('replicas=3', ...automatic), /rollback would lose quorum/)
+  kubelet.down.add('coracle-2')
+  await release.upgrade('replicas=3,updateStrategy=OnDelete', '--server-side=false', ...automatic)
+  const resume = 'updateStrategy=RollingUpdate'
+  await assert.rejects(release.upgrade(resume, ...automatic), /has been rolled back/)
+  await release.awaitWrites()
+  kubelet.down.clear()
+  await release.upgrade(resume)
+}
+
+export async function upgradeWhilePodIsDown(operator: Operator): Promise<void> {
+  const { release } = operator
+  await operator.takeDown('coracle-0')
+  await assert.rejects(release.upgrade('image.tag=repaired'), /would lose quorum/)
+  await release.upgrade('image.tag=repaired,updateStrategy=OnDelete', '--server-side=false')
+  await release.awaitWrites()
+  await operator.kubectl('delete pod/coracle-0')
+  operator.kubelet.down.clear()
+  await waitFor('the pod is ready', () => operator.awaitReadiness('coracle-0', true))
+  await release.upgrade('updateStrategy=RollingUpdate')
+}
+
+/** Recovers from pod 1, after pods 0 and 2 have failed. */
+export async function recoverFromQuorumLoss(operator: Operator): Promise<void> {
+  const { release, kubelet } = operator
+  const force = 'forceNewCluster=coracle-1'
+  await assert.rejects(release.upgrade('env.ETCD_FORCE_NEW_CLUSTER=true'), /separate cluster/)
+  await assert.rejects(release.upgrade(`${force},stopped=true`), /while pod coracle-0 exists/)
+  await release.upgrade('stopped=true')
+  await release.awaitNoPods()
+  // From here on, the failed pods start whenever Kubernetes creates them.
+  kubelet.down.clear()
+  await assert.rejects(release.upgrade(force), /delete pvc data-coracle-0 data-coracle-2/)
+  await operator.kubectl('delete pvc data-coracle-0 data-coracle-2')
+  await assert.rejects(release.upgrade('forceNewCluster=coracle-2'), /has no volume/)
+  await release.upgrade(force)
+  await release.upgrade(force)
+  await assert.rejects(release.upgrade('stopped=false'), /requires stopped=true/)
+  // The empty pods start first, and must wait for the survivor.
+  kubelet.down.add('coracle-1')
+  await release.upgrade('forceNewCluster=,stopped=false,autoJoin=true')
+  await operator.awaitLog('no member of an existing cluster responds')
+  kubelet.down.clear()
+}
+
+/** Backs up and restores a release whose peer URLs have the given scheme. */
+export async function backUpAndRestore(
+  operator: Operator,
+  scheme: 'http' | 'https',
+  more: readonly string[] = [],
+): Promise<void> {
+  const { release, api } = operator
+  await using bucket = await startBucket()
+  const archive = `${bucket.address}/prod`
+  const secret = { metadata: { name: 'coracle-backup' }, stringData: bucket.variables }
+  await api.call('secrets', 'POST', secret)
+  await release.upgrade([`backup.to=${archive}`, 'backup.envSecret=coracle-backup', ...more].join())
+  await waitFor('a backup is saved', () => release.coracle('backup', 'full'))
+  await release.upgrade('stopped=true')
+  await operator.kubectl(
+    'delete pvc -l app.kubernetes.io/name=coracle,app.kubernetes.io/instance=coracle',
+  )
+  const manifest = (await readFile(join(DEPLOY, 'restore.yaml'), 'utf8'))
+    .replace('s3://bucket/prod', archive)
+    .replaceAll('http://', `${scheme}://`)
+  for (const document of parseAllDocuments(manifest))
+    await api.call(`${String(document.get('kind')).toLowerCase()}s`, 'POST', document.toJS())
+  await operator.kubectl(
+    'wait pod/coracle-restore --for=jsonpath={.status.phase}=Succeeded --timeout=5m',
+  )
+  await operator.kubectl('delete pod/coracle-restore')
+  await release.upgrade('stopped=false,autoJoin=true')
+  await waitFor('the backup resumes', () => release.coracle('backup', 'full'))
+  assert.match(await release.coracle('auth', 'status'), /Status: true/)
+  await release.upgrade('backup.to=')
+  await api.call('secrets/coracle-backup', 'DELETE')
+}
