@@ -7,6 +7,7 @@ import { bootstrap, restore, runStandalone } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'
+import { ELECTION_MS } from './world.ts'
 
 export const MISTAKES: Readonly<Record<string, Operation>> = {
   /**
@@ -113,18 +114,76 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
+   * A write is stored on two of three members. One of them stops, and the other restarts with an
+   * empty disk. It must not help to elect the third member, which lacks the write.
+   */
+  async 'wipe a voter while its peers are down'(deployment) {
+    const { world, hosts, invariants } = deployment
+    if (hosts.length !== 3) return false
+    const [lagging, wiped, survivor] = world.random.shuffle(hosts) as [Host, Host, Host]
+    lagging.crash()
+    await deployment.checkProgress([wiped])
+    survivor.crash()
+    wiped.wipe()
+    await deployment.launch([wiped, lagging])
+    await world.sleepTimeouts(8)
+    await invariants.read(lagging)
+    deployment.start(survivor)
+    await deployment.checkProgress()
+    return undefined
+  },
+
+  /**
+   * A DNS name lists members of two clusters, so a new initial member cannot choose one. It must not
+   * bootstrap a third cluster when the lookup fails.
+   */
+  async 'DNS fails while two clusters conflict'(deployment) {
+    const { world } = deployment
+    // If a request to one of the clusters is lost, the member joins the other.
+    if (world.plan.loss > 0) return false
+    const { dns } = world.network
+    const other = new Deployment(nextName(deployment), world)
+    await bootstrap(other)
+    const listed = [deployment, other].map(({ hosts }) => world.random.pick(hosts).address)
+    dns.records.set('both', () => listed)
+    const [host] = deployment.addHosts(1) as [Host]
+    host.start({ founders: [host.address], join: 'both' })
+    await world.sleepTimeouts(3)
+    dns.fails = (name) => name === 'both'
+    await world.sleepTimeouts(world.random.pick([3, 10]))
+    dns.endFaults()
+    await world.sleepTimeouts(3)
+    dns.records.delete('both')
+    deployment.drop(host)
+    for (const each of other.hosts) other.drop(each)
+    return undefined
+  },
+
+  /**
    * The operator runs disaster recovery on one member by mistake, while the rest of the cluster is
-   * healthy.
+   * healthy. The member must keep waiting while the others pause or restart, even if it restarts too.
    */
   async 'recover by mistake'(deployment) {
-    const { world } = deployment
+    const { world, invariants } = deployment
     if (world.plan.loss > 0) return false
-    const host = world.random.pick(deployment.hosts)
+    const [host, ...others] = world.random.shuffle(deployment.hosts) as [Host, ...Host[]]
     await host.close()
-    await deployment.call({ mustSucceed: false })
+    await deployment.checkProgress(others)
     await recoverMember({ storage: host.disk.open() })
     deployment.start(host)
     await world.sleepTimeouts(6)
+    const isPause = world.random.chance(0.5)
+    for (const other of others)
+      if (isPause) world.spawn(other.pause(8 * ELECTION_MS))
+      else other.crash()
+    if (world.random.chance(0.5)) {
+      host.crash()
+      deployment.start(host)
+    }
+    await world.sleepTimeouts(7.5)
+    await invariants.read(host)
+    if (!isPause) await deployment.startAll(others)
+    await deployment.checkProgress(others)
     if (host.member !== null)
       world.violated('one cluster', 'a recovered member is serving alongside the original cluster')
     host.wipe()
