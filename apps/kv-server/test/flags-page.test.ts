@@ -54,7 +54,7 @@ unless the cluster was [migrated from etcd](../operate/moving.md#history-retenti
 
 URL flags accept a comma-separated list. The member binds every listen URL, and peers try its advertised URLs in order.
 
-A listen URL must specify an IP address, \`localhost\` or a Unix socket.
+A listen URL must specify an IP address, \`localhost\` or a Unix socket. As in etcd, \`0.0.0.0\` includes IPv6 if the host has it.
 
 For a Unix socket, use a URL such as \`unix:///run/coracle.sock\`, or \`unixs://\` for TLS. As in etcd,
 \`unix://localhost:2379\` creates a socket file named \`localhost:2379\`. The member removes stale sockets at startup and

@@ -103,6 +103,11 @@ test.each([
   },
 )
 
+test.each(['::1', '[::1]'])('the host whitelist accepts an IPv6 address as %s', async (entry) => {
+  await using server = await startServer({ listen, hostWhitelist: ['127.0.0.1', entry] })
+  expect(await put(server.addresses[0]!, { host: '[::1]:2379' })).toBe(200)
+})
+
 test('an embedded server rejects a string in place of a list of origins', async () => {
   const corsOrigins = 'https://*.example' as never
   await expect(startServer({ corsOrigins })).rejects.toThrow('corsOrigins must be an array')

@@ -12,7 +12,9 @@ export interface Identity {
 
 export function identityOf(socket: Partial<Socket>): Identity {
   const { remoteAddress = 'unknown', remotePort = 0 } = socket
-  const host = remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress
+  // A dual-stack listener reports an IPv4 client as `::ffff:a.b.c.d`.
+  const address = remoteAddress.replace(/^::ffff:(?=\d+\.)/, '')
+  const host = address.includes(':') ? `[${address}]` : address
   return { peer: `${host}:${remotePort}`, commonName: commonNameOf(socket) }
 }
 

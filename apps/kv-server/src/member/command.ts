@@ -6,6 +6,7 @@ import { resolveDataDir, resolveConfig } from './config/config.ts'
 import { isInitialized } from './data-dir/identity.ts'
 import { parseCommandLine } from './flags/parse.ts'
 import { withPorts } from './listen/any-port.ts'
+import { withDualStack } from './listen/dual-stack.ts'
 import { runMember } from './start/run-member.ts'
 import { VERSION_TEXT } from './version.ts'
 
@@ -29,7 +30,7 @@ export async function runMemberCommand(
   process.once('exit', flush)
   printHint(`Starting a member, with its data in ${config.dataDir} ...\n`)
   const warnings = [...parsed.warnings, ...config.warnings]
-  const exitCode = await runMember(config, { log, printHint, warnings })
+  const exitCode = await runMember(await withDualStack(config), { log, printHint, warnings })
   await settle()
   return exitCode
 }

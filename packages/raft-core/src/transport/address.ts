@@ -30,7 +30,9 @@ export function parseAddress(text: string): Address | null {
 }
 
 export function formatAddress(host: string, port: number): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  // A dual-stack listener reports an IPv4 caller as `::ffff:a.b.c.d`.
+  const plain = host.replace(/^::ffff:(?=\d+\.)/, '')
+  return plain.includes(':') ? `[${plain}]:${port}` : `${plain}:${port}`
 }
 
 export function formatPlace(place: Place): string {

@@ -51,3 +51,7 @@ test.each<[string, Place]>([
   expect(formatPlace(place)).toBe(text)
   expect(parseAddress(text)).toMatchObject(place)
 })
+
+test('an IPv4-mapped address is formatted as IPv4', () => {
+  expect(formatPlace({ host: '::ffff:10.0.0.1', port: 1 })).toBe('10.0.0.1:1')
+})

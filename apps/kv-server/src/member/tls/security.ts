@@ -1,6 +1,7 @@
 /** Sets up TLS for clients and for peers, and applies reloaded certificates to both. */
 import type { ConnectionOptions } from 'node:tls'
 import type { EtcdServer, EtcdServerOptions } from '@coracle/etcd-api'
+import { formatAddress } from '@coracle/raft-core/transport'
 import type { TcpTransport, TcpTransportOptions } from '@coracle/transport-tcp'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
@@ -92,10 +93,10 @@ class MemberSecurity implements Security {
 
 function reportTo(log: Log, config: TlsConfig): NonNullable<EtcdServerOptions['onRefused']> {
   return (error, socket, shown) => {
-    const { remoteAddress, remotePort } = socket
+    const { remoteAddress, remotePort = 0 } = socket
     // The address is undefined if the client has already disconnected, or for a Unix socket.
     const from =
-      remoteAddress === undefined ? {} : { 'remote-addr': `${remoteAddress}:${remotePort}` }
+      remoteAddress === undefined ? {} : { 'remote-addr': formatAddress(remoteAddress, remotePort) }
     const why =
       error instanceof CertificateRejectedError
         ? error.message

@@ -18,7 +18,9 @@ export function probeOption(): Option {
   ).argParser((text): ProbeAddress => {
     const [, ipv6, name, digits] = /^(?:\[(.+)\]|([^:/]+))?:(\d+)$/.exec(text) ?? []
     const port = Number(digits)
-    if (port > 0 && port < 65_536) return { host: ipv6 ?? name, port }
+    // As for a member, 0.0.0.0 includes IPv6. Node listens on both protocols if there is no host.
+    const host = name === '0.0.0.0' ? undefined : (ipv6 ?? name)
+    if (port > 0 && port < 65_536) return { host, port }
     throw new InvalidArgumentError('It must be like 127.0.0.1:2381, or :2381 for all interfaces.')
   })
 }

@@ -114,7 +114,11 @@ function hostRule({ hostWhitelist, browserHosts, corsOrigins }: AccessOptions): 
       421,
       `the host ${JSON.stringify(host)} is not in ${list}`,
     ]
-    if (whitelist !== null) return whitelist.has(host) ? null : refusal('--host-whitelist')
+    // etcd lists IPv6 addresses without brackets. Earlier releases required them.
+    if (whitelist !== null)
+      return whitelist.has(host) || whitelist.has(withoutBrackets(host))
+        ? null
+        : refusal('--host-whitelist')
     if (names.has(ANY) || !isBrowserRequest(request)) return null
     if (origin !== undefined && corsOrigins?.includes(origin) === true) return null
     return names.has(host) || bypassesDns(host) ? null : refusal('--browser-hosts (browserHosts)')
@@ -153,7 +157,11 @@ function isCrossOrigin({ method, headers, socket }: HttpRequest): boolean {
 
 /** Whether browsers resolve this host without DNS, which rules out DNS rebinding. */
 function bypassesDns(host: string): boolean {
-  return host === 'localhost' || isIP(host.replace(/^\[(.*)\]$/, '$1')) !== 0
+  return host === 'localhost' || isIP(withoutBrackets(host)) !== 0
+}
+
+function withoutBrackets(host: string): string {
+  return host.replace(/^\[(.*)\]$/, '$1')
 }
 
 /**
