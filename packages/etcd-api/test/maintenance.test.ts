@@ -161,9 +161,11 @@ describe('a downgrade', () => {
     await expect(ask(1, version)).rejects.toMatchObject({ code: 3, details })
   })
 
-  test('enabling a downgrade fails as unsupported', async () => {
-    expect(await ask(0, '3.5.9')).toMatchObject({ version: '3.6.0' })
-    await expect(ask(1, '3.5')).rejects.toMatchObject({
+  test.each([
+    ['validating', 0],
+    ['enabling', 1],
+  ])('%s a downgrade fails as unsupported', async (_, action) => {
+    await expect(ask(action, '3.5.9')).rejects.toMatchObject({
       code: 12,
       details: expect.stringMatching(/^etcdserver: downgrade is not supported: /),
     })

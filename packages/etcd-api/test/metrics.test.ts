@@ -332,13 +332,18 @@ describe('a member', () => {
     expect(await valueOf('etcd_disk_wal_write_bytes_total', '', address)).toBeGreaterThan(0)
   })
 
-  test('etcd_network_known_peers lists the other members', async () => {
+  test('etcd_network_known_peers lists this member, the others and removed members', async () => {
     const { membership, id } = harness.node.status()
     const peers = [...membership.peers, { id: '7', address: '' }]
-    harness.node.changeStatus({ membership: { ...membership, peers } })
-    const others = (await scrape()).match(/^etcd_network_known_peers\{.*/gm)
+    const removed = [{ id: '8', address: '' }]
+    harness.node.changeStatus({ membership: { ...membership, peers, removed } })
+    const known = (await scrape()).match(/^etcd_network_known_peers\{.*/gm)
     harness.node.changeStatus({ membership })
-    expect(others).toEqual([`etcd_network_known_peers{Local="${id}",Remote="7"} 1`])
+    expect(known).toEqual([
+      `etcd_network_known_peers{Local="${id}",Remote="${id}"} 1`,
+      `etcd_network_known_peers{Local="${id}",Remote="7"} 1`,
+      `etcd_network_known_peers{Local="${id}",Remote="8"} 0`,
+    ])
   })
 
   test.runIf(existsSync('/proc/self/stat'))(

@@ -15,9 +15,9 @@ import { ETCD_STORAGE_VERSION } from '../../protocol/version.ts'
 const CLUSTER_VERSION = ETCD_STORAGE_VERSION
 
 /**
- * Handles a Downgrade request. Unlike etcd, this server refuses to start a downgrade, because older
- * versions cannot read its data. A downgrade that was started under an older release can still be
- * cancelled.
+ * Handles a Downgrade request. Unlike etcd, this server neither validates nor enables a
+ * downgrade: the target is a version of etcd, and rolling back Coracle needs no command. A downgrade
+ * that was started under an older release can still be cancelled.
  */
 export async function downgrade(
   context: ServiceContext,
@@ -31,11 +31,9 @@ export async function downgrade(
   const isInProgress = stateMachine.downgradeTarget !== ''
   if (isCancel && !isInProgress) throw errors.noDowngrade
   if (!isCancel && isInProgress) throw errors.downgradeInProgress
-  if (request.action === Action.ENABLE) throw errors.downgradeUnsupported
-  if (isCancel) {
-    const command = encodeCommand({ type: 'downgrade', request: { target: '' } })
-    outcome(await context.propose(command, call), 'downgrade')
-  }
+  if (!isCancel) throw errors.downgradeUnsupported
+  const command = encodeCommand({ type: 'downgrade', request: { target: '' } })
+  outcome(await context.propose(command, call), 'downgrade')
   return { header: context.header(stateMachine.revision), version: CLUSTER_VERSION }
 }
 

@@ -49,10 +49,17 @@ function membership(registry: Registry, context: ServiceContext): void {
   )
   const id = { name: 'etcd_server_id', help: 'The id of this member.', labels: ['server_id'] }
   gauges(registry, id, () => [[1, memberId.toString(16)]])
-  const known = { name: 'etcd_network_known_peers', help: 'The other members.' }
+  const known = {
+    name: 'etcd_network_known_peers',
+    help: '1 for each member, 0 if it was removed.',
+  }
   gauges(registry, { ...known, labels: ['Local', 'Remote'] }, () => {
     const { id: local, membership: now } = node.status()
-    return now.peers.filter(({ id: peer }) => peer !== local).map((peer) => [1, local, peer.id])
+    return [...now.peers, ...now.removed].map((peer) => [
+      Number(now.peers.includes(peer)),
+      local,
+      peer.id,
+    ])
   })
   const version = { name: 'etcd_server_version', help: 'The compatible version of etcd.' }
   gauges(registry, { ...version, labels: ['server_version'] }, () => [[1, ETCD_VERSION]])
