@@ -10,9 +10,9 @@ RUN npx -y pnpm@12 --config.node-linker=hoisted --filter=@coracle/server deploy 
 FROM node:24-slim
 COPY --from=build /server /usr/local/lib/coracle
 COPY apps/kv-server/deploy/image /usr/local/bin
-# Existing etcd manifests, including kubeadm's, run the command `etcd`.
+# Existing etcd manifests, including kubeadm's, run `etcd`. Health checks and jobs run its tools.
 RUN ln -sf /usr/local/lib/coracle/dist/main.js /usr/local/bin/coracle && \
-    ln -sf coracle /usr/local/bin/etcd && \
+    for name in etcd etcdctl etcdutl; do ln -sf coracle /usr/local/bin/$name; done && \
     install -d -o node -g node -m 700 /var/lib/etcd /usr/local/lib/coracle/compile-cache
 
 # Flags override these defaults. Clients connect from outside the container, so localhost is not enough.

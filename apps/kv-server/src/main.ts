@@ -9,7 +9,7 @@
  * | 2 | invalid command, flag, environment variable or combination (see stderr) |
  */
 import * as nodeModule from 'node:module'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const LEAST_NODE = [20, 19] as const
@@ -34,4 +34,7 @@ const { runCommand } = await import('./run-command.ts')
 const program = fileURLToPath(import.meta.url)
 // Flush the compile cache as soon as the command is loaded. Node normally writes the cache on exit,
 // so it would be lost on SIGKILL.
-process.exit(await runCommand(process.argv.slice(2), { program, onLoaded: flushCompileCache }))
+const [, calledAs = '', ...args] = process.argv
+process.exit(
+  await runCommand(args, { program, name: basename(calledAs), onLoaded: flushCompileCache }),
+)

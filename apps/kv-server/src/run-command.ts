@@ -5,18 +5,25 @@ import { splitCommand } from './base/arguments/split-command.ts'
 import { reportUsageError } from './base/arguments/usage.ts'
 import { surviveHangUp } from './base/terminal/hang-up.ts'
 import { COMMAND_WORDS, COMMANDS } from './commands.ts'
+import { type EtcdTool, findEtcdTool } from './etcd-tools.ts'
 
-/**
- * Runs a command line and resolves with the exit code. `program` is the path of the CLI's entry
- * script. `onLoaded` is called after the command's module is imported.
- */
+interface Invocation {
+  /** The path of the CLI's entry script. */
+  readonly program: string
+  /** The name under which the program was called. */
+  readonly name?: string
+  /** Called after the command's module is imported. */
+  readonly onLoaded?: (() => void) | undefined
+}
+
+/** Runs a command line and resolves with the exit code. */
 export async function runCommand(
   args: readonly string[],
-  { program, onLoaded }: { readonly program: string; readonly onLoaded?: (() => void) | undefined },
+  { program, name = 'coracle', onLoaded }: Invocation,
 ): Promise<number> {
   surviveHangUp()
   try {
-    const [run, rest] = await load(args)
+    const [run, rest] = await load(args, findEtcdTool(name))
     onLoaded?.()
     return await run(rest, { program, commands: COMMAND_WORDS })
   } catch (error) {
@@ -24,15 +31,19 @@ export async function runCommand(
   }
 }
 
-async function load(args: readonly string[]): Promise<readonly [Run, readonly string[]]> {
+async function load(
+  args: readonly string[],
+  tool: EtcdTool | null,
+): Promise<readonly [Run, readonly string[]]> {
   const { word, rest } = splitCommand(args)
   const name = expand(word, ETCDCTL_COMMANDS)
   const isFirst = args[0] === word
-  if (isFirst && name === 'help') return load([...rest, '--help'])
-  if (isFirst && name === 'version') return load(['--version', ...rest])
+  if (isFirst && name === 'help') return load([...rest, '--help'], tool)
+  if (isFirst && name === 'version') return load(['--version', ...rest], tool)
   // Except for `save`, the `snapshot` subcommands operate on files and take etcdutl's flags.
   const isOfFiles = name === 'snapshot' && expand(splitCommand(rest).word, ['save']) !== 'save'
-  const entry = isOfFiles ? undefined : COMMANDS.get(name)
+  const isExcluded = tool?.commands.includes(name) === false
+  const entry = isOfFiles || isExcluded ? undefined : COMMANDS.get(name)
   if (entry !== undefined && (isFirst || entry.mayFollowFlags))
     return [await entry.load(name), rest]
   if (args.includes('snapshot')) {
@@ -40,5 +51,5 @@ async function load(args: readonly string[]): Promise<readonly [Run, readonly st
     const ofSnapshot = snapshotArguments(args)
     if (ofSnapshot !== null) return [runSnapshotCommand, ofSnapshot]
   }
-  return [(await import('./member/command.ts')).runMemberCommand, args]
+  return [tool?.runOther ?? (await import('./member/command.ts')).runMemberCommand, args]
 }

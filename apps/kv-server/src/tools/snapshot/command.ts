@@ -28,6 +28,8 @@ const UNUSED = [
   'key',
   'user',
   'password',
+  'dial-timeout',
+  'command-timeout',
   'wal-dir',
   'initial-memory-map-size',
 ]
