@@ -8,6 +8,14 @@ test('CRC-32C matches the standard check value, including when computed incremen
   expect(crc32c(bytes('456789'), crc32c(bytes('123')))).toBe(0xe3_06_92_83)
 })
 
+test.each([255, 256, 271, 1_000])(
+  'CRC-32C of %i unaligned bytes equals the bytewise result',
+  (length) => {
+    const input = Uint8Array.from({ length: length + 1 }, (_, at) => at * 151).subarray(1)
+    expect(crc32c(input, 7)).toBe(input.reduce((crc, byte) => crc32c(Uint8Array.of(byte), crc), 7))
+  },
+)
+
 test('HashKV matches etcd 3.4 before and after compaction', () => {
   const machine = kvStateMachine()
   applyPut(machine, 'a', '1')

@@ -17,6 +17,32 @@ async function take(watch: AsyncIterator<KvEvent>, count: number): Promise<strin
 }
 
 describe('reads and writes', () => {
+  test.each([64, 65, 512, 513])(
+    'each value of %i bytes in a range has its own buffer',
+    async (size) => {
+      const { kv } = await startCluster()
+      for (const key of 'abc') await kv.put(key, key.repeat(size))
+      const [a, b, c] = (await kv.range({ prefix: '' })).pairs
+      expect({ ...c }).toEqual({ ...(await kv.get('c')) })
+      expect(a!.value.buffer.byteLength).toBe(size)
+      a!.value.fill(0x78)
+      expect(a!.text).toBe('x'.repeat(size))
+      structuredClone(a!.value, { transfer: [a!.value.buffer as ArrayBuffer] })
+      expect(Object.freeze(b!).text).toBe('b'.repeat(size))
+      expect(b!.value).toEqual(new Uint8Array(size).fill(0x62))
+      expect((await kv.get('a'))?.text).toBe('a'.repeat(size))
+    },
+  )
+
+  test('a put is not affected by later changes to its arguments', async () => {
+    const { kv } = await startCluster()
+    const [key, value] = [Uint8Array.of(0x61), Uint8Array.of(0x62)]
+    const put = kv.put(key, value)
+    for (const bytes of [key, value]) bytes.fill(0)
+    await put
+    expect((await kv.get('a'))?.text).toBe('b')
+  })
+
   test('keys and values can be written and read as strings or bytes', async () => {
     const { kv } = await startCluster()
     expect(await kv.put('ä', '\uFEFF🚣')).toEqual({ revision: 2 })

@@ -1,6 +1,8 @@
 import { checkBytes } from '@coracle/raft-core/checks'
 
 const REVERSED_POLYNOMIAL = 0x82_f6_3b_78
+/** For shorter inputs, creating a `DataView` costs more than it saves. */
+const MIN_BYTES_BY_WORDS = 256
 
 /**
  * Computes CRC-32C (Castagnoli), as used by etcd's HashKV, with the slicing-by-8 algorithm. Pass a
@@ -11,6 +13,10 @@ export function crc32c(bytes: Uint8Array, continued: number = 0): number {
   checkBytes('bytes', bytes)
   let crc = ~continued
   let at = 0
+  if (bytes.length >= MIN_BYTES_BY_WORDS) {
+    at = bytes.length - (bytes.length % 16)
+    crc = updateByWords(crc, new DataView(bytes.buffer, bytes.byteOffset, at))
+  }
   for (const end = bytes.length - 7; at < end; at += 8) {
     crc ^= byteAt(bytes, at) | (byteAt(bytes, at + 1) << 8)
     crc ^= (byteAt(bytes, at + 2) << 16) | (byteAt(bytes, at + 3) << 24)
@@ -26,6 +32,27 @@ export function crc32c(bytes: Uint8Array, continued: number = 0): number {
   }
   for (; at < bytes.length; at++) crc = entry(0, (crc ^ byteAt(bytes, at)) & 0xff) ^ (crc >>> 8)
   return ~crc >>> 0
+}
+
+/** Slicing-by-16. The length must be a multiple of 16. */
+function updateByWords(start: number, words: DataView): number {
+  let crc = start
+  for (let at = 0, end = words.byteLength; at < end; at += 16)
+    crc =
+      foldWord(12, crc ^ words.getInt32(at, true)) ^
+      foldWord(8, words.getInt32(at + 4, true)) ^
+      foldWord(4, words.getInt32(at + 8, true)) ^
+      foldWord(0, words.getInt32(at + 12, true))
+  return crc
+}
+
+function foldWord(table: number, word: number): number {
+  return (
+    entry(table + 3, word & 0xff) ^
+    entry(table + 2, (word >>> 8) & 0xff) ^
+    entry(table + 1, (word >>> 16) & 0xff) ^
+    entry(table, word >>> 24)
+  )
 }
 
 /** Combines the checksums of two buffers into the checksum of their concatenation. */
@@ -55,7 +82,7 @@ function multiply(a: number, b: number): number {
 const TABLES: Int32Array = makeTables()
 
 function makeTables(): Int32Array {
-  const tables = new Int32Array(8 * 256)
+  const tables = new Int32Array(16 * 256)
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ REVERSED_POLYNOMIAL : crc >>> 1

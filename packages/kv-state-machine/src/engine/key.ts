@@ -1,3 +1,4 @@
+import { MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { BytePool } from '../bytes/byte-pool.ts'
 import type { KeyInterval } from './key-interval.ts'
 
@@ -22,6 +23,9 @@ const CHUNK_BYTES = 4096
 const ascii = new TextDecoder()
 
 export function toKey(bytes: Uint8Array): Key {
+  // Such an array is probably on V8's heap. TextDecoder would first have to move it off the heap.
+  if (bytes.length <= MAX_ON_HEAP_BYTES && bytes.byteOffset === 0)
+    return Reflect.apply(String.fromCharCode, null, bytes) as string
   let any = 0
   for (let at = 0; at < bytes.length; at++) any |= bytes[at] as number
   // ASCII fast path. TextDecoder gives the same result as latin1 and is four times faster.

@@ -34,7 +34,7 @@ export function createExecute(options: {
     pending += 1
     pendingBytes += bytes
     try {
-      const how = signal ? { signal, isUrgent } : { isUrgent }
+      const how = { isUrgent, isImmutable: true, ...(signal && { signal }) }
       const { result } = await node.propose(encodeCommand(command), how)
       if (result.type === 'failure') throw new KvError(result.code)
       return result as Extract<KvResult, Pick<typeof command, 'type'>>

@@ -1,4 +1,5 @@
 import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { BytePool, MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { KeyValue } from '../commands/types.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
 import { isBatchEnd } from '../tasks/task.ts'
@@ -9,23 +10,43 @@ import { nextIteration } from './timers.ts'
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true })
 
+/** A retained pair keeps at most one block alive. */
+const pool = new BytePool(4_096)
+
 /**
  * Copies the bytes, so that callers cannot mutate the state machine and cause replicas to diverge.
  */
 export function toPair(kv: KeyValue): KvPair {
-  return new Pair(kv)
+  return new Pair(kv, false)
+}
+
+/** Like {@link toPair}, but cheaper for the many pairs of a range. */
+function toListedPair(kv: KeyValue): KvPair {
+  const { length } = kv.value
+  return new Pair(kv, length > MAX_ON_HEAP_BYTES && length <= pool.maxSharedBytes)
 }
 
 /** Returns the pair that a watch would report for a deleted key. */
 export function toDeletedPair(key: Uint8Array, modRevision: number): KvPair {
   const value = new Uint8Array(0)
-  return new Pair({ key, value, createRevision: 0, modRevision, version: 0, lease: 0n })
+  return toPair({ key, value, createRevision: 0, modRevision, version: 0, lease: 0n })
 }
 
 /** Converts a key to a string losslessly, unlike `keyText`. */
 export function nameOf({ key }: KvPair): string {
   const toUnit = (byte: number): string => String.fromCharCode(byte > 0x7f ? 0xdc00 + byte : byte)
   return tryDecode(key) ?? Array.from(key, toUnit).join('')
+}
+
+/** Converts a result. Returns no promise for a single pair, which keeps a `get` cheap. */
+export function toPairs(
+  kvs: Pairs,
+  environment: Environment,
+  waiting: Waiting,
+): KvPair[] | Promise<KvPair[]> {
+  return Array.isArray(kvs) && kvs.length <= 1
+    ? kvs.map(toPair)
+    : fetchPairs(kvs, environment, waiting)
 }
 
 /** Reads a large result in batches, so that it does not delay the node's heartbeats. */
@@ -36,7 +57,8 @@ export async function fetchPairs(
 ): Promise<KvPair[]> {
   const pairs: KvPair[] = []
   if (!isPlanned(kvs)) {
-    for (const kv of kvs) if (isBatchEnd(pairs.push(toPair(kv)))) await nextIteration(environment)
+    for (const kv of kvs)
+      if (isBatchEnd(pairs.push(toListedPair(kv)))) await nextIteration(environment)
     return pairs
   }
   let unpin = (): void => {}
@@ -45,7 +67,7 @@ export async function fetchPairs(
     for (const batch of kvs.batches()) {
       signal?.throwIfAborted()
       await batch.fetch()
-      for (const kv of batch.pairs()) pairs.push(toPair(kv))
+      for (const kv of batch.pairs()) pairs.push(toListedPair(kv))
       await nextIteration(environment)
     }
     return pairs
@@ -59,40 +81,65 @@ export async function fetchPairs(
   }
 }
 
-/** These getters are defined as own enumerable properties, so that `{ ...pair }` includes them. */
-const TEXT_GETTERS: PropertyDescriptorMap & ThisType<KeyValue> = {
-  keyText: {
-    enumerable: true,
-    get() {
-      return decoder.decode(this.key)
-    },
-  },
-  text: {
-    enumerable: true,
-    get() {
-      return decoder.decode(this.value)
-    },
-  },
-}
+/** Takes a third of the time of `Object.defineProperties`. */
+const defineGetter = Reflect.get(Object.prototype, '__defineGetter__') as (
+  this: Pair,
+  name: string,
+  get: (this: Pair) => string,
+) => void
 
 class Pair implements KvPair {
+  static readonly #GET_KEY_TEXT = function (this: Pair): string {
+    return decoder.decode(this.key)
+  }
+
+  static readonly #GET_TEXT = function (this: Pair): string {
+    return decoder.decode((#pooled in this && this.#pooled) || this.value)
+  }
+
+  /**
+   * Callers never see a pooled array. They may read or transfer `value.buffer`, which would expose
+   * or detach the values of other pairs.
+   */
+  static readonly #POOLED_VALUE: PropertyDescriptor & ThisType<Pair> = {
+    enumerable: true,
+    configurable: true,
+    get() {
+      if (this.#pooled !== null) this.#own = new Uint8Array(this.#pooled)
+      this.#pooled = null
+      return this.#own
+    },
+    set(value: Uint8Array) {
+      this.#own = value
+      this.#pooled = null
+    },
+  }
+
   declare readonly keyText: string
   declare readonly text: string
-  readonly key: Uint8Array
-  readonly value: Uint8Array
-  readonly createRevision: number
-  readonly modRevision: number
-  readonly version: number
-  readonly lease: bigint
+  declare readonly key: Uint8Array
+  declare readonly value: Uint8Array
+  declare readonly createRevision: number
+  declare readonly modRevision: number
+  declare readonly version: number
+  declare readonly lease: bigint
+  #pooled: Uint8Array | null = null
+  #own: Uint8Array | null = null
 
-  constructor(kv: KeyValue) {
+  constructor(kv: KeyValue, isPooled: boolean) {
     this.key = new Uint8Array(kv.key)
-    this.value = new Uint8Array(kv.value)
+    if (isPooled) {
+      this.#pooled = pool.take(kv.value.length)
+      this.#pooled.set(kv.value)
+      Object.defineProperty(this, 'value', Pair.#POOLED_VALUE)
+    } else this.value = new Uint8Array(kv.value)
     this.createRevision = kv.createRevision
     this.modRevision = kv.modRevision
     this.version = kv.version
     this.lease = kv.lease
-    Object.defineProperties(this, TEXT_GETTERS)
+    // The getters are own enumerable properties, so that `{ ...pair }` includes them.
+    defineGetter.call(this, 'keyText', Pair.#GET_KEY_TEXT)
+    defineGetter.call(this, 'text', Pair.#GET_TEXT)
   }
 
   toJSON(): object {

@@ -15,8 +15,16 @@ import { grantWithKeepAlive } from './keep-alive.ts'
 import { KvError } from './kv-error.ts'
 import { createLeases } from './leases.ts'
 import { startMirror } from './mirror.ts'
-import { fetchPairs } from './pair.ts'
-import { checkOptions, encodeKey, toInterval, toPut, toRange, toTxn } from './requests.ts'
+import { toPairs } from './pair.ts'
+import {
+  checkOptions,
+  encodeKey,
+  NO_OPTIONS,
+  toInterval,
+  toPut,
+  toRange,
+  toTxn,
+} from './requests.ts'
 import { Watches } from './watches.ts'
 
 export interface StoreParts {
@@ -51,13 +59,13 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
   node.stopped.then(stop, stop)
   const close = async (): Promise<void> => await owner[Symbol.asyncDispose]()
 
-  const range: StartedKvStore['range'] = async (keys, options = {}) => {
+  const range: StartedKvStore['range'] = async (keys, options = NO_OPTIONS) => {
     checkOptions(options, 'limit', 'after', 'order', 'revision', 'consistency')
     const request = toRange(keys, options)
     await node.read(options)
     const result = await cooperative.range(request)
     if (result.type === 'failure') throw new KvError(result.code)
-    const pairs = await fetchPairs(result.kvs, environment, options)
+    const pairs = await toPairs(result.kvs, environment, options)
     return { pairs, more: result.more, revision: request.revision || result.revision }
   }
 
@@ -70,15 +78,22 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
   }
 
   const store: StoreApi = {
-    async put(key, value, options = {}) {
+    async put(key, value, options = NO_OPTIONS) {
       checkOptions(options, 'lease')
       const request = toPut(key, value, options.lease)
       const { revision } = await execute({ type: 'put', request }, options)
       return { revision }
     },
-    async get(key, options = {}) {
+    async get(key, options = NO_OPTIONS) {
       checkOptions(options, 'revision', 'consistency')
-      return (await range(encodeKey(key), options)).pairs[0] ?? null
+      const request = toRange(typeof key === 'string' ? key : encodeKey(key), options)
+      await node.read(options)
+      // Unlike `range`, await only actual promises, because each `await` is a measurable cost here.
+      const reading = cooperative.range(request)
+      const result = reading instanceof Promise ? await reading : reading
+      if (result.type === 'failure') throw new KvError(result.code)
+      const pairs = toPairs(result.kvs, environment, options)
+      return (pairs instanceof Promise ? await pairs : pairs)[0] ?? null
     },
     range,
     async delete(keys, options = {}) {
@@ -94,7 +109,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
       const pairs: KvPair[][] = []
       // Ignore the abort signal while loading results, because the transaction was already applied.
       for (const kvs of results.map((result) => (result.type === 'range' ? result.kvs : [])))
-        pairs.push(await fetchPairs(kvs, environment, {}))
+        pairs.push(await toPairs(kvs, environment, {}))
       return { succeeded, results: pairs, revision }
     },
     watch: (keys, options = {}) => watches.open(...toWatch(keys, options)),

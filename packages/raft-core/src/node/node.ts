@@ -397,7 +397,8 @@ function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): Sta
       request(options, () => {
         checkBytes('command', command)
         if (options.isWanted !== undefined) checkFunction('isWanted', options.isWanted)
-        return loop.propose(copyCommands ? new Uint8Array(command) : command, options)
+        const needsCopy = copyCommands && options.isImmutable !== true
+        return loop.propose(needsCopy ? new Uint8Array(command) : command, options)
       }),
     read: (options = {}) => request(options, () => loop.read(options)),
     forgetLeader: (options = {}) => request(options, () => operations.forgetLeader()),

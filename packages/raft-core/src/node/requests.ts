@@ -23,6 +23,12 @@ export interface ProposeOptions extends Waiting {
    * @internal
    */
   readonly isUrgent?: boolean
+  /**
+   * Promises that the command is never modified, so that the node need not copy it.
+   *
+   * @internal
+   */
+  readonly isImmutable?: boolean
 }
 
 export interface ReadOptions extends Waiting {
