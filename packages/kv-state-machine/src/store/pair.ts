@@ -88,11 +88,11 @@ const defineGetter = Reflect.get(Object.prototype, '__defineGetter__') as (
   get: (this: Pair) => string,
 ) => void
 
-class Pair implements KvPair {
-  static readonly #GET_KEY_TEXT = function (this: Pair): string {
-    return decoder.decode(this.key)
-  }
+function getKeyText(this: Pair): string {
+  return decoder.decode(this.key)
+}
 
+class Pair implements KvPair {
   static readonly #GET_TEXT = function (this: Pair): string {
     return decoder.decode((#pooled in this && this.#pooled) || this.value)
   }
@@ -138,7 +138,8 @@ class Pair implements KvPair {
     this.version = kv.version
     this.lease = kv.lease
     // The getters are own enumerable properties, so that `{ ...pair }` includes them.
-    defineGetter.call(this, 'keyText', Pair.#GET_KEY_TEXT)
+    defineGetter.call(this, 'keyText', getKeyText)
+    // oxlint-disable-next-line typescript/unbound-method -- a getter is called on its object
     defineGetter.call(this, 'text', Pair.#GET_TEXT)
   }
 
