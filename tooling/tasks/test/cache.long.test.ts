@@ -3,7 +3,7 @@
  * enabled.
  */
 import { execFileSync } from 'node:child_process'
-import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '@coracle/tooling-vitest/workspace'
@@ -84,4 +84,23 @@ test("changing a test file does not trigger builds or other packages' tests", ()
   expect(tasks.filter((task) => keys.get(task) !== baseline.get(task))).toEqual([
     'storage-memory#test',
   ])
+})
+
+test('the inputs of test-fixtures are exactly its transitive dependencies', () => {
+  const read = (name: string, file: string) =>
+    readFileSync(join(copy, 'packages', name, file), 'utf8')
+  const reached = new Set(['test-fixtures'])
+  for (const name of reached)
+    for (const dependency in JSON.parse(read(name, 'package.json')).dependencies)
+      if (/^@coracle\/(?!tooling-)/.test(dependency)) reached.add(dependency.split('/')[1]!)
+  const lists = read('test-fixtures', 'turbo.json').matchAll(/packages\/\{(.*?)\}/g)
+  const inputs = [...lists].flatMap(([, names]) => names!.split(','))
+  expect(new Set(['test-fixtures', ...inputs])).toEqual(reached)
+})
+
+test('changing replica does not affect packages that do not use it', () => {
+  appendFileSync(join(copy, 'packages/replica/src/index.ts'), '\n')
+  const affected = [...cacheKeys('--affected').keys()]
+  const tasks = ['replica#test', 'tables#test', 'etcd-client#test', 'coordination#test']
+  expect(tasks.filter((task) => affected.includes(task))).toEqual(['replica#test'])
 })
