@@ -92,7 +92,7 @@ test('restarts a crashed member', async () => {
   launcher.output = ''
   process.kill(Number(pid), 'SIGKILL')
   await launcher.printed(new RegExp(`${name} is down: it was killed by SIGKILL`))
-  const [, newLeader] = await launcher.printed(/(infra\d) leads since term \d+/)
+  const [, newLeader] = await launcher.printed(/(infra\d) became leader in term \d+/)
   expect(newLeader).not.toBe(name)
   const index = ['infra1', 'infra2', 'infra3'].indexOf(String(name))
   await using client = directClient(`127.0.0.1:${ports[index]}`)

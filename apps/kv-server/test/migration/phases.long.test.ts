@@ -86,7 +86,7 @@ test('replicates a revision that exceeds the request size limit', async () => {
   expect(await contentOf(next.client)).toEqual(await contentOf(old.client))
 })
 
-test('replicates compactions and lease removals before switchover', async () => {
+test('replicates compactions and lease removals before cutover', async () => {
   const lease = await old.client.leases.grant(600)
   const { revision } = await old.client.put('lock', '', { lease })
   const end = new AbortController()
@@ -107,7 +107,7 @@ test('replicates compactions and lease removals before switchover', async () => 
   expect(await writable()).toEqual(['old'])
 })
 
-test('copies a lease that was granted just before switchover and has no attached keys', async () => {
+test('copies a lease that was granted just before cutover and has no attached keys', async () => {
   await move({
     async enter(phase, from) {
       if (phase === 'following') await old.client.leases.grant(600)
@@ -174,13 +174,13 @@ describe('impact on client latency', () => {
   })
 })
 
-describe('switchover', () => {
-  test('succeeds if the switchover request is applied but its response is lost', async () => {
+describe('cutover', () => {
+  test('succeeds if the cutover request is applied but its response is lost', async () => {
     await move(atSwitch((send) => send()))
     expect(await writable()).toEqual(['new'])
   })
 
-  test('rejects a delayed switchover request after a rollback', async () => {
+  test('rejects a delayed cutover request after a rollback', async () => {
     let late!: () => Promise<unknown>
     await expect(move(atSwitch((send) => Promise.resolve((late = send))))).rejects.toThrow(
       'clients continue at the old',

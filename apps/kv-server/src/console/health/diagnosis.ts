@@ -162,7 +162,7 @@ function lostQuorum({ members }: ClusterFacts, silent: readonly MemberFacts[]): 
   const count = `The cluster needs ${countQuorum(voters)} of its ${voters.length} voting members to accept writes, and ${answering === 1 ? '1 is responding' : `${answering} are responding`}.`
   return critical(
     [...silent.map(silence), count].join(' '),
-    'Start the missing members. If they are running, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is more recent than a backup: see "Lost quorum" in the manual.',
+    'Start the missing members. If they are running, repair the network: they may have a quorum among themselves. Only if their data is lost, recover from a surviving member, which is more recent than a backup: see "Disaster recovery after quorum loss" in the manual.',
   )
 }
 

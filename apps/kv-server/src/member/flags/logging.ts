@@ -29,7 +29,7 @@ export const LOG_FLAGS: FlagsFor<LogSettings> = {
     ),
   ),
   'log-outputs': {
-    ...list('outputs', 'log destinations: stderr (the default), stdout or file paths'),
+    ...list('outputs', 'log destinations: stderr, stdout or file paths; `default` means stderr'),
     default: 'default',
   },
   'warning-unary-request-duration': threshold(

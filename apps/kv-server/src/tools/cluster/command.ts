@@ -177,7 +177,7 @@ function eventsTo(screen: Screen): Parameters<typeof startLocalCluster>[0]['even
     onLine({ name }, { msg, fields }) {
       if (msg === 'became leader')
         screen.say(
-          `${time()}  ${colors.green(`${name} leads`)} since term ${String(fields['term'])}`,
+          `${time()}  ${colors.green(`${name} became leader`)} in term ${String(fields['term'])}`,
         )
     },
     onDied({ name }, why) {

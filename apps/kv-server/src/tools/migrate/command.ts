@@ -1,6 +1,6 @@
 /**
  * The `coracle migrate` command. It has three modes: converting an etcd data directory, copying a
- * snapshot of a running cluster, and live replication followed by a switchover.
+ * snapshot of a running cluster, and live replication followed by a cutover.
  */
 import { Command, type CommanderError } from 'commander'
 import { toUsageError, UsageError } from '../../base/arguments/usage.ts'
@@ -94,7 +94,7 @@ function commandLine(): Command {
 
   coracle migrate --data-dir DIR             converts the data directory of a stopped etcd
   coracle migrate --from URLS --data-dir DIR creates a member from a snapshot of a running cluster
-  coracle migrate --from URLS --to URLS      replicates a running cluster until switchover
+  coracle migrate --from URLS --to URLS      replicates a running cluster until cutover
 
 The last form prompts before switching over; with --follow it only replicates. It is safe to interrupt and rerun.`,
     )
@@ -113,7 +113,7 @@ The last form prompts before switching over; with --follow it only replicates. I
     .option('--dest-key <file>', 'client private key for the target cluster')
     .option('--switch', 'switch over as soon as the target has caught up', false)
     .option('--compare', 'compare keys, users and roles without making changes')
-    .option('--abort', 'roll back a switchover, unless clients have written to the target')
+    .option('--abort', 'roll back a cutover, unless clients have written to the target')
     .option('--finish', 'confirm that the source is stopped, and resume expiry of copied leases')
     .option('--wal-dir <path>', 'WAL directory of the stopped etcd, if it ran with --wal-dir')
     .option(

@@ -27,7 +27,9 @@ export function addMemberFlags(
   { canFollow = true }: { readonly canFollow?: boolean } = {},
 ): Command {
   command
-    .option('--data-dir <path>', 'path of the data directory (default: <name>.coracle)', '')
+    .addOption(
+      new Option('--data-dir <path>', 'path of the data directory').default('', '<name>.coracle'),
+    )
     .option('--name <name>', 'name of the member', 'default')
     .option(
       '--initial-cluster <name=url,...>',

@@ -45,11 +45,11 @@ export async function release(target: Target, to: Access): Promise<void> {
   if (state.phase === 'switched') say(HOW_TO_FINISH)
 }
 
-/** Rolls back a complete or partial switchover, unless a client has written to the target. */
+/** Rolls back a complete or partial cutover, unless a client has written to the target. */
 export async function abort(clusters: Clusters): Promise<void> {
   const { source, target } = clusters
   const { phase, state, freezes } = await fetchMigrationStatus(clusters)
-  // Increment the target's epoch first, so that it rejects any in-flight switchover request.
+  // Increment the target's epoch first, so that it rejects any in-flight cutover request.
   // Otherwise both clusters could end up writable.
   if (phase === 'frozen') await follow(clusters, state)
   if (phase === 'switched' || phase === 'split') {

@@ -21,7 +21,7 @@ import type { Clusters } from './target.ts'
 const MAX_CONFLICTS = 3
 const MIN_RECONCILE_INTERVAL_MS = 500
 /**
- * A switchover may start once the replication lag is below this threshold. If the lag stops
+ * A cutover may start once the replication lag is below this threshold. If the lag stops
  * decreasing, `LONGEST_LAG_MS` is used as the threshold instead.
  */
 const SHORT_LAG_MS = 100
@@ -88,7 +88,7 @@ export class TargetFollower extends Follower {
     this.#oldestRevision = oldest
   }
 
-  /** Resolves once replication lag is low enough for a quick switchover. */
+  /** Resolves once replication lag is low enough for a quick cutover. */
   async caughtUp(signal: AbortSignal): Promise<void> {
     for (let lastLagMs = Infinity; ;) {
       const revision = await fetchRevision(this.#clusters.source, signal)

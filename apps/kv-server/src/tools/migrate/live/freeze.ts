@@ -5,7 +5,7 @@ import type { Cluster } from './cluster.ts'
 import type { Target, TargetState } from './target.ts'
 
 /**
- * Returns the identifier of the alarm that makes the source read-only. Each switchover attempt gets
+ * Returns the identifier of the alarm that makes the source read-only. Each cutover attempt gets
  * its own alarm, so rolling back one attempt cannot clear another attempt's alarm.
  */
 export function freezeFor({ id, hasPhases }: Target, { epoch }: TargetState): Freeze {

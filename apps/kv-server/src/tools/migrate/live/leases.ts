@@ -3,7 +3,7 @@ import { fetchLeaseIds, fetchTtls, toGrants, without } from '@coracle/backup/fol
 import type { Clusters } from './target.ts'
 
 /**
- * Runs the final lease sync after the switchover. Copies only leases without keys, which watches do
+ * Runs the final lease sync after the cutover. Copies only leases without keys, which watches do
  * not report. Leases with keys were already replicated, and must not be recreated if they have
  * since expired or been revoked on the target.
  *

@@ -1,4 +1,4 @@
-/** Runs a live migration up to and including the switchover. Resumes an interrupted migration. */
+/** Runs a live migration up to and including the cutover. Resumes an interrupted migration. */
 import { createInterface } from 'node:readline'
 import { alongside, fetchRevision, type Task } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
@@ -43,7 +43,7 @@ export async function migrateLive(clusters: Clusters, options: MigrationOptions)
   const move = status.phase === 'switched' ? null : new LiveMigration(clusters, status, options)
   const pause = (await move?.run()) ?? 'An earlier command has switched.'
   try {
-    // Resend the switchover request, because an etcd target does not record whether a previous run
+    // Resend the cutover request, because an etcd target does not record whether a previous run
     // completed it.
     if (!target.hasPhases) await target.enter('switched', status.state)
     // Print the new endpoints now, because the lease sync below can be slow. Clients cannot write
@@ -87,7 +87,7 @@ class LiveMigration {
   }
 
   /**
-   * Replicates the data and performs the switchover. Returns a message that reports the write
+   * Replicates the data and performs the cutover. Returns a message that reports the write
    * downtime.
    */
   async run(): Promise<string> {
@@ -96,7 +96,7 @@ class LiveMigration {
     const hold = this.#withRetries((signal) => target.holdLeases(signal))
     const replay = this.#withRetries((signal) => this.#follower.run(signal))
     const show = this.#withRetries((signal) => progress.showLag(source, this.#follower, signal))
-    // Keep the target's leases alive until the switchover completes. If a lease expired there,
+    // Keep the target's leases alive until the cutover completes. If a lease expired there,
     // deleting its keys would create a revision that the source does not have.
     return await alongside([hold], this.#options.signal, async (held) => {
       await this.#begin(held)
@@ -109,7 +109,7 @@ class LiveMigration {
   }
 
   /**
-   * Whether a previous run was interrupted in the middle of the switchover, leaving the source
+   * Whether a previous run was interrupted in the middle of the cutover, leaving the source
    * read-only.
    */
   get #isInterrupted(): boolean {
@@ -156,7 +156,7 @@ class LiveMigration {
   }
 
   /**
-   * Resumes an interrupted switchover. Skips the data comparison, because it passed in the previous
+   * Resumes an interrupted cutover. Skips the data comparison, because it passed in the previous
    * run and writes are still blocked.
    */
   async #resume(signal: AbortSignal): Promise<string> {

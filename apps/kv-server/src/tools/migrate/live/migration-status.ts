@@ -16,7 +16,7 @@ export interface MigrationStatus {
    * - `following`: only the source accepts writes.
    * - `frozen`: neither cluster accepts writes.
    * - `switched`: only the target accepts writes.
-   * - `split`: both accept writes, because the alarm was cleared after switchover.
+   * - `split`: both accept writes, because the alarm was cleared after cutover.
    */
   readonly phase: 'apart' | 'following' | 'frozen' | 'switched' | 'split'
   readonly state: TargetState
@@ -24,7 +24,7 @@ export interface MigrationStatus {
   readonly freezes: readonly Freeze[]
   /**
    * Whether the source is a Coracle cluster. Unlike etcd, a Coracle source stops renewing leases
-   * after a switchover to an etcd target.
+   * after a cutover to an etcd target.
    */
   readonly isSourceCoracle: boolean
 }
@@ -76,7 +76,7 @@ async function determinePhase(
   if (phase === 'switched' || phase === 'finished') return isFrozen ? 'switched' : 'split'
   if (!isFrozen || target.hasPhases) return 'apart'
   // An etcd target does not record the migration phase. If the source is read-only and the target
-  // has caught up, assume that switchover is complete, because clients may already be using the
+  // has caught up, assume that cutover is complete, because clients may already be using the
   // target.
   return (await fetchRevision(target)) < (await fetchRevision(source)) ? 'frozen' : 'switched'
 }
@@ -113,7 +113,7 @@ export async function fetchFollowingState(target: Target): Promise<TargetState> 
 
 /**
  * Makes the target a read-only replica of the source. Also increments the epoch, so that the target
- * rejects delayed requests from earlier switchover attempts. If `revision` is not 0, fails unless
+ * rejects delayed requests from earlier cutover attempts. If `revision` is not 0, fails unless
  * the target is at that revision.
  */
 export function follow(

@@ -1,5 +1,5 @@
 /**
- * Switchover: makes the source read-only, waits for the target to catch up, and makes the target
+ * Cutover: makes the source read-only, waits for the target to catch up, and makes the target
  * writable.
  */
 import { alongside, fetchRevision, sleep } from '@coracle/backup/follow'
@@ -11,7 +11,7 @@ import { fetchBothRevisions, fetchFollowingState, follow } from './migration-sta
 import type { Clusters } from './target.ts'
 
 /**
- * How long the target may take to catch up during a switchover. On timeout, the switchover is
+ * How long the target may take to catch up during a cutover. On timeout, the cutover is
  * rolled back.
  */
 const LONGEST_PAUSE_MS = 5_000
@@ -30,7 +30,7 @@ export interface SwitchOptions {
   readonly follower: Pick<TargetFollower, 'reached'>
   /** Whether an earlier attempt left the source read-only. */
   readonly isResumed: boolean
-  /** Cancels and rolls back the switchover, unless the switchover has already taken effect. */
+  /** Cancels and rolls back the cutover, unless the cutover has already taken effect. */
   readonly signal: AbortSignal
 }
 
@@ -42,7 +42,7 @@ export interface SwitchOptions {
  *
  * 1. The target becomes writable only after the source is read-only and all its writes are
  *    replicated.
- * 2. A rollback makes the source writable only after the target can no longer apply the switchover
+ * 2. A rollback makes the source writable only after the target can no longer apply the cutover
  *    request.
  */
 export async function switchOver(
@@ -65,7 +65,7 @@ export async function switchOver(
     const revision = await fetchRevision(source, signal)
     await alongside([deadline], signal, (ended) => follower.reached(revision, ended))
     // Check that no other client has written to an etcd target. A Coracle target performs this
-    // check itself as part of the switchover request.
+    // check itself as part of the cutover request.
     if (!target.hasPhases) await fetchBothRevisions(clusters)
     // Set `isRequested` before sending, because even a failed request may take effect.
     isRequested = true
@@ -78,7 +78,7 @@ export async function switchOver(
         { cause },
       )
     }
-    // Before making the source writable again, ensure that the target will not apply the switchover
+    // Before making the source writable again, ensure that the target will not apply the cutover
     // request later. If the target is unreachable, leave the source read-only, because downtime is
     // safer than split brain.
     const isSwitched = isRequested && (await fence(clusters).catch(inDoubt))
@@ -104,13 +104,13 @@ async function deadline(signal: AbortSignal): Promise<never> {
 }
 
 /**
- * Prevents an in-flight switchover request from being applied, by incrementing the target's epoch.
+ * Prevents an in-flight cutover request from being applied, by incrementing the target's epoch.
  * Returns true if the request was already applied.
  */
 async function fence(clusters: Clusters): Promise<boolean> {
   const state = await clusters.target.state()
   if (clusters.target.hasPhases && state.phase !== 'following') return true
-  // This call is a compare-and-swap on the epoch. If the switchover was applied after the read
+  // This call is a compare-and-swap on the epoch. If the cutover was applied after the read
   // above, the call fails instead of undoing it.
   await follow(clusters, state)
   return false
