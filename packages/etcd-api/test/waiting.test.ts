@@ -61,6 +61,14 @@ describe('a member without data', () => {
     )
   })
 
+  test('a new member reports no activity until it knows whether authentication is enabled', async () => {
+    await using harness = await newcomer()
+    const answer = harness.client.call('Inspection/Activity').catch(String)
+    expect(await Promise.race([answer, harness.node.holding(1).then(() => 'held')])).toBe('held')
+    harness.node.release()
+    await answer
+  })
+
   test('a watch on a new member does not receive the history that the member is catching up on', async () => {
     await using harness = await newcomer()
     using watch = harness.client.duplex('Watch/Watch')
