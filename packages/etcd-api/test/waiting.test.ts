@@ -33,8 +33,8 @@ const timedOut = refused(14, 'etcdserver: request timed out')
 const tooMany = refused(8, 'etcdserver: too many requests')
 
 /** Starts a disconnected node on which all requests block. */
-async function newcomer(): Promise<Harness> {
-  return startHarness({}, (node) => {
+async function newcomer(limits: object = {}): Promise<Harness> {
+  return startHarness({ limits }, (node) => {
     node.changeStatus({ appliedIndex: 0 })
     node.hold()
   })
@@ -62,11 +62,8 @@ describe('a member without data', () => {
   })
 
   test('a new member reports no activity until it knows whether authentication is enabled', async () => {
-    await using harness = await newcomer()
-    const answer = harness.client.call('Inspection/Activity').catch(String)
-    expect(await Promise.race([answer, harness.node.holding(1).then(() => 'held')])).toBe('held')
-    harness.node.release()
-    await answer
+    await using harness = await newcomer({ requestTimeoutMs: 50 })
+    await expect(harness.client.call('Inspection/Activity')).rejects.toMatchObject(timedOut)
   })
 
   test('a watch on a new member does not receive the history that the member is catching up on', async () => {
