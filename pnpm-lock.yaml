@@ -747,9 +747,15 @@ importers:
 
   apps/sim:
     dependencies:
+      '@coracle/backup':
+        specifier: workspace:*
+        version: link:../../packages/backup
       '@coracle/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
+      '@coracle/embedded':
+        specifier: workspace:*
+        version: link:../../packages/embedded
       '@coracle/etcd-api':
         specifier: workspace:*
         version: link:../../packages/etcd-api

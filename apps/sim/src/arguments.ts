@@ -9,6 +9,7 @@ const MACHINES = [
   'tables',
   'liveness',
   'core',
+  'backup',
 ] as const
 export type Machine = (typeof MACHINES)[number]
 
@@ -49,6 +50,7 @@ export const USAGE = `Runs deterministic cluster simulations with fault injectio
   --machine tables                  tables: conflicts, overload, restores and lost responses
   --machine liveness                sustained load on slow links, with one member permanently faulty
   --machine core                    startKvStore: changed member lists, addresses and directories
+  --machine backup                  backup agents: crashes, restores, and a slow or failing bucket
   --storage memory                  use storage-memory (default: virtual disks)
   --transport memory                use transport-memory (default: a virtual network)
   --coverage                        print how often each fault and event occurred

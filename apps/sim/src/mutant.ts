@@ -19,6 +19,7 @@ export const PATCHES: string = join(root, 'apps/sim/mutations')
 
 const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
   C: 'core',
+  K: 'backup',
   L: 'liveness',
   R: 'replica',
   O: 'operator',
@@ -87,9 +88,11 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       conditions: ['@coracle/source'],
       // Resolve third-party dependencies from the original checkout, because the temporary copy
       // contains only workspace packages.
-      nodePaths: ['cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map((name) =>
+      nodePaths: ['backup', 'cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map((name) =>
         join(root, 'packages', name, 'node_modules'),
       ),
+      // The backup simulation never loads the AWS SDK, which is slow to bundle.
+      external: ['@aws-sdk/*'],
       // Provide `require` for CommonJS dependencies.
       banner: {
         js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url)",

@@ -6,6 +6,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { simulate, type StorageWorld, type TransportWorld } from '@coracle/simulator'
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
+import { simulateBackup } from './backup/simulate.ts'
 import { simulateCore } from './core/simulate.ts'
 import { kvWorkload } from './kv-workload.ts'
 import { simulateLiveness } from './liveness/simulate.ts'
@@ -29,6 +30,7 @@ const how = {
 
 function run(seed: number): Promise<Report> {
   if (machine === 'liveness') return simulateLiveness({ seed, traceLines })
+  if (machine === 'backup') return simulateBackup({ seed, traceLines })
   if (machine === 'core') return simulateCore({ seed, traceLines })
   if (machine === 'operator') return simulateOperator({ seed, traceLines })
   if (machine === 'tables') return simulateTables({ seed, traceLines })

@@ -10,6 +10,7 @@ const MARK = 'forward '
 
 type Reply = { response: string } | { code: number; message: string } | null
 
+/** @internal */
 export class Forwarding {
   /**
    * The server that handles forwarded requests. While it is null, senders get a "not executed"

@@ -6,6 +6,7 @@
 export { BackupError, type Moment } from '@coracle/backup'
 export type { EmbeddedBackupOptions } from './backups/continuous.ts'
 export { type BackupFile, openBackupFile } from './backups/file.ts'
+export { Forwarding } from './forwarding.ts'
 export type { MetricsSource } from './metrics.ts'
 export {
   recoverEmbedded,
