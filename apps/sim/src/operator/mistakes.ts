@@ -214,7 +214,8 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
       // Temporarily make the host reachable only from the other cluster.
       for (const { address } of each.hosts) world.network.partition(address, host.address)
       each.start(host)
-      await world.sleepTimeouts(3)
+      // Outlast the first round of requests, which time out.
+      await world.sleepTimeouts(10)
       world.network.heal()
       await each.waitUntilHealthy()
     }
