@@ -22,7 +22,8 @@ ENV NODE_ENV=production \
     ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
     ETCD_ADVERTISE_CLIENT_URLS=http://localhost:2379 \
     ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:2381
-USER node
+# The `node` user. Kubernetes can enforce runAsNonRoot only for a numeric ID.
+USER 1000:1000
 # Fills the compile cache, so that containers start faster.
 RUN coracle --version
 WORKDIR /var/lib/etcd

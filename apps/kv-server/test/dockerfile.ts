@@ -70,7 +70,8 @@ export function imageOf(dockerfile: string): Image {
       const added = given.map((each) => quoted(`${each.getName()}=${each.getValue()}`))
       image.variables = [...image.variables, ...added]
     },
-    USER: (_, text) => (image.user = text),
+    // On the host, the ID of the base image's `node` user may belong to another user.
+    USER: (_, text) => (image.user = text === '1000:1000' ? 'node' : text),
     STOPSIGNAL: (_, text) => (image.stopSignal = text as NodeJS.Signals),
     ENTRYPOINT: (_, text) => (image.entryPoint = JSON.parse(text) as string[]),
     CMD: (_, text) => (image.command = JSON.parse(text) as string[]),

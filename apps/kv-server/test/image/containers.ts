@@ -111,7 +111,7 @@ export class Containers {
       ['--pid', '--kill-child', '--mount-proc', 'nsenter', `--net=/run/netns/${host}`],
       // The shell stays root, because changing the user would cancel --kill-child.
       ['sh', '-ec', `${setup.join('; ')}; "$@"; exit`, 'sh'],
-      ['chroot', `--userspec=${User}:`, this.#root, 'env', '-i', `--chdir=${WorkingDir}`, ...Env],
+      ['chroot', `--userspec=${User}`, this.#root, 'env', '-i', `--chdir=${WorkingDir}`, ...Env],
       Object.entries(environment).map(([name, value]) => `${name}=${value}`),
       command,
     ].flat()
