@@ -96,9 +96,16 @@ async function recoverFromDisaster(
   const mayBootstrap =
     founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
   if (forgotten.length + alsoChosen.length > 0 || mayBootstrap)
-    await wipeConflictingHosts(deployment, chosen)
+    wipeConflictingHosts(deployment, chosen)
   for (const host of deployment.hosts) host.mayBeRejected = false
-  await world.eventually('all serve', () => deployment.hosts.every(({ member }) => member !== null))
+  await world.eventually('all serve', async () => {
+    if (chosen.warnings.at(-1)?.includes('confirmation of its recovery')) {
+      chosen.crash()
+      await recoverMember({ storage: chosen.disk.open() })
+      chosen.start(deployment.options)
+    }
+    return deployment.hosts.every(({ member }) => member !== null)
+  })
   deployment.clusterId = chosen.member?.health().clusterId ?? null
   deployment.voters = Math.max(3, founders.length)
   await deployment.waitUntilHealthy()
@@ -164,7 +171,7 @@ function checkOriginalDetected(
  * Wipes and restarts every host that is in a different cluster from the recovered host, as the
  * startup error message recommends.
  */
-async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promise<void> {
+function wipeConflictingHosts(deployment: Deployment, chosen: Host): void {
   const { world, hosts } = deployment
   const others = hosts.filter((host) => host !== chosen)
   const lastWarning = chosen.warnings.at(-1) ?? ''
@@ -177,8 +184,6 @@ async function wipeConflictingHosts(deployment: Deployment, chosen: Host): Promi
   for (const host of strays) host.wipe()
   if (chosen.member === null) {
     chosen.crash()
-    if (lastWarning.includes('run the recovery again'))
-      await recoverMember({ storage: chosen.disk.open() })
     chosen.start(deployment.options)
   }
   for (const host of strays) host.start(deployment.options)
