@@ -1,6 +1,8 @@
 # A three-member cluster on one host. Start it from the root of the repository:
 #   docker compose -f apps/kv-server/deploy/compose.yaml up --wait
 # It has no TLS or authentication, so its ports are published only on the loopback address.
+# For authentication, add ETCD_ROOT_PASSWORD to x-cluster before the first start, and
+# ETCDCTL_USER=root:PASSWORD for the health check.
 name: coracle
 
 x-member: &member

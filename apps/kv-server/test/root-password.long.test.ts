@@ -76,8 +76,11 @@ test('a cluster requires the password before its first election, and on members 
   await using root = asRoot(first)
   await root.put('key', 'value')
 
-  for (const options of [withPassword('other'), {}]) {
-    await expect(odd.restart(options)).rejects.toThrow('need the same root password')
+  for (const [options, problem] of [
+    [withPassword('other'), /fingerprint \w+, but .*need the same root password/],
+    [{}, /started without a root password, but .*need the same root password/],
+  ] as const) {
+    await expect(odd.restart(options)).rejects.toThrow(problem)
     await wipe(odd)
   }
   odd.start(withPassword('other', '--auto-join'))
@@ -132,9 +135,11 @@ test('an existing cluster ignores the password, and a restore applies it', async
   await writeFile(file, `${PASSWORD}\n`)
   await restore()
   await expect(member.restart({ flags: [flag] })).rejects.toThrow('restored without authentication')
-  await restore(flag)
+  expect(await restore(flag)).toContain('enabling authentication')
   await member.restart({ flags: [flag] })
   await expectProtected(member)
+  const health = [builtProgram('main'), `--endpoints=${member.address}`, 'endpoint', 'health']
+  expect(spawnSync(process.execPath, health, { encoding: 'utf8' }).stderr).toContain('--user')
 
   await rm(snapshot)
   coracle(`--endpoints=${member.address}`, `--user=root:${PASSWORD}`, 'snapshot', 'save', snapshot)

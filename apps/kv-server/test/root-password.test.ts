@@ -41,6 +41,11 @@ test('a file takes precedence over ETCD_ROOT_PASSWORD, and empty variables are u
   expect(findRootPassword('', { ETCD_ROOT_PASSWORD: '' })).toBeNull()
 })
 
+test('names a Windows line ending in ETCD_ROOT_PASSWORD', async () => {
+  const read = findRootPassword('', { ETCD_ROOT_PASSWORD: 'secret\r' })
+  await expect(read?.()).rejects.toThrow('Windows line ending')
+})
+
 test('--config-file does not discard the root password', () => {
   const args = [`--config-file=${save('name: a\n', 'etcd.yml')}`, '--initial-root-password-file=p']
   expect(parseCommandLine(args, { ETCD_ROOT_PASSWORD: 'secret' })).toMatchObject({

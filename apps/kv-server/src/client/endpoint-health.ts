@@ -1,12 +1,12 @@
 /** `coracle endpoint health`. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { permissionDenied } from '@coracle/etcd-protocol/errors'
+import { permissionDenied, userEmpty } from '@coracle/etcd-protocol/errors'
 import { formatGoDuration } from '../base/text/duration.ts'
 import { goQuoted } from '../base/text/escapes.ts'
 import { formatTable } from '../base/text/table.ts'
 import type { ClientCommand } from './client-command.ts'
 import { type EndpointResult, queryEach, CLUSTER, type ClusterFlag } from './each-member.ts'
-import { ignoring } from './failure.ts'
+import { ignoring, USER_REQUIRED } from './failure.ts'
 import { fieldLines, type Style } from './formats.ts'
 import { printError, printIgnoringEpipe } from './output.ts'
 
@@ -31,6 +31,7 @@ export const health: ClientCommand<ClusterFlag> = {
       for (const { endpoint, error } of unhealthy)
         printError(`${endpoint} is unhealthy: failed to commit proposal: ${error}`)
     if (unhealthy.length === 0) return 0
+    if (unhealthy.some(({ error }) => error === userEmpty.message)) printError(USER_REQUIRED)
     // Scripts match this exact string.
     printError('Error: unhealthy cluster')
     return 1

@@ -3,6 +3,8 @@ import { ClientError, Code } from '@coracle/etcd-client'
 import { type EtcdError, noLeader, userEmpty } from '@coracle/etcd-protocol/errors'
 import { invocation } from '../base/terminal/invocation.ts'
 
+export const USER_REQUIRED = 'The cluster requires --user.'
+
 export function describeFailure(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error)
   const advice = error instanceof ClientError ? adviceFor(error) : null
@@ -31,7 +33,7 @@ function adviceFor({
   if (outcome === 'unknown')
     return 'The request may have been applied, or may still be: retry it only if it is idempotent.'
   if (compactRevision !== undefined) return `The oldest available revision is ${compactRevision}.`
-  if (message === userEmpty.message) return 'The cluster requires --user.'
+  if (message === userEmpty.message) return USER_REQUIRED
   if (message === noLeader.message)
     return `Nothing was changed. \`${invocation()} status\` shows which members are missing.`
   if (endpoint !== undefined || (code !== Code.UNAVAILABLE && code !== Code.DEADLINE_EXCEEDED))

@@ -44,6 +44,7 @@ async function readPassword(source: string, text: string | Promise<string>): Pro
 /** Rejects likely mistakes, because a misread password would lock the operator out. */
 function checkPassword(password: string): string {
   if (password === '') throw new Error('it is empty')
+  if (password.endsWith('\r')) throw new Error('it ends with a Windows line ending; remove it')
   if (/\p{Cc}/u.test(password))
     throw new Error('it must be a single line without control characters')
   if (password !== password.trim()) throw new Error('it begins or ends with a space')

@@ -65,19 +65,25 @@ export async function checkOrigin(
   while ((await sleep(own.environment, INTERVAL_MS, stopped)) && node.status().leader === null) {
     const others = await otherOrigins(node, own)
     if (others.length === 0 || 2 * others.length < node.status().membership.voters.length) continue
-    const problem = `${describeOrigin(own.origin)}, but ${others.join(', and ')}`
-    const advice = problem.includes(PASSWORD_ORIGIN)
-      ? 'all initial members need the same root password. It applies only to an empty data directory, so empty that of a member that has never served clients'
+    const hasPassword = [own, ...others].some(({ origin }) => isPasswordOrigin(origin))
+    const describe = (origin: string | undefined): string =>
+      hasPassword && origin === undefined
+        ? 'started without a root password'
+        : describeOrigin(origin)
+    const peers = others.map(({ address, origin }) => `${address} ${describe(origin)}`)
+    const problem = `${describe(own.origin)}, but ${peers.join(', and ')}`
+    const advice = hasPassword
+      ? 'all initial members need the same root password. Correct the setting on each misconfigured member, and empty its data directory unless it has served clients'
       : 'restore all members from the same file, with the same --bump-revision and root password'
     throw new DirectoryError(`data directory ${own.dataDir} ${problem}: ${advice}`)
   }
 }
 
-/** Returns a message for each reachable voter whose snapshot origin differs from this member's. */
+/** Returns the reachable voters whose snapshot origin differs from this member's. */
 async function otherOrigins(
   node: Pick<RaftNode, 'status'>,
   { origin, peerClient }: Comparing,
-): Promise<readonly string[]> {
+): Promise<readonly { address: string; origin: string | undefined }[]> {
   const { id, membership } = node.status()
   const itself = membership.peers.find((peer) => peer.id === id)
   const answers = membership.peers
@@ -90,7 +96,7 @@ async function otherOrigins(
       const isMeant = view.members.some(
         ({ peerUrls }) => joinPeerUrls(peerUrls) === itself?.address,
       )
-      return isMeant ? [`${address} ${describeOrigin(view.origin)}`] : []
+      return isMeant ? [{ address, origin: view.origin }] : []
     })
   return (await Promise.all(answers)).flat()
 }

@@ -194,6 +194,7 @@ async function withRootPassword(
     throw new OperatorError(
       '--follow needs the users of the old cluster: leave out the root password',
     )
+  process.stderr.write('enabling authentication with the initial root password\n')
   const cluster = `${beginning?.['initial-cluster-token'] ?? ''}/${contents.revision}`
   return withRoot(contents, await hashRootPassword(await rootPassword(), cluster))
 }
