@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { etcdClient } from '@coracle/etcd-client'
+import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { writeRestored } from '../src/member/data-dir/restored.ts'
@@ -37,10 +37,10 @@ async function createStoppedCluster(size: number): Promise<TestCluster> {
   return cluster
 }
 
-function asRoot({ address }: TestMember) {
+function asRoot({ address }: TestMember, password = PASSWORD) {
   return etcdClient({
     endpoints: address,
-    user: { name: 'root', password: PASSWORD },
+    user: { name: 'root', password },
     timeoutMs: 30_000,
   })
 }
@@ -83,8 +83,13 @@ test('a cluster requires the password before its first election, and on members 
     await expect(odd.restart(options)).rejects.toThrow(problem)
     await wipe(odd)
   }
-  odd.start(withPassword('other', '--auto-join'))
+  // The leader cannot reach this listen URL, so the member joins but receives no data.
+  odd.start(withPassword('other', '--auto-join', '--listen-peer-urls=http://127.0.0.1:0'))
+  await logged(odd, 'started member')
   await logged(odd, 'root password is ignored')
+  await expect(odd.client.status({ timeoutMs: 500 })).rejects.toThrow('deadline exceeded')
+  await odd.kill()
+  odd.start()
   await expectProtected(odd)
 
   const url = `http://${second.address}`
@@ -123,14 +128,16 @@ test('an existing cluster ignores the password, and a restore applies it', async
     await wipe(member)
     return coracle('snapshot', 'restore', snapshot, `--data-dir=${dataDir}`, ...flags)
   }
+  const save = (client: EtcdClient) => writeFile(snapshot, client.snapshot())
   const flag = `--initial-root-password-file=${file}`
   await member.restart(withPassword('old'))
-  coracle(`--endpoints=${member.address}`, '--user=root:old', 'auth', 'disable')
+  await using root = asRoot(member, 'old')
+  await root.auth.disable()
   await member.stop()
   await member.restart({ flags: [flag] })
   await logged(member, 'root password is ignored')
   await member.client.put('key', 'value')
-  coracle(`--endpoints=${member.address}`, 'snapshot', 'save', snapshot)
+  await save(member.client)
 
   await writeFile(file, `${PASSWORD}\n`)
   await restore()
@@ -141,8 +148,8 @@ test('an existing cluster ignores the password, and a restore applies it', async
   const health = [builtProgram('main'), `--endpoints=${member.address}`, 'endpoint', 'health']
   expect(spawnSync(process.execPath, health, { encoding: 'utf8' }).stderr).toContain('--user')
 
-  await rm(snapshot)
-  coracle(`--endpoints=${member.address}`, `--user=root:${PASSWORD}`, 'snapshot', 'save', snapshot)
+  await using restoredRoot = asRoot(member)
+  await save(restoredRoot)
   await writeFile(file, 'other')
   expect(await restore(flag)).toContain('root password is ignored')
   await member.restart({ flags: [flag] })

@@ -33,8 +33,8 @@ const timedOut = refused(14, 'etcdserver: request timed out')
 const tooMany = refused(8, 'etcdserver: too many requests')
 
 /** Starts a disconnected node on which all requests block. */
-async function newcomer(limits: object = {}): Promise<Harness> {
-  return startHarness({ limits }, (node) => {
+async function newcomer(limits: object = {}, expectsAuth = false): Promise<Harness> {
+  return startHarness({ limits, expectsAuth }, (node) => {
     node.changeStatus({ appliedIndex: 0 })
     node.hold()
   })
@@ -65,6 +65,16 @@ describe('a member without data', () => {
     await using harness = await newcomer({ requestTimeoutMs: 50 })
     await expect(harness.client.call('Inspection/Activity')).rejects.toMatchObject(timedOut)
   })
+
+  test.each(['Maintenance/Status', 'Inspection/Report'])(
+    'a new member delays %s only if it expects authentication',
+    async (method) => {
+      await using open = await newcomer()
+      await expect(open.client.call(method)).resolves.toBeDefined()
+      await using closed = await newcomer({ requestTimeoutMs: 50 }, true)
+      await expect(closed.client.call(method)).rejects.toMatchObject(timedOut)
+    },
+  )
 
   test('a watch on a new member does not receive the history that the member is catching up on', async () => {
     await using harness = await newcomer()

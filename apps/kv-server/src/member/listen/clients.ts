@@ -14,6 +14,7 @@ import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'
 import { loadRedactionSecret } from '../config/redaction-secret.ts'
 import { formatUrl } from '../config/urls.ts'
 import { splitPeerUrls } from '../peers/addresses.ts'
+import { isPasswordOrigin } from '../peers/origin.ts'
 import { type PeerRequestOptions, forwardCall } from '../peers/peer-client.ts'
 import type { Security } from '../tls/security.ts'
 
@@ -70,6 +71,7 @@ export async function serveClients(
     ...(isDiskFull === undefined ? {} : { isDiskFull }),
     ...(isCatchingUp === undefined ? {} : { isCatchingUp }),
     ...(admit === undefined ? {} : { admit }),
+    expectsAuth: config.rootPassword !== null || isPasswordOrigin(config.origin),
     audit,
     logRedaction: config.logRedaction,
     logRedactionSecret: await loadRedactionSecret(config.logRedactionSecretFile),

@@ -95,7 +95,7 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
   path: Path,
   execute: () => Promise<ResponseOf<Path>>,
 ): Method {
-  const { node, memberId, forward } = context.options
+  const { node, memberId, forward, expectsAuth } = context.options
   calls.accept(path, execute)
   const handle = async ({ member_id }: wire.InspectMemberRequest): Promise<object> => {
     const id = toUnsigned(member_id)
@@ -116,7 +116,7 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
   }
   // A joining member does not know yet whether authentication is enabled, so it must not relay
   // activity, which contains keys.
-  const beforeInitialSync = path !== 'coracle.Inspection/Activity'
+  const beforeInitialSync = !expectsAuth && path !== 'coracle.Inspection/Activity'
   return unary(handle, { onLearner: () => true, beforeInitialSync })
 }
 

@@ -32,10 +32,10 @@ export function maintenanceService(
   times: MaintenanceTimes,
 ): Record<string, Method> {
   const onLearner = (): boolean => true
-  const { stateMachine, environment } = context.options
+  const { stateMachine, environment, expectsAuth } = context.options
   const store = stateMachine.cooperative(environment)
   return {
-    Status: unary(() => readStatus(context), { onLearner, beforeInitialSync: true }),
+    Status: unary(() => readStatus(context), { onLearner, beforeInitialSync: !expectsAuth }),
     Alarm: unary((request: AlarmRequest, call: Cancellable) => handleAlarm(context, request, call)),
     Hash: unary((_request: object, call: Cancellable) => hash(context, store, times, call)),
     HashKV: unary((request: HashKVRequest, call: Cancellable) =>

@@ -93,6 +93,11 @@ export interface EtcdServicesOptions extends RequestLogOptions {
    */
   readonly isCatchingUp?: () => boolean
   /**
+   * Whether the cluster may have authentication enabled. A member without data then delays status
+   * requests too, because it cannot check credentials until it has caught up. Default: false.
+   */
+  readonly expectsAuth?: boolean
+  /**
    * Lets a learner serve all calls by forwarding proposals and reads like a follower. Intended for
    * clients that cannot fail over. Default: false.
    *
@@ -114,6 +119,7 @@ export interface ResolvedOptions extends Omit<EtcdServicesOptions, 'forward'> {
   readonly defragment: () => Promise<void>
   readonly isDiskFull: () => boolean
   readonly isCatchingUp: () => boolean
+  readonly expectsAuth: boolean
   readonly limits: EtcdLimits
   readonly electionTimeoutMs: number
   readonly auth: Required<EtcdAuthOptions>
@@ -140,6 +146,7 @@ export function resolveOptions(options: EtcdServicesOptions): ResolvedOptions {
     defragment: options.defragment ?? (() => Promise.resolve()),
     isDiskFull: options.isDiskFull ?? (() => false),
     isCatchingUp: options.isCatchingUp ?? (() => false),
+    expectsAuth: options.expectsAuth ?? false,
     limits,
     electionTimeoutMs,
     auth: resolveAuth(options.auth ?? {}),
@@ -156,7 +163,11 @@ function checkTypes(options: EtcdServicesOptions): void {
   checkId('member.id', member?.id)
   checkOptional(cluster, { peerUrls: 'function', strictReconfigCheck: 'boolean' })
   checkOptional(options, { forward: 'function', defragment: 'function' })
-  checkOptional(options, { isDiskFull: 'function', isCatchingUp: 'function' })
+  checkOptional(options, {
+    isDiskFull: 'function',
+    isCatchingUp: 'function',
+    expectsAuth: 'boolean',
+  })
   for (const name of ['limits', 'auth', 'metrics'] as const) checkObject(name, options[name] ?? {})
   checkRequestLogs(options)
   if (autoCompaction !== undefined) checkAutoCompaction(autoCompaction)
