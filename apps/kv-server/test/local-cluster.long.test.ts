@@ -31,14 +31,15 @@ class Launcher {
   complaint = ''
   readonly exited: Promise<number | null>
 
-  constructor(flags: readonly string[] = []) {
+  constructor(flags: readonly string[] = [], variables: NodeJS.ProcessEnv = {}) {
     const args = [
       ...flags,
       `--data-dir=${directory}/data`,
       `--client-ports=${ports.slice(0, 3).join(',')}`,
       `--peer-ports=${ports.slice(3).join(',')}`,
     ]
-    this.child = spawn(process.execPath, [builtProgram('local-cluster'), ...args])
+    const env = { ...process.env, ...variables }
+    this.child = spawn(process.execPath, [builtProgram('local-cluster'), ...args], { env })
     this.child.stdout?.on('data', (chunk: Buffer) => (this.output += chunk.toString()))
     this.child.stderr?.on('data', (chunk: Buffer) => (this.complaint += chunk.toString()))
     this.exited = new Promise((resolve) => {
@@ -81,6 +82,12 @@ test('starts three members and keeps their data across a restart', async () => {
   expect(await readdir(join(directory, 'data'))).toEqual(
     ['infra1', 'infra2', 'infra3'].flatMap((name) => [name, `${name}.log`]),
   )
+})
+
+test('reports a cluster with a root password as ready', async () => {
+  const launcher = new Launcher([], { ETCD_ROOT_PASSWORD: 'secret' })
+  await launcher.printed(/infra3 +running/)
+  expect(launcher.output).toContain('export ETCDCTL_USER=root:PASSWORD')
 })
 
 test('restarts a crashed member', async () => {

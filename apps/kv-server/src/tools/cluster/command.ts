@@ -166,6 +166,8 @@ async function showUntil(
     // If stdout is not a terminal, print the table only once, when the cluster is ready.
     if (screen.isLive) screen.show(renderTable(rows))
     if (hasJustBecomeReady) screen.say(greeting)
+    if (hasJustBecomeReady && rows.some(({ role }) => role === 'running'))
+      screen.say('Authentication is enabled, so also export ETCDCTL_USER=root:PASSWORD.\n')
     if (isReady) screen.show(renderTable(rows))
     await setTimeout(REFRESH_MS, undefined, { signal }).catch(() => {})
   }

@@ -1,6 +1,7 @@
 /** Polls the status of every member. */
-import { etcdClient, type Status } from '@coracle/etcd-client'
-import { addressOf, clientUrlOf, type MemberPlan, statusOf } from '../processes/index.ts'
+import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { userEmpty } from '@coracle/etcd-protocol/errors'
+import { addressOf, clientUrlOf, type MemberPlan } from '../processes/index.ts'
 import type { Row } from './table.ts'
 
 export interface Observer extends AsyncDisposable {
@@ -24,9 +25,9 @@ export function observeMembers(
       Promise.all(
         clients.map(async ({ member, client }) => {
           const pid = findPid(member)
-          const status = pid === null ? null : await statusOf(client, TIMEOUT_MS)
+          const state = pid === null ? withoutStatus('down') : await fetchState(client)
           const { name } = member
-          return { name, pid, url: clientUrlOf(member), ...classifyMember(pid, status) }
+          return { name, pid, url: clientUrlOf(member), ...state }
         }),
       ),
     async [Symbol.asyncDispose]() {
@@ -35,13 +36,19 @@ export function observeMembers(
   }
 }
 
-function classifyMember(
-  pid: number | null,
-  status: Status | null,
-): Pick<Row, 'role' | 'term' | 'revision'> {
-  if (status === null)
-    return { role: pid === null ? 'down' : 'starting', term: null, revision: null }
-  const { memberId, leader, raftTerm: term, revision } = status
-  const role = leader === null ? 'no leader' : leader === memberId ? 'leader' : 'follower'
-  return { role, term, revision }
+type State = Pick<Row, 'role' | 'term' | 'revision'>
+
+async function fetchState(client: EtcdClient): Promise<State> {
+  try {
+    const { memberId, leader, raftTerm, revision } = await client.status({ timeoutMs: TIMEOUT_MS })
+    const role = leader === null ? 'no leader' : leader === memberId ? 'leader' : 'follower'
+    return { role, term: raftTerm, revision }
+  } catch (error) {
+    // With authentication enabled, only users can read a member's status.
+    return withoutStatus(String(error).includes(userEmpty.message) ? 'running' : 'starting')
+  }
+}
+
+function withoutStatus(role: string): State {
+  return { role, term: null, revision: null }
 }

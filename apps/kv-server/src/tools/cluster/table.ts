@@ -4,7 +4,7 @@ import { colors } from '../../base/terminal/colors.ts'
 export interface Row {
   readonly name: string
   readonly pid: number | null
-  /** `leader`, `follower`, `no leader`, `starting` or `down`. */
+  /** `leader`, `follower`, `no leader`, `starting`, `down`, or `running` if a login is required. */
   readonly role: string
   readonly term: number | null
   readonly revision: number | null
@@ -12,7 +12,7 @@ export interface Row {
 }
 
 export function isServing({ role }: Row): boolean {
-  return role === 'leader' || role === 'follower'
+  return role === 'leader' || role === 'follower' || role === 'running'
 }
 
 const TITLES = ['MEMBER', 'ROLE', 'TERM', 'REVISION', 'CLIENT URL', 'PID']
@@ -29,7 +29,7 @@ export function renderTable(rows: readonly Row[]): readonly string[] {
       .map((cell, i) => cell.padEnd(widths[i] ?? 0))
       .join('  ')
       .trimEnd()
-  const isRunning = (row: Row): boolean => row.term !== null
+  const isRunning = (row: Row): boolean => row.term !== null || isServing(row)
   return [
     `  ${colors.dim(line(TITLES))}`,
     ...rows.map((row, i) => `  ${paint(line(cells[i] ?? []), row.role, isRunning(row))}`),
