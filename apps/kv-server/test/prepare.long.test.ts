@@ -1,5 +1,5 @@
 /** Runs `coracle prepare` with a member's own flags, as the Helm chart does. */
-import { rm, writeFile } from 'node:fs/promises'
+import { rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Child } from '@coracle/tooling-processes'
 import { until } from '@coracle/tooling-test-support'
@@ -17,6 +17,7 @@ import {
 } from './members.ts'
 
 const SNAPSHOT_REVISION = 2
+const CHECKSUM_BYTES = 32
 const WRITTEN = new Map([['new', 'value']])
 
 async function planCluster(size: number, flags: readonly string[]): Promise<TestCluster> {
@@ -68,7 +69,7 @@ test('a snapshot starts a new cluster, and never replaces an existing one', asyn
   expect(readRestored(first.plan.dataDir)).toBeNull()
 })
 
-test('an interrupted restore is repeated', async () => {
+test('an interrupted restore is repeated, and needs a snapshot with a checksum', async () => {
   await using cluster = await planCluster(1, [])
   const [member] = cluster.members as [TestMember]
   const snapshot = await writeSnapshot(cluster)
@@ -77,6 +78,10 @@ test('an interrupted restore is repeated', async () => {
   const { dataDir } = member.plan
   await writeRestored(dataDir, { ...readRestored(dataDir)!, isWhole: false })
   await expectExit(prepare(member, snapshot, '--auto-join'), 0, 'restored the snapshot')
+  await rm(dataDir, { recursive: true })
+  const path = join(cluster.directory, 'snapshot.db')
+  await truncate(path, (await stat(path)).size - CHECKSUM_BYTES)
+  await expectExit(prepare(member, snapshot, '--auto-join'), 1, 'etcdctl snapshot save')
 })
 
 test('forcing a new cluster needs a stopped member with data, and can be repeated', async () => {

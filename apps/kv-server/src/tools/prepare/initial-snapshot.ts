@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemEnvironment } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../../member/config/config.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 import { localFiles } from '../../member/data-dir/files.ts'
@@ -15,6 +16,7 @@ import { httpPeerClient } from '../../member/peers/peer-client.ts'
 import { PATIENT, PeerViews } from '../../member/peers/peer-views.ts'
 import { isEstablished } from '../../member/peers/protocol.ts'
 import { openSecurity } from '../../member/tls/security.ts'
+import { MissingHashError } from '../snapshot/file.ts'
 import { restoreSnapshot } from '../snapshot/restore.ts'
 
 const RETRY_MS = 1_000
@@ -47,6 +49,12 @@ export async function restoreIfNew(
     rootPassword,
     skipHashCheck: false,
     onCorruption: (damage) => log.warn(damage),
+  }).catch((error: unknown) => {
+    // The original message names a flag that this command lacks.
+    if (!(error instanceof MissingHashError)) throw error
+    throw new OperatorError(
+      `${snapshot} has no checksum, so it may be incomplete; create it with \`etcdctl snapshot save\``,
+    )
   })
   log.info({ snapshot, revision }, 'restored the snapshot')
 }

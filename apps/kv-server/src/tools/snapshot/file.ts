@@ -6,6 +6,9 @@ import { OperatorError } from '../../base/operator-error.ts'
 import type { ProgressBar } from '../../base/terminal/status-line.ts'
 import type { SnapshotSource } from './content.ts'
 
+/** The file has no checksum, as with a database that was copied from a data directory. */
+export class MissingHashError extends OperatorError {}
+
 export async function openFile(path: string, bar: ProgressBar): Promise<SnapshotSource> {
   const handle = await open(path)
   try {
@@ -24,7 +27,7 @@ export async function openFile(path: string, bar: ProgressBar): Promise<Snapshot
       lacksDigest: file.digest === 'lacking',
       async checkDigest() {
         if (file.digest !== 'present')
-          throw new OperatorError('snapshot missing hash but --skip-hash-check=false')
+          throw new MissingHashError('snapshot missing hash but --skip-hash-check=false')
         count = bar.begin('verifying', sizeBytes)
         await file.checkDigest().catch((cause: Error) => {
           throw new OperatorError(cause.message, { cause })
