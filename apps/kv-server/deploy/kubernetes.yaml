@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 16b971a816072e0ab7dc225239b1b9cfbcd10c37e8529ca70646ac594b2047fa
+# 638eb85e81d6150e193c946d1a16e78ce6127325cc41f3a030f3e9495b620511
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

@@ -2,12 +2,16 @@
  * Tests the Helm chart by starting members with the environment variables of its pods.
  * `deploy/kubernetes.yaml` is the chart rendered with default values.
  */
-import { execFileSync } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { freePorts, isInstalled, until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
@@ -218,6 +222,69 @@ test.runIf(isInstalled('helm'))('no member runs while a new cluster is forced', 
   expect(() => render(['forceNewCluster=coracle-3', 'stopped=true'])).toThrow('must be one of')
   expect(() => render(['env.ETCD_FORCE_NEW_CLUSTER=true'])).toThrow('separate cluster')
 })
+
+test.runIf(isInstalled('helm'))('an image that ignores the root password cannot bootstrap', () => {
+  const old = 'auth.rootPasswordSecret=root,image.tag=0.5.0'
+  expect(() => render([old])).toThrow('requires Coracle 0.6')
+  expect(render([old, 'initialClusterState=existing'])).toContain('coracle:0.5.0')
+})
+
+test.runIf(isInstalled('helm'))('reused values keep the user IDs when a field is added', () => {
+  const reused = ['enabled', 'runAsUser', 'runAsGroup'].map((id) => `podSecurityContext.${id}=null`)
+  const { spec } = renderKind('StatefulSet', ...reused, 'podSecurityContext.fsGroup=5')
+  expect(spec.template.spec.securityContext).toMatchObject({ runAsUser: 1000, fsGroup: 5 })
+})
+
+/** Renders against a mock API server with a StatefulSet whose pods were never ready. */
+async function renderAfterFailedInstall(installed: string, changed: string): Promise<string> {
+  const group = (groupVersion: string, ...kinds: string[]): object => ({
+    groupVersion,
+    resources: kinds.map((kind) => ({ kind, name: `${kind.toLowerCase()}s`, namespaced: true })),
+  })
+  const objects: Record<string, object> = {
+    '/version': { major: '1', minor: '34', gitVersion: 'v1.34.0' },
+    '/api': { versions: ['v1'] },
+    '/apis': {
+      groups: ['apps', 'policy'].map((name) => ({
+        name,
+        versions: [{ groupVersion: `${name}/v1`, version: 'v1' }],
+      })),
+    },
+    '/apis/policy/v1': group('policy/v1', 'PodDisruptionBudget'),
+    '/api/v1': group('v1', 'ConfigMap', 'PersistentVolumeClaim', 'Pod', 'Service'),
+    '/apis/apps/v1': group('apps/v1', 'StatefulSet'),
+    '/apis/apps/v1/namespaces/default/statefulsets/coracle': renderKind('StatefulSet', installed),
+  }
+  const server = createServer(({ url = '' }, response) => {
+    const found = objects[url.replace(/\?.*/, '')]
+    response.writeHead(found ? 200 : 404, { 'content-type': 'application/json' })
+    response.end(found && JSON.stringify(found))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const api = `--kube-apiserver=http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const args = ['template', 'coracle', CHART, '--namespace=default', '--dry-run=server', api]
+  const unchecked = ['--disable-openapi-validation', '--is-upgrade']
+  // An empty home directory keeps the developer's kubeconfig and discovery cache out of the test.
+  const HOME = await mkdtemp(join(tmpdir(), 'coracle-helm-'))
+  const env = { PATH: process.env['PATH'], HOME }
+  try {
+    const all = [...args, ...unchecked, `--set=${changed}`]
+    return (await promisify(execFile)('helm', all, { env })).stdout
+  } finally {
+    server.close()
+    await rm(HOME, { recursive: true })
+  }
+}
+
+test.runIf(isInstalled('helm')).each(['auth.rootPasswordSecret', 'initialSnapshot.claim'])(
+  'after a failed install, %s can be corrected but not added',
+  async (name) => {
+    await expect(renderAfterFailedInstall('replicas=3', `${name}=right`)).rejects.toThrow(
+      'only to a new cluster',
+    )
+    expect(await renderAfterFailedInstall(`${name}=wrong`, `${name}=right`)).toContain('right')
+  },
+)
 
 test('the committed manifests match the chart checksum', compareChecksum)
 

@@ -4,22 +4,30 @@
 {{- if and (include "coracle.snapshot" .) (not (include "coracle.autoJoin" .)) (eq (include "coracle.clusterState" .) "new") }}
 {{- fail "initialSnapshot requires autoJoin, because the other pods could otherwise bootstrap an empty cluster" }}
 {{- end }}
+{{- if and (include "coracle.rootPasswordSecret" .) (regexMatch "^v?0[.][0-5]([^0-9]|$)" (toString .Values.image.tag)) (eq (include "coracle.clusterState" .) "new") }}
+{{- fail "auth.rootPasswordSecret requires Coracle 0.6 or later, because an older image would start without authentication. Nothing was changed. Change image.tag" }}
+{{- end }}
 {{- $isForced := has (get (.Values.env | default dict) "ETCD_FORCE_NEW_CLUSTER" | toString | lower) (list "true" "t" "1") }}
 {{- if and $isForced (gt (int .Values.replicas) 1) (ne (toString .Values.updateStrategy) "OnDelete") }}
 {{- fail "ETCD_FORCE_NEW_CLUSTER would turn every pod into a separate cluster. Nothing was changed. Use the value `forceNewCluster`; see \"Quorum loss\" in the Kubernetes guide" }}
 {{- end }}
 {{- end }}
 
-{{/* Settings for a new cluster must not appear to succeed on an existing one. */}}
+{{/*
+Settings for a new cluster must not appear to succeed on an existing one. A pod that has started without them ignores
+them too, even if it was never ready, so after a failed install they can only be corrected.
+*/}}
 {{- define "coracle.checkInitialSettings" -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .) }}
-{{- if and $live (include "coracle.exists" .) }}
+{{- if $live }}
 {{- $recorded := dig "metadata" "annotations" dict $live }}
-{{- if not (has (include "coracle.snapshot" .) (list "" (get $recorded "coracle/snapshot"))) }}
-{{- fail "initialSnapshot applies only to a new cluster. Nothing was changed. Clear initialSnapshot.claim, or see \"Backup and restore\" in the Kubernetes guide to replace the data" }}
+{{- $snapshot := get $recorded "coracle/snapshot" }}
+{{- $isCorrection := and $snapshot (not (include "coracle.exists" .)) }}
+{{- if not (or $isCorrection (has (include "coracle.snapshot" .) (list "" $snapshot))) }}
+{{- fail "initialSnapshot applies only to a new cluster. Nothing was changed. Clear initialSnapshot.claim, or see \"Backup and restore\" in the Kubernetes guide to replace the data. If the cluster never formed, uninstall it and delete its volume claims" }}
 {{- end }}
 {{- if and (include "coracle.rootPasswordSecret" .) (not (get $recorded "coracle/root-password")) }}
-{{- fail "auth.rootPasswordSecret applies only to a new cluster. Nothing was changed. Clear it, and run `coracle user add root` and `coracle auth enable`" }}
+{{- fail "auth.rootPasswordSecret applies only to a new cluster. Nothing was changed. Clear it, and run `coracle user add root` and `coracle auth enable`. If the cluster never formed, uninstall it and delete its volume claims" }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -11,9 +11,9 @@
 {{- end }}
 
 {{- define "coracle.podSettings" -}}
-{{- /* The reused values of older charts lack `podSecurityContext`, but their volumes belong to these IDs. */}}
+{{- /* The reused values of older charts lack `podSecurityContext.enabled`, but their volumes belong to these IDs. */}}
 {{- $context := dict "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 }}
-{{- if hasKey .Values "podSecurityContext" }}{{ $context = dict }}{{ end }}
+{{- if hasKey (.Values.podSecurityContext | default dict) "enabled" }}{{ $context = dict }}{{ end }}
 {{- $_ := merge $context (dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault")) }}
 {{- range $field, $value := .Values.podSecurityContext }}
 {{- $_ := set $context $field $value }}
