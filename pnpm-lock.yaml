@@ -793,6 +793,9 @@ importers:
         specifier: 'catalog:'
         version: 0.27.7
     devDependencies:
+      '@coracle/server':
+        specifier: workspace:*
+        version: link:../kv-server
       '@coracle/test-fixtures':
         specifier: workspace:*
         version: link:../../packages/test-fixtures

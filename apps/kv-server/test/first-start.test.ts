@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { systemEnvironment } from '@coracle/raft-core'
+import { type RaftNode, systemEnvironment } from '@coracle/raft-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createLog } from '../src/base/log/log.ts'
 import { resolveConfig, type ServerConfig } from '../src/member/config/config.ts'
@@ -10,6 +10,8 @@ import { parseCommandLine } from '../src/member/flags/parse.ts'
 import { autoJoin } from '../src/member/peers/auto-join.ts'
 import { bootstrapOrJoin } from '../src/member/peers/joining.ts'
 import { type ClusterView, hashClusterToken } from '../src/member/peers/protocol.ts'
+import { toInitialMembership } from '../src/member/peers/addresses.ts'
+import { untilStopped } from '../src/member/start/lifecycle.ts'
 import { startupContext } from './startup.ts'
 
 const [A, B, C] = ['http://localhost:2380', 'http://b:2380', 'http://c:2380']
@@ -103,4 +105,20 @@ test('--auto-join does not choose between two clusters when one becomes unrespon
     /^waits: .*different clusters.*http:\/\/b:2380: getaddrinfo EAI_AGAIN/,
   )
   expect(await run(autoJoin, { [B]: REBUILT, [C]: own })).toContain('tried to join')
+})
+
+test('a new member leaves a conflicting restored cluster to the bootstrap check', async () => {
+  const watch: typeof autoJoin = async (_config, context) => {
+    const membership = toInitialMembership(config.initialMembers)
+    const status = () => ({ id: config.member.nodeId, leader: null, lastIndex: 1, membership })
+    const node = { status, stopped: new Promise(() => {}) } as RaftNode
+    await untilStopped({ node, bootstrapFailure: Promise.resolve(null) }, config, context)
+    return config
+  }
+  const restored = (view: ClusterView): Round => {
+    const members = view.members.map((each) => ({ ...each, peerUrls: [A] }))
+    return { [B]: { ...view, members, origin: 'x' }, [C]: { ...view, members, origin: 'x' } }
+  }
+  expect(await run(watch, {}, restored(REBUILT))).toMatch(/^exits: .*restore all members/)
+  expect(await run(watch, {}, restored(OLD))).toBe('proceeds')
 })

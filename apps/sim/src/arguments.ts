@@ -10,6 +10,7 @@ const MACHINES = [
   'liveness',
   'core',
   'backup',
+  'server',
 ] as const
 export type Machine = (typeof MACHINES)[number]
 
@@ -51,6 +52,7 @@ export const USAGE = `Runs deterministic cluster simulations with fault injectio
   --machine liveness                sustained load on slow links, with one member permanently faulty
   --machine core                    startKvStore: changed member lists, addresses and directories
   --machine backup                  backup agents: crashes, restores, and a slow or failing bucket
+  --machine server                  the server: bootstrap, auto-join, rebuilds and address changes
   --storage memory                  use storage-memory (default: virtual disks)
   --transport memory                use transport-memory (default: a virtual network)
   --coverage                        print how often each fault and event occurred

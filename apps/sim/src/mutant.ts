@@ -25,6 +25,7 @@ const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
   O: 'operator',
   M: 'mistakes',
   V: 'tables',
+  B: 'server',
 }
 
 export interface Mutation {
@@ -88,9 +89,12 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
       conditions: ['@coracle/source'],
       // Resolve third-party dependencies from the original checkout, because the temporary copy
       // contains only workspace packages.
-      nodePaths: ['backup', 'cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map((name) =>
-        join(root, 'packages', name, 'node_modules'),
-      ),
+      nodePaths: [
+        ...['backup', 'cluster', 'replica', 'etcd-api', 'etcd-protocol', 'coordination'].map(
+          (name) => join(root, 'packages', name, 'node_modules'),
+        ),
+        join(root, 'apps/kv-server/node_modules'),
+      ],
       // The backup simulation never loads the AWS SDK, which is slow to bundle.
       external: ['@aws-sdk/*'],
       // Provide `require` for CommonJS dependencies.
@@ -114,7 +118,9 @@ async function applyPatch({ name }: Mutation, directory: string): Promise<void> 
 async function copySources(directory: string): Promise<void> {
   await mkdir(join(directory, 'node_modules/@coracle'), { recursive: true })
   const packages = (await readdir(join(root, 'packages'))).map((name) => `packages/${name}`)
-  await Promise.all([...packages, 'apps/sim'].map((path) => copyOne(directory, path)))
+  await Promise.all(
+    [...packages, 'apps/sim', 'apps/kv-server'].map((path) => copyOne(directory, path)),
+  )
 }
 
 async function copyOne(directory: string, path: string): Promise<void> {

@@ -14,6 +14,7 @@ import { simulateOperator } from './operator/simulate.ts'
 import { simulateMistakes } from './replicas/mistakes.ts'
 import { simulateReplicas } from './replicas/simulate.ts'
 import type { Report } from './report.ts'
+import { simulateServer } from './server/simulate.ts'
 import { simulateTables } from './tables/simulate.ts'
 import type { SeedOptions } from './threads.ts'
 
@@ -33,6 +34,7 @@ function run(seed: number): Promise<Report> {
   if (machine === 'backup') return simulateBackup({ seed, traceLines })
   if (machine === 'core') return simulateCore({ seed, traceLines })
   if (machine === 'operator') return simulateOperator({ seed, traceLines })
+  if (machine === 'server') return simulateServer({ seed, traceLines })
   if (machine === 'tables') return simulateTables({ seed, traceLines })
   if (machine === 'mistakes') return simulateMistakes({ seed, traceLines })
   if (machine === 'replica') return simulateReplicas({ seed, traceLines })

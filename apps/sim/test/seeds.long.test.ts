@@ -5,6 +5,8 @@ import { simulateOperator } from '../src/operator/simulate.ts'
 import { MISTAKES } from '../src/replicas/bank.ts'
 import { simulateMistakes } from '../src/replicas/mistakes.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
+import { SCENARIOS } from '../src/server/scenarios.ts'
+import { simulateServer } from '../src/server/simulate.ts'
 
 test('replica invariants hold in every scenario', async () => {
   const scenarios = new Set<unknown>()
@@ -29,6 +31,15 @@ test('cluster invariants hold during rollouts, outages and operator errors', asy
   for (let seed = 1; seed <= 20; seed++) {
     const { violation } = await simulateOperator({ seed, traceLines: 0 })
     expect(violation, `pnpm sim --machine operator --seed ${seed}`).toBeNull()
+  }
+})
+
+test('server invariants hold in every scenario', async () => {
+  const left = new Set(Object.keys(SCENARIOS).map((name) => `scenario: ${name}`))
+  for (let seed = 1; left.size > 0; seed++) {
+    const { violation, coverage } = await simulateServer({ seed, traceLines: 0 })
+    expect(violation, `pnpm sim --machine server --seed ${seed}`).toBeNull()
+    for (const name of Object.keys(coverage)) left.delete(name)
   }
 })
 

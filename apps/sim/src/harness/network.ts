@@ -131,16 +131,19 @@ export class AddressNetwork extends VirtualNetwork {
     else if (client.isAlive()) receive()
   }
 
-  /** Creates the Raft transport of the node `id`. Dispose it when the client exits. */
-  transport(client: Client, id: NodeId): Transport {
-    const own = nameOf({ id, address: client.address })
+  /**
+   * Creates the Raft transport of the node `id`, which reaches only nodes with the same `cluster`
+   * name. Dispose it when the client exits.
+   */
+  transport(client: Client, id: NodeId, cluster = ''): Transport {
+    const own = nameOf({ id, address: client.address }, cluster)
     const { reportsConnections = true } = this.#options
     let peers = new Map<NodeId, string>()
     let isOpen = true
     const isAlive = (): boolean => isOpen && client.isAlive()
     const inner = this.attach({ ...client, id: own, isAlive, isLaterVersion: false, sent() {} })
     const locate = (peer: NodeId): string =>
-      nameOf({ id: peer, address: this.dns.route(peers.get(peer) ?? '') })
+      nameOf({ id: peer, address: this.dns.route(peers.get(peer) ?? '') }, cluster)
     const outgoing = <Sent extends Message>(message: Sent): Sent => ({
       ...message,
       from: own,
@@ -205,10 +208,10 @@ export class AddressNetwork extends VirtualNetwork {
   }
 }
 
-function nameOf({ id, address }: Peer): string {
-  return `${id}@${address}`
+function nameOf({ id, address }: Peer, cluster = ''): string {
+  return `${cluster && `${cluster}#`}${id}@${address}`
 }
 
 function idOf(name: string): NodeId {
-  return name.slice(0, name.indexOf('@'))
+  return name.slice(name.indexOf('#') + 1, name.indexOf('@'))
 }

@@ -30,8 +30,8 @@ export class Process implements Client {
   }
 
   /** Creates a Raft transport at this process's address. */
-  transport(id: NodeId): Transport {
-    const transport = this.#world.network.transport(this, id)
+  transport(id: NodeId, cluster?: string): Transport {
+    const transport = this.#world.network.transport(this, id, cluster)
     this.#transports.push(transport)
     return { ...transport, start: (handlers) => transport.start((this.handlers = handlers)) }
   }

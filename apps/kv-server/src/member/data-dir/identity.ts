@@ -106,10 +106,10 @@ export function listPartDirectories(dataDir: string): readonly string[] {
  * ignored. This is true after the first start, or after a `snapshot restore` that was given the
  * initial cluster flags.
  */
-export function isInitialized(dataDir: string): boolean {
-  if (existsSync(join(dataDir, FILE))) return true
+export function isInitialized(dataDir: string, files: Files = localFiles): boolean {
+  if (files.exists(join(dataDir, FILE))) return true
   try {
-    return (readRestored(dataDir)?.beginning ?? null) !== null
+    return (readRestored(dataDir, files)?.beginning ?? null) !== null
   } catch {
     // Ignore the error here. It is reported later, during startup.
     return false

@@ -16,7 +16,7 @@ import { PATIENT, PeerViews } from './peer-views.ts'
 import type { ClusterView } from './protocol.ts'
 
 /** The initial Raft log index of a new or restored cluster. */
-const INITIAL_INDEX = 1
+export const INITIAL_INDEX = 1
 const CHECK_INTERVAL_MS = 10
 const CHECKS_PER_POLL = 50
 const CHECKS_PER_WARNING = 1_000

@@ -4,7 +4,7 @@
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import { isPasswordOrigin } from './origin.ts'
-import type { PeerViews } from './peer-views.ts'
+import type { PeerView, PeerViews } from './peer-views.ts'
 import { type ClusterView, hasStarted, isEstablished } from './protocol.ts'
 
 /** Thrown if the member can neither bootstrap a new cluster nor join an existing one. */
@@ -23,12 +23,18 @@ export function findBootstrapConflict(
 ): BootstrapConflict | null {
   const conflicts = views.latest.flatMap((peer) => {
     const earlierRun = findEarlierRun(config, peer.view)
-    const message = earlierRun ?? findOtherCluster(config, peer.address, peer.view)
+    const message =
+      earlierRun ?? (isOtherCluster(config, peer.view) ? describeOtherCluster(peer) : null)
     return message === null ? [] : [{ ...peer, message, isFatal: !!earlierRun && peer.isCurrent }]
   })
   const fatal = conflicts.find(({ isFatal }) => isFatal)
   if (fatal !== undefined || conflicts[0] === undefined) return fatal ?? null
   return { message: conflicts[0].message + views.howToConfirm(conflicts), isFatal: false }
+}
+
+/** Whether {@link findBootstrapConflict} objects to this response. */
+export function isConflict(config: ServerConfig, view: ClusterView): boolean {
+  return findEarlierRun(config, view) !== null || isOtherCluster(config, view)
 }
 
 function findEarlierRun({ member: { nodeId } }: ServerConfig, view: ClusterView): string | null {
@@ -39,12 +45,15 @@ function findEarlierRun({ member: { nodeId } }: ServerConfig, view: ClusterView)
   return null
 }
 
-function findOtherCluster(config: ServerConfig, address: string, view: ClusterView): string | null {
+function isOtherCluster(config: ServerConfig, view: ClusterView): boolean {
   const isOther = view.clusterId !== config.clusterId.toString(16)
   // Allow a restored member to bootstrap even if the old cluster is still running, because the
   // restore is meant to replace that cluster.
   const isRestored = config.origin !== undefined && !isPasswordOrigin(config.origin)
-  if (!isOther || !isEstablished(view) || isRestored) return null
+  return isOther && isEstablished(view) && !isRestored
+}
+
+function describeOtherCluster({ address, view }: PeerView): string {
   return (
     `the initial member at ${address} already belongs to cluster ${view.clusterId}. ` +
     'To replace that cluster, restart each of its members with an empty data directory and the new flags. ' +

@@ -11,6 +11,7 @@ import { DirectoryError } from '../data-dir/identity.ts'
 import { joinPeerUrls, splitPeerUrls } from './addresses.ts'
 import { sleep, type StartupContext, whenStopped } from './context.ts'
 import { IMPATIENT } from './peer-views.ts'
+import type { ClusterView } from './protocol.ts'
 
 const INTERVAL_MS = 500
 
@@ -50,7 +51,10 @@ export function formatClusterName({ clusterId, origin }: ServerConfig): string {
   return origin === undefined ? id : `${id} (restored from ${origin})`
 }
 
-type Comparing = Pick<ServerConfig, 'dataDir' | 'origin'> & StartupContext
+interface Comparing extends Pick<ServerConfig, 'dataDir' | 'origin'>, StartupContext {
+  /** Whether to leave a peer to the bootstrap check, which may wait for it or join its cluster. */
+  readonly isExempt: (view: ClusterView) => boolean
+}
 
 /**
  * Checks that the other voters were restored from the same snapshot as this member. Rejects with a
@@ -82,7 +86,7 @@ export async function checkOrigin(
 /** Returns the reachable voters whose snapshot origin differs from this member's. */
 async function otherOrigins(
   node: Pick<RaftNode, 'status'>,
-  { origin, peerClient }: Comparing,
+  { origin, peerClient, isExempt }: Comparing,
 ): Promise<readonly { address: string; origin: string | undefined }[]> {
   const { id, membership } = node.status()
   const itself = membership.peers.find((peer) => peer.id === id)
@@ -90,7 +94,7 @@ async function otherOrigins(
     .filter((peer) => peer !== itself && membership.voters.includes(peer.id))
     .map(async ({ address }) => {
       const view = await peerClient.fetchView(splitPeerUrls(address), IMPATIENT).catch(() => null)
-      if (view === null || view.origin === origin) return []
+      if (view === null || view.origin === origin || isExempt(view)) return []
       // Ignore a response that does not list this member. It comes from an unrelated cluster that
       // now uses the peer's address.
       const isMeant = view.members.some(

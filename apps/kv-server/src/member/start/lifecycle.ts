@@ -9,10 +9,12 @@ import {
   withIdentity,
 } from '../data-dir/identity.ts'
 import { findNewAddress } from '../peers/address-change.ts'
-import { RejoinError } from '../peers/bootstrap-gate.ts'
+import { INITIAL_INDEX, RejoinError } from '../peers/bootstrap-gate.ts'
+import { isConflict } from '../peers/bootstrap-rules.ts'
 import type { StartupContext } from '../peers/context.ts'
 import type { JoinContext } from '../peers/joining.ts'
 import { checkOrigin } from '../peers/origin.ts'
+import type { ClusterView } from '../peers/protocol.ts'
 import { type FirstStartContext, startFirst } from './first-start.ts'
 import type { MemberNode } from './node.ts'
 
@@ -66,7 +68,9 @@ export async function untilStopped(
     if (signal.aborted) resolve(null)
     else signal.addEventListener('abort', () => resolve(null), { once: true })
   })
-  const refused = checkOrigin(node, { ...config, ...context }).then(() => aborted)
+  const isExempt = (view: ClusterView): boolean =>
+    node.status().lastIndex <= INITIAL_INDEX && isConflict(config, view)
+  const refused = checkOrigin(node, { ...config, ...context, isExempt }).then(() => aborted)
   const conflict = bootstrapFailure.then((error) => error ?? aborted)
   const failure = await Promise.race([aborted, refused, conflict, node.stopped])
   if (failure instanceof RaftError && failure.code === 'REMOVED') throw new RemovedError()

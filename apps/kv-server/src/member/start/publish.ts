@@ -2,6 +2,7 @@
 import { encodeCommand, type MemberAttributes } from '@coracle/kv-state-machine'
 import { RaftError, type RaftNode } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
+import type { MemberNode } from './node.ts'
 
 export function toMemberAttributes({
   member,
@@ -20,6 +21,19 @@ export function checkPublishable(config: ServerConfig): void {
     throw new RangeError(
       `--max-request-bytes=${config.maxRequestBytes} is too small: the name and the client URLs of this member take ${length} bytes`,
     )
+}
+
+/**
+ * Publishes this member once it has passed the bootstrap check. Returns true when the member is
+ * ready to serve clients.
+ */
+export async function publishAfterBootstrap(
+  { node, bootstrapFailure }: MemberNode<unknown>,
+  config: ServerConfig,
+  options: { readonly signal: AbortSignal },
+): Promise<boolean> {
+  if ((await bootstrapFailure) !== null) return false
+  return await publishMember(node, toMemberAttributes(config), options)
 }
 
 /**

@@ -23,7 +23,12 @@ import { hashClusterToken } from '../peers/protocol.ts'
 import type { Security } from '../tls/security.ts'
 import { remindOfMigration } from './migration-reminder.ts'
 import { startMemberNode } from './node.ts'
-import { toMemberAttributes, checkPublishable, publishMember } from './publish.ts'
+import {
+  toMemberAttributes,
+  checkPublishable,
+  publishAfterBootstrap,
+  publishMember,
+} from './publish.ts'
 import { logEvents } from './raft-events.ts'
 
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
@@ -243,9 +248,7 @@ class Member implements Server {
 
   async #publish(config: ServerConfig): Promise<boolean> {
     const { signal } = this.#disposed
-    if ((await this.bootstrapFailure) !== null) return false
-    const isPublished = await publishMember(this.node, toMemberAttributes(config), { signal })
-    if (!isPublished) return false
+    if (!(await publishAfterBootstrap(this, config, { signal }))) return false
     this.isReady = true
     this.#api.endInitialSync()
     this.#logCompaction(config.autoCompaction)

@@ -1,0 +1,47 @@
+/** Carries the server's peer requests over the simulated network instead of HTTP. */
+import type { EtcdServices, ForwardedAnswer } from '@coracle/etcd-api'
+import { parseClusterView, type PeerClient, toClusterView } from '@coracle/server/startup'
+import type { Process } from '../harness/process.ts'
+
+const MEMBERS = 'members'
+
+type Forwarded = [clusterId: string, path: string, request: number[]]
+type Answer = Exclude<ForwardedAnswer, { response: Uint8Array }> | number[]
+
+/** Serves peer requests until the result is disposed. */
+export function servePeers(
+  process: Process,
+  sources: Parameters<typeof toClusterView>[0],
+  services: EtcdServices,
+): Disposable {
+  const stop = process.listen(async (text) => {
+    if (text === MEMBERS) return JSON.stringify(await toClusterView(sources))
+    const [clusterId, path, request] = JSON.parse(text) as Forwarded
+    if (clusterId !== sources.clusterId) throw new Error('cluster ID mismatch')
+    const answer = await services.answerForwarded(path, Uint8Array.from(request))
+    return JSON.stringify(('response' in answer ? [...answer.response] : answer) satisfies Answer)
+  })
+  return { [Symbol.dispose]: stop }
+}
+
+/** Each simulated member has a single peer URL. */
+export function peerClientOf(process: Process): PeerClient {
+  return {
+    async fetchView([url = ''], { timeoutMs, handshakeTimeoutMs = timeoutMs }) {
+      const [address = ''] = await process.lookUp(url)
+      const view = parseClusterView(await process.request(address, MEMBERS, handshakeTimeoutMs))
+      if (view === null) throw new Error(`${url} responded without a member list`)
+      return view
+    },
+    async forward({ leader, path, request }, { clusterId, timeoutMs }) {
+      const text = JSON.stringify([clusterId, path, [...request]] satisfies Forwarded)
+      try {
+        const answer = JSON.parse(await process.request(leader.address, text, timeoutMs)) as Answer
+        return Array.isArray(answer) ? { response: Uint8Array.from(answer) } : answer
+      } catch (error) {
+        if (/refused|getaddrinfo/.test(String(error))) return null
+        throw error
+      }
+    },
+  }
+}
