@@ -34,6 +34,16 @@ describe('reads and writes', () => {
     },
   )
 
+  test('the value of a pair in a range can be read through a proxy', async () => {
+    const { kv } = await startCluster()
+    for (const key of 'ab') await kv.put(key, key.repeat(100))
+    const [a, b] = (await kv.range({ prefix: '' })).pairs
+    const [proxy, heir] = [new Proxy(a!, {}), Object.create(b!) as typeof b]
+    expect([proxy.text, heir!.text]).toEqual(['a'.repeat(100), 'b'.repeat(100)])
+    expect(proxy.value).toBe(a!.value)
+    expect(b).toStrictEqual(await kv.get('b'))
+  })
+
   test('a put is not affected by later changes to its arguments', async () => {
     const { kv } = await startCluster()
     const [key, value] = [Uint8Array.of(0x61), Uint8Array.of(0x62)]

@@ -92,6 +92,9 @@ function getKeyText(this: Pair): string {
   return decoder.decode(this.key)
 }
 
+/** Returns the pair behind a proxy, such as Vue's `reactive`, which has no private fields. */
+const UNWRAP = Symbol('unwrap')
+
 class Pair implements KvPair {
   static readonly #GET_TEXT = function (this: Pair): string {
     return decoder.decode((#pooled in this && this.#pooled) || this.value)
@@ -105,13 +108,15 @@ class Pair implements KvPair {
     enumerable: true,
     configurable: true,
     get() {
-      if (this.#pooled !== null) this.#own = new Uint8Array(this.#pooled)
-      this.#pooled = null
-      return this.#own
+      const pair = this[UNWRAP]()
+      if (pair.#pooled !== null) pair.#own = new Uint8Array(pair.#pooled)
+      pair.#pooled = null
+      return pair.#own
     },
     set(value: Uint8Array) {
-      this.#own = value
-      this.#pooled = null
+      const pair = this[UNWRAP]()
+      pair.#own = value
+      pair.#pooled = null
     },
   }
 
@@ -123,6 +128,7 @@ class Pair implements KvPair {
   declare readonly modRevision: number
   declare readonly version: number
   declare readonly lease: bigint
+  declare readonly [UNWRAP]: () => Pair
   #pooled: Uint8Array | null = null
   #own: Uint8Array | null = null
 
@@ -132,6 +138,7 @@ class Pair implements KvPair {
       this.#pooled = pool.take(kv.value.length)
       this.#pooled.set(kv.value)
       Object.defineProperty(this, 'value', Pair.#POOLED_VALUE)
+      Object.defineProperty(this, UNWRAP, { value: () => this, configurable: true })
     } else this.value = new Uint8Array(kv.value)
     this.createRevision = kv.createRevision
     this.modRevision = kv.modRevision
