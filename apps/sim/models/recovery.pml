@@ -5,7 +5,7 @@
  * one rule, and check.sh verifies that disabling it lets the member start.
  *
  * The old cluster has five voters: the recovered member and four peers. Any probe can fail. A set of
- * peers is a bit mask.
+ * peers is a bit mask. The model omits requests from the peers, which can only delay the start.
  */
 #define PEERS 4
 #define SIZE(set) (((set) & 1) + ((set) >> 1 & 1) + ((set) >> 2 & 1) + ((set) >> 3 & 1))

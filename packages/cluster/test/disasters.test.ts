@@ -212,6 +212,24 @@ test('conflicting clusters keep blocking bootstrap while DNS fails', async () =>
   expect(countBootstraps(f)).toBe(0)
 })
 
+test.each(['crashes', 'fails to resolve'])(
+  'a member does not choose between two clusters when one %s',
+  async (fault) => {
+    const { machines, network } = await startFleet()
+    const [, , , d, e, f] = machines
+    for (const other of [d, e]) await other.start({ founders: [other.address] })
+    let lookUp = () => Promise.resolve(['d'])
+    const dns = withDns(network, () => lookUp())
+    const kill = f.startWaiting({ founders: ['e'], join: ['service'], network: dns })
+    await warns(f, /to belong to one cluster.*restart this member/)
+    if (fault === 'crashes') await crashAll([d])
+    else lookUp = () => Promise.reject(new Error('EAI_AGAIN'))
+    await sleep(10_000)
+    await kill()
+    expect(e.member.health().members).toHaveLength(1)
+  },
+)
+
 test('a member without a leader contacts initial members more often than the bootstrap delay', async () => {
   const { a, b, c, d, e, network } = await startFive()
   let polls = 0
@@ -362,6 +380,53 @@ test('a second recovery does not override a majority that is still running', asy
   await sleep(30_000)
   await killAgain()
   expect(await count(a)).toBe(22)
+})
+
+test('a recovered member waits for an old majority that makes contact but is unreachable', async () => {
+  const { machines, network } = await startFleet()
+  const [a, b, c] = machines
+  await c.member.close()
+  await recoverMember({ storage: c.open() })
+  await count(a)
+  const kill = c.startWaiting({ network: withUnreachable(network, ['a', 'b']) })
+  await sleep(15_000)
+  expect(await count(a)).toBe(2)
+  await closeAll([a, b])
+  await sleep(10_000)
+  expect(c.warnings).toMatch(/previous cluster may still be running.*restart this member/)
+  await kill()
+  await c.start()
+})
+
+test('a recovered member remembers a majority that responded only during a slow DNS lookup', async () => {
+  const { machines, network } = await startFleet()
+  const [a, b, c] = machines
+  await crashAll([a, b, c])
+  await recoverMember({ storage: c.open() })
+  await startAll([a, b], { network: withUnreachable(network, ['c']) })
+  const slow = withDns(network, () => sleep(5_000).then(() => []))
+  const kill = c.startWaiting({ join: ['service'], network: slow })
+  await sleep(3_000)
+  await crashAll([a, b])
+  await sleep(10_000)
+  await kill()
+  expect(c.warnings).toMatch(/they still form a majority/)
+})
+
+test('an old majority that exits as removed does not block a restart in the recovered cluster', async () => {
+  const { machines, network } = await startFleet()
+  const [a, b, c, d, e] = machines
+  await crashAll([a, b, c])
+  await recoverMember({ storage: c.open() })
+  await startAll([c, d, e])
+  await d.member.close()
+  const slow = { network: withDelay(network, () => 1_000) }
+  const exits = [a, b].map((old) =>
+    expect(old.start(slow)).rejects.toMatchObject({ code: 'REMOVED' }),
+  )
+  await sleep(100)
+  await Promise.race([Promise.all([d.start(), ...exits]), sleep(30_000)])
+  expect(await count(d)).toBe(1)
 })
 
 test('a recovered member detects an old majority that starts while its probes are timing out', async () => {

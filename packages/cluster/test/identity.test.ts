@@ -35,6 +35,7 @@ const awaited = (address: string, replies: Record<string, Reply>) =>
     recoveredAt: null,
     disputedBy: undefined,
     conflicts: new Map(),
+    silentCallers: [],
     listenedTimeouts: 0,
     founders,
     contacts: founders.filter((each) => each !== address),

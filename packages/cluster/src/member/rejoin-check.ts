@@ -1,4 +1,10 @@
-import { MAX_CALLERS, type Replies, type Reply, type Request } from '../protocol/messages.ts'
+import {
+  hasData,
+  MAX_CALLERS,
+  type Replies,
+  type Reply,
+  type Request,
+} from '../protocol/messages.ts'
 import {
   checkRejoin,
   findDisputant,
@@ -37,6 +43,7 @@ export class RejoinCheck {
    * address. These processes must be probed before startup continues.
    */
   readonly #callers = new Map<string, string>()
+  readonly #silentCallers = new Set<string>()
   #conflicts: Replies = new Map()
 
   constructor(context: MemberContext) {
@@ -48,8 +55,11 @@ export class RejoinCheck {
     const { reply } = this.#context.presence
     const isPeer = reply.membership.peers.some(({ id }) => id === from?.id)
     if (from === undefined || from.phase === 'empty' || isPeer) return reply
-    if (this.#callers.has(from.address) || this.#callers.size < MAX_CALLERS)
-      this.#callers.set(from.address, from.process)
+    if (!this.#callers.has(from.address)) {
+      if (this.#callers.size >= MAX_CALLERS) return reply
+      this.#silentCallers.add(from.address)
+    }
+    this.#callers.set(from.address, from.process)
     return reply
   }
 
@@ -101,17 +111,29 @@ export class RejoinCheck {
     // Ordinary restarts probe less often, because many members may restart at once.
     const timeouts = claim.origin === undefined ? 2 * URGENT_TIMEOUTS : URGENT_TIMEOUTS
     const stopCalling = settings.environment.every(timeouts * settings.electionMs, () => {
-      for (const address of contacts.named) lifetime.spawn(contacts.send(address, ask(address)))
+      for (const address of contacts.named) lifetime.spawn(this.#probe(address, ask(address)))
     })
     try {
       await contacts.resolve()
       const callers = new Map(this.#callers)
       const addresses = [...listProbeTargets(this.#toState(previous)), ...callers.keys()]
       const isEnough = (early: Replies): boolean => isConfirmed(this.#toState(early))
-      return { callers, replies: await contacts.broadcast(addresses, ask, isEnough) }
+      const replies = await contacts.broadcast(addresses, ask, isEnough)
+      // A reply without data may be older than a request that arrived during the round.
+      for (const [address, reply] of replies)
+        if (hasData(reply) || (reply.state !== 'unreachable' && callers.has(address)))
+          this.#silentCallers.delete(address)
+      return { callers, replies }
     } finally {
       stopCalling()
     }
+  }
+
+  /** Records any conflict, because the peer may have stopped by the time that the round reaches it. */
+  async #probe(address: string, request: OutgoingRequest): Promise<void> {
+    const { contacts, presence } = this.#context
+    const replies = new Map([[address, await contacts.send(address, request)]])
+    this.#conflicts = updateConflicts(presence.reply, this.#conflicts, replies)
   }
 
   /**
@@ -136,6 +158,7 @@ export class RejoinCheck {
       contacts: contacts.named,
       replies,
       conflicts: updateConflicts(own, this.#conflicts, replies),
+      silentCallers: [...this.#silentCallers],
       listenedTimeouts: (settings.environment.now() - this.#sinceMs) / settings.electionMs,
     }
   }

@@ -13,7 +13,7 @@ export function describeBootstrapWait(reason: WaitReason): string {
   const unreachable = 'replies' in reason ? describeUnreachable(reason.replies) : []
   switch (reason.type) {
     case 'one-cluster':
-      return 'its contacts to belong to one cluster: correct founders and join'
+      return `its contacts to belong to one cluster${listReasons(unreachable)}. Correct founders, join or DNS, or stop the wrong cluster, and restart this member`
     case 'startup-checks': {
       const checking = [...reason.replies].flatMap(([at, reply]) => (hasData(reply) ? at : []))
       return `the startup checks of ${checking.toSorted().join(' and ')}${listReasons(unreachable)}`

@@ -3,7 +3,7 @@ import { bootstrapMembership, type Membership, type NodeId, type Peer } from '@c
 import { DEFAULT_VOTERS, NO_ADDRESS, type Settings } from '../options.ts'
 import { findAddress, newestReply, throwIfCopy, throwIfRemoved } from './identity.ts'
 import { hasData, type MemberReply, membersAmong, type Replies, type Reply } from './messages.ts'
-import { chooseCluster, listObstacles, type Observations } from './observations.ts'
+import { listClusterPeers, listObstacles, type Observations } from './observations.ts'
 
 /**
  * The additional `startNode` options for a new member: either the initial membership or the peers
@@ -18,10 +18,10 @@ export type Decision =
 
 /** What a member is waiting for. `replies` are those of the latest round. */
 export type WaitReason =
-  | { readonly type: 'one-cluster' | 'delay' }
+  | { readonly type: 'delay' }
   | { readonly type: 'silent-survivors'; readonly addresses: readonly string[] }
   | { readonly type: 'first-founder'; readonly address: string }
-  | { readonly type: 'startup-checks' | 'leader'; readonly replies: Replies }
+  | { readonly type: 'one-cluster' | 'startup-checks' | 'leader'; readonly replies: Replies }
   | { readonly type: 'cluster'; readonly address: string; readonly replies: Replies }
   | { readonly type: 'founders'; readonly differing: Replies; readonly replies: Replies }
 
@@ -130,11 +130,11 @@ export function findAdmission(id: NodeId, replies: Replies): Admission | null {
 
 function findReason(self: Peer, founders: readonly string[], observed: Observations): WaitReason {
   const { replies } = observed
-  const members = membersAmong(replies)
   const obstacles = listObstacles(observed)
   const silent = obstacles.filter((at) => replies.get(at)?.state === 'unreachable')
-  if (members.length > 0)
-    return chooseCluster(members) ? { type: 'leader', replies } : { type: 'one-cluster' }
+  if (listClusterPeers(observed).some((at) => replies.get(at)?.state === 'member'))
+    return { type: 'leader', replies }
+  if (membersAmong(replies).length > 0) return { type: 'one-cluster', replies }
   if ([...replies.values()].some(hasData)) return { type: 'startup-checks', replies }
   if (silent.length > 0) return { type: 'silent-survivors', addresses: silent }
   if (obstacles.length > 0 || [...replies.values()].some(knowsCluster))

@@ -76,7 +76,7 @@ export function listClusterPeers({ peers, cluster }: Observations): readonly str
 }
 
 /** Selects the cluster that a majority of the given members belong to. */
-export function chooseCluster(members: readonly MemberReply[]): MemberReply | undefined {
+function chooseCluster(members: readonly MemberReply[]): MemberReply | undefined {
   for (const member of members) {
     const same = members.filter((other) => isSameCluster(member, other))
     if (2 * same.length > members.length) return newestReply(same)
@@ -101,16 +101,17 @@ function updateSighting({ peers, cluster }: Observations, round: Round, address:
   return { reply, isOwn, caller }
 }
 
-/**
- * Selects the cluster to join among those that are running. Joining discards no data, so a cluster
- * that has stopped responding does not prevent the member from joining another one.
- */
-function selectCluster(observed: Observations, { options, seeds }: Round): MemberReply | undefined {
+/** Selects the cluster to join. The seed peers decide, unless none of them is running. */
+function selectCluster(observed: Observations, round: Round): MemberReply | undefined {
+  const { options, seeds, isResolved } = round
   const { peers, replies, cluster } = observed
   const running = [...replies].flatMap(([address, reply]) =>
     reply.state === 'member' ? { address, reply } : [],
   )
-  const listed = running.filter(({ address }) => seeds.includes(address))
+  // Count the last reply of an unresponsive seed peer, so that an outage cannot decide a conflict.
+  const listed = [...peers].flatMap(([address, { reply, isOwn }]) =>
+    reply?.state === 'member' && isOwn && (seeds.includes(address) || !isResolved) ? { reply } : [],
+  )
   // A peer that is not a seed peer must have made contact. Otherwise, DNS may have listed it by
   // mistake, and this member would join it during an outage of the intended cluster.
   const unlisted = running.filter(
@@ -118,7 +119,7 @@ function selectCluster(observed: Observations, { options, seeds }: Round): Membe
       belongsTo(cluster, reply) ||
       (peers.get(address)?.caller !== undefined && isDeployedWith(options, reply)),
   )
-  const candidates = listed.length > 0 ? listed : unlisted
+  const candidates = running.some(({ address }) => seeds.includes(address)) ? listed : unlisted
   if (candidates.length > 0) return chooseCluster(candidates.map(({ reply }) => reply))
   return listClusterPeers(observed).length > 0 ? cluster : undefined
 }

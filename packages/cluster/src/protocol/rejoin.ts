@@ -13,7 +13,7 @@ import {
   throwIfRemoved,
 } from './identity.ts'
 import { ANNOUNCED_TIMEOUTS } from './bootstrap.ts'
-import { type Claim, hasData, type MemberReply, type Replies } from './messages.ts'
+import { type Claim, hasData, isRemoved, type MemberReply, type Replies } from './messages.ts'
 
 export interface RejoinState {
   readonly self: Peer
@@ -33,6 +33,8 @@ export interface RejoinState {
   readonly replies: Replies
   /** The result of {@link updateConflicts} after all rounds. */
   readonly conflicts: Replies
+  /** The addresses of non-members with data that have made contact, but have not responded since. */
+  readonly silentCallers: readonly string[]
   /** Time since the member started accepting peer requests, in election timeouts. */
   readonly listenedTimeouts: number
 }
@@ -58,7 +60,8 @@ export function checkRejoin(situation: RejoinState): string | null {
     awaitedAfterRunningAlone(situation) ??
     awaitedAfterMove(situation) ??
     awaitedAfterRecovery(situation) ??
-    checkStartupDelay(situation)
+    checkStartupDelay(situation) ??
+    checkSilentCallers(situation)
   )
 }
 
@@ -244,9 +247,14 @@ function awaitedAfterRecovery(situation: RejoinState): string | null {
 
 /** Lists the removed voters that were seen, or nothing if they are a minority of their cluster. */
 function listRemovedMajority(situation: RejoinState): readonly MemberReply[] {
+  const { recoveredAt, replies } = situation
   const removedPeers = listRemovedPeers(situation)
   const { voters = [] } = newestReply(removedPeers)?.membership ?? {}
-  const seen = voters.flatMap((id) => removedPeers.find(({ from }) => from?.id === id) ?? [])
+  // If a running member already enforces a removal, starting this member changes nothing. The
+  // removed member exits when it learns of the removal, so it would never respond without its data.
+  const seen = voters
+    .filter((id) => recoveredAt !== null || !isRemoved(id, replies))
+    .flatMap((id) => removedPeers.find(({ from }) => from?.id === id) ?? [])
   return 2 * seen.length > voters.length ? seen : []
 }
 
@@ -271,6 +279,22 @@ function checkStartupDelay(situation: RejoinState): string | null {
   return listenedTimeouts < ANNOUNCED_TIMEOUTS
     ? 'any member of the previous cluster to make contact'
     : null
+}
+
+/**
+ * Blocks a member that is about to form a new cluster until it knows the state of every peer that
+ * has made contact. The old cluster may be running even though probes fail, for example during a DNS
+ * outage.
+ */
+function checkSilentCallers(situation: RejoinState): string | null {
+  const { silentCallers, conflicts, replies } = situation
+  const unknown = silentCallers.filter((address) => !conflicts.has(address))
+  if (unknown.length === 0 || !isFormingCluster(situation)) return null
+  return (
+    `a reply from ${unknown.join(' and ')}, where the previous cluster may still be running` +
+    `${listReasons(describeUnreachable(pick(unknown, replies)))}. ` +
+    'Make those members reachable, or stop them permanently and restart this member'
+  )
 }
 
 /**
