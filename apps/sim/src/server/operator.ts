@@ -5,7 +5,7 @@ import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
 import { bootstrapMembership, type Peer } from '@coracle/raft-core'
 import { formatOrigin, writeInitialState, writeRestored } from '@coracle/server/startup'
 import type { Deployment } from './deployment.ts'
-import { DATA_DIR, type Host } from './host.ts'
+import { DATA_DIR, Host } from './host.ts'
 
 const ADD = 'etcdserverpb.Cluster/MemberAdd'
 const REMOVE = 'etcdserverpb.Cluster/MemberRemove'
@@ -52,7 +52,9 @@ export async function restoreSnapshot(
   { contents, hasList }: { readonly contents: KvContents; readonly hasList: boolean },
 ): Promise<void> {
   host.wipe()
-  await using storage = await host.openLog(true)
+  // Prepare the volume on another machine, because a crash of the host would block the restore.
+  const workstation = new Host(host.world, 'workstation')
+  await using storage = await workstation.openLog(true)
   await storage.load()
   // The first start replaces this membership.
   const membership = bootstrapMembership([{ id: '1', address: '' }])
@@ -65,7 +67,8 @@ export async function restoreSnapshot(
   const state = `${deployment.token}-${contents.revision}`
   const origin = formatOrigin(state, contents.revision)
   const restored = { beginning: hasList ? beginning : null, state, origin, isWhole: true }
-  await writeRestored(DATA_DIR, restored, host.filesFor(null))
+  await writeRestored(DATA_DIR, restored, workstation.filesFor(null))
+  workstation.copyDiskTo(host)
 }
 
 /** Follows a waiting member's advice to delete a file, which confirms that the old data is gone. */

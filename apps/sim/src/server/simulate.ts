@@ -3,6 +3,8 @@ import { Deployment } from './deployment.ts'
 import { bootstrap, SCENARIOS } from './scenarios.ts'
 import { World } from './world.ts'
 
+const MAX_RUN_MS = 900_000
+
 /** Simulates the standalone server's bootstrap, auto-join and address changes under faults. */
 export function simulateServer(options: {
   readonly seed: number
@@ -10,6 +12,7 @@ export function simulateServer(options: {
 }): Promise<Report> {
   const { seed, traceLines } = options
   const world = new World(seed, traceLines)
+  world.clock.after(MAX_RUN_MS, () => world.violated('liveness', 'a scenario did not finish'))
   return world.run(operate(world), { seed, plan: world.plan })
 }
 
