@@ -152,6 +152,15 @@ test('wiped members do not bootstrap while a survivor restarts without a recover
   expect(a.warnings).toMatch(/waiting for a leader to add this member/)
 })
 
+test('a wiped member names the peers whose logs explain why it is not added', async () => {
+  const { a, b, c, d, e } = await startFive()
+  await crashAll([a, b, c, e])
+  for (const founder of [a, b, c]) founder.wipe()
+  await Promise.race([startAll([a, b, c]), sleep(30_000)])
+  expect(a.warnings).toMatch(/a leader to add this member.*see the log of b or c or d/)
+  expect(d.warnings).toMatch(/has lost its data.*recoverMember/)
+})
+
 test('a member does not join a cluster that appeared in DNS only briefly', async () => {
   const { a, b, c, d, e, f, network } = await startFive()
   await e.member.leave()

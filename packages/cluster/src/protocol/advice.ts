@@ -1,7 +1,7 @@
 /** Recovery instructions for situations that need operator intervention. */
 import type { Membership, Peer, Position } from '@coracle/raft-core'
 import { NO_ADDRESS } from '../options.ts'
-import type { WaitReason } from './bootstrap.ts'
+import { knowsCluster, type WaitReason } from './bootstrap.ts'
 import { describeEnd, describeUnreachable, listReasons } from './describe.ts'
 import { hasData, type Replies } from './messages.ts'
 
@@ -21,10 +21,14 @@ export function describeBootstrapWait(reason: WaitReason): string {
     case 'silent-survivors':
       return (
         `${reason.addresses.join(' or ')}, where its cluster was seen. If that cluster is permanently lost, ` +
-        'restart this member. Restore a backup first, or the new cluster will be empty'
+        'restart this member and every other waiting member. Restore a backup on one of them first, or the new cluster will be empty'
       )
-    case 'leader':
-      return `a leader to add this member${listReasons(unreachable)}`
+    case 'leader': {
+      // There may be no leader. Only the peers that know the cluster can report why.
+      const peers = [...reason.replies].flatMap(([at, reply]) => (knowsCluster(reply) ? at : []))
+      const hint = `. If this persists, see the log of ${peers.toSorted().join(' or ')}`
+      return `a leader to add this member${listReasons(unreachable)}${peers.length > 0 ? hint : ''}`
+    }
     case 'cluster':
       return `a cluster to join, since ${reason.address} is not a founder${listReasons(unreachable)}`
     case 'founders': {
@@ -57,7 +61,7 @@ export function awaitedByMember(
   if (obstacles.length === 0) return 'a leader election'
   return (
     `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
-    'Start those voters. If the majority is permanently lost, call recoverMember or recoverEmbedded ' +
+    'Start those voters with their data. If the majority is permanently lost, call recoverMember or recoverEmbedded ' +
     'on the surviving member with the most recent log (highest term, then highest index), and start that member first'
   )
 }

@@ -158,7 +158,7 @@ export function isSameList(a: readonly string[], b: readonly string[]): boolean 
   return a.length === b.length && a.every((each, at) => each === b[at])
 }
 
-function knowsCluster(reply: Reply): boolean {
+export function knowsCluster(reply: Reply): boolean {
   if (reply.state === 'empty') return reply.isJoining === true
   return reply.state === 'starting' || hasData(reply)
 }
