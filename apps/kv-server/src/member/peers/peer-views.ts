@@ -101,7 +101,8 @@ export class PeerViews {
   howToConfirm(peers: readonly PeerView[]): string {
     const addresses = peers.filter(({ isCurrent }) => !isCurrent).map(({ address }) => address)
     if (addresses.length === 0) return ''
-    return `. This is based on earlier responses from ${addresses.join(' and ')}. If that data is permanently gone or no longer wanted, stop this member, delete ${this.#path}, and start it again`
+    const flags = this.#config.autoJoin ? '. To bootstrap without them, also omit --auto-join' : ''
+    return `. This is based on earlier responses from ${addresses.join(' and ')}. If that data is permanently gone or no longer wanted, stop this member, delete ${this.#path}, and start it again${flags}`
   }
 
   /** Deletes the file. Call this once the member belongs to a cluster. */
