@@ -99,6 +99,22 @@ test('a member that has run before does not bootstrap after its witness stops', 
   expect(await run(bootstrapOrJoin, {})).toMatch(/^waits: .*has already been bootstrapped/)
 })
 
+test('a replacement joins although a lagging peer still lists the removed member', async () => {
+  config = { ...config, isNewCluster: false }
+  const memberAt = (url: string, id: string, clientUrls = [url]) => ({
+    id,
+    name: id,
+    peerUrls: [url],
+    clientUrls,
+    isLearner: false,
+  })
+  const others = [memberAt(B, 'b'), memberAt(C, 'c')]
+  const lagging = { ...OLD, members: [memberAt(A, 'a1'), ...others] }
+  const current = { ...OLD, members: [memberAt(A, 'a2', []), ...others], removed: ['a1'] }
+  expect(await run(bootstrapOrJoin, { [B]: lagging, [C]: current })).toBe('proceeds')
+  expect(await run(bootstrapOrJoin, { [B]: lagging, [C]: lagging })).toMatch(/a1 has already been/)
+})
+
 test('--auto-join does not choose between two clusters when one becomes unresponsive', async () => {
   const own = viewOf('3', [C], config.clusterToken)
   expect(await run(autoJoin, { [B]: OLD, [C]: own }, { [C]: own })).toMatch(

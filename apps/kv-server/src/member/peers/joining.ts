@@ -43,10 +43,15 @@ export async function bootstrapOrJoin(
 }
 
 async function join(config: ServerConfig, views: PeerViews): Promise<ServerConfig> {
-  const findCurrent = (): ClusterView | undefined =>
-    views.latest
+  const findCurrent = (): ClusterView | undefined => {
+    const removed = views.latest.flatMap(({ view }) => view.removed)
+    const current = views.latest
       .toSorted((a, b) => (a.address < b.address ? -1 : 1))
-      .find(({ isCurrent }) => isCurrent)?.view
+      .flatMap(({ view, isCurrent }) => (isCurrent ? view : []))
+    // A lagging peer may still list the member that this one replaces.
+    const isFresh = ({ members }: ClusterView) => !members.some(({ id }) => removed.includes(id))
+    return current.find(isFresh) ?? current[0]
+  }
   await views.refresh(IMPATIENT)
   if (findCurrent() === undefined) await views.refresh(PATIENT)
   const view = findCurrent()
