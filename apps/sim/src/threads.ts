@@ -9,6 +9,12 @@ import { runSeed } from './run-seed.ts'
  */
 const SEED_TIMEOUT_MS = 300_000
 
+/**
+ * Node keeps a signal from `AbortSignal.any` alive until it aborts, and with it the whole simulation
+ * of a crashed process. A thread would eventually run out of memory.
+ */
+const SEEDS_PER_THREAD = 250
+
 /** Options that apply to every simulation run. */
 export interface SeedOptions {
   readonly machine: Machine
@@ -30,13 +36,14 @@ export interface Work {
 export async function runSeeds({ next, workers, setting, done }: Work): Promise<void> {
   const limits = { timeoutMs: SEED_TIMEOUT_MS, threads: workers }
   const work = async (): Promise<void> => {
-    let seed = next()
-    if (seed === null) return
-    const worker = new Worker(new URL('worker.js', import.meta.url), { workerData: setting })
-    try {
-      for (; seed !== null; seed = next()) done(await runSeed(worker, seed, limits))
-    } finally {
-      await worker.terminate()
+    for (let seed = next(); seed !== null;) {
+      const worker = new Worker(new URL('worker.js', import.meta.url), { workerData: setting })
+      try {
+        for (let runs = 0; seed !== null && runs < SEEDS_PER_THREAD; runs++, seed = next())
+          done(await runSeed(worker, seed, limits))
+      } finally {
+        await worker.terminate()
+      }
     }
   }
   await Promise.all(Array.from({ length: workers }, work))
