@@ -297,6 +297,29 @@ test('sets mayBeStale if the agent was stalled at the requested time', async () 
   expect(state.mayBeStale).toBe(true)
 })
 
+test('sets mayBeStale if the agent was paused for four seconds between two polls', async () => {
+  const shiftClock = shiftableClock()
+  const { client, to: from } = await newBackedUp()
+  await untilIdle(client, () => listFiles(from))
+  const confirm = Object.getOwnPropertyDescriptor(Journal.prototype, 'confirm')?.value
+  const at = await new Promise<Date>((paused) =>
+    vi.spyOn(Journal.prototype, 'confirm').mockImplementationOnce(function (
+      this: Journal,
+      ...args
+    ) {
+      confirm.apply(this, args)
+      const middle = new Date(Date.now() + 2_000)
+      shiftClock(4_000)
+      void client.put('during the pause', '').then(() => paused(middle))
+      // Keep the poll from confirming that the agent has caught up.
+      vi.spyOn(client.leases, 'list').mockReturnValue(new Promise(() => {}))
+    }),
+  )
+  await saved(client)
+  await using state = await openBackup({ from, at })
+  expect(state.mayBeStale).toBe(true)
+})
+
 test('restore and verify report that the newest timeline has lost all its files', async () => {
   const { to: from, agent } = await newBackedUp()
   await agent.close()

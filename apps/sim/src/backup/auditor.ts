@@ -118,9 +118,16 @@ export class Auditor {
     return !backup.mayBeStale
   }
 
-  /** Checks that `verifyBackups` finds no problem. */
+  /**
+   * Checks that `verifyBackups` finds no problem. It rightly reports a full backup as missing if the
+   * agent crashed during the upload, after saving later changes.
+   */
   async checkIntact(): Promise<void> {
-    const { problems } = await verifyBackups(this.#source)
+    const { written } = this.#deployment.bucket
+    const problems = (await verifyBackups(this.#source)).problems.filter((problem) => {
+      const [, name] = /^(\S+\.full) is missing$/.exec(problem) ?? []
+      return name === undefined || written.has(name)
+    })
     if (problems.length > 0) this.#deployment.world.violated('intact archive', problems.join('; '))
   }
 

@@ -65,7 +65,7 @@ export class Journal {
    * Unlike `#lagUntil`, this does not need a lease poll to end, because the watch was not interrupted.
    */
   #backlogUntil: number | null = null
-  /** The deadline for the next `confirm` call. */
+  /** See {@link setDeadline}. */
   #overdueAt = Infinity
 
   constructor(
@@ -162,13 +162,15 @@ export class Journal {
     this.recordCoverage()
   }
 
-  /**
-   * Records that all writes and lease changes before `time` have been received. If this method is
-   * not called again by `overdueAt`, the backup is considered to be lagging.
-   */
-  confirm(time: number, overdueAt: number): void {
+  /** The backup is considered to be lagging unless a new deadline is set by `overdueAt`. */
+  setDeadline(overdueAt: number): void {
     this.#detectStall(this.#context.now())
     this.#overdueAt = overdueAt
+  }
+
+  /** Records that all writes and lease changes before `time` have been received. */
+  confirm(time: number, overdueAt: number): void {
+    this.setDeadline(overdueAt)
     this.markReceived(time)
     if (this.#lagUntil === null || time < this.#lagUntil) return
     this.#lagUntil = null
@@ -249,7 +251,7 @@ export class Journal {
   }
 
   /**
-   * Marks the backup as lagging if a `confirm` call is overdue. This detects process pauses and
+   * Marks the backup as lagging if the deadline has passed. This detects process pauses and
    * network stalls, which do not raise errors.
    */
   #detectStall(now: number): void {

@@ -60,6 +60,8 @@ const LOCAL = { serializable: true, metadata: { hasleader: 'false' } }
 const RELEASE_MS = 3_000
 /** The agent is considered stalled if its periodic lease poll is overdue by this long. */
 const STALL_MS = 5_000
+/** The process is considered to have been paused if a timer fires this late. */
+const PAUSE_MS = 1_000
 
 /**
  * Backs up the cluster while this agent is the leader. Each task runs in its own loop, so that a
@@ -265,9 +267,10 @@ export class Session {
       // Poll twice per backup interval. This reduces the backup delay for lease changes, which must
       // wait for both a poll and a flush.
       const pauseMs = Math.max(intervalMs / 2, this.#follower.surveyPauseMs)
-      this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
+      this.#journal.confirm(begun, now() + pauseMs + PAUSE_MS)
       this.#problems.clear(FOLLOWING)
       await sleep(this.#clock, pauseMs, signal)
+      this.#journal.setDeadline(now() + pauseMs + STALL_MS)
     }
   }
 
