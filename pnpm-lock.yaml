@@ -313,6 +313,9 @@ importers:
       '@coracle/etcd-protocol':
         specifier: workspace:*
         version: link:../../packages/etcd-protocol
+      '@coracle/kv-state-machine':
+        specifier: workspace:*
+        version: link:../../packages/kv-state-machine
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core

@@ -30,11 +30,16 @@ const (
 var (
 	keyCount     = flag.Int("keys", 10_000, "number of keys")
 	valueBytes   = flag.Int("value-bytes", 256, "size of a value")
+	maxCalls     = flag.Int64("calls", 0, "stop after this many requests; 0: no limit")
 	compactEvery = flag.Int64("compact-every", 0, "puts between compactions; 0: none")
 
 	value string
 	// filled counts the keys claimed by "fill" or "churn" workers.
 	filled atomic.Int64
+	// begun counts the requests of all clients.
+	begun atomic.Int64
+	// events is the watch of the "watch" operation.
+	events clientv3.WatchChan
 	// errDone stops a client before the deadline.
 	errDone = errors.New("all keys are written")
 )
@@ -53,7 +58,7 @@ type result struct {
 
 func main() {
 	addresses := flag.String("addresses", "127.0.0.1:2379", "host:port of the servers, with commas")
-	operation := flag.String("operation", "put", "get, list, put, txn, fill or churn")
+	operation := flag.String("operation", "put", "get, list, put, watch, txn, fill or churn")
 	connections := flag.Int("connections", 1, "connections, in turn to each server")
 	clients := flag.Int("clients", 1, "clients, in turn on each connection")
 	seconds := flag.Float64("seconds", 2, "duration")
@@ -99,6 +104,20 @@ var operations = map[string]operation{
 			go compact(ctx, client, response.Header.Revision)
 		}
 		return err
+	},
+	// A put, until its event arrives. Supports only one client.
+	"watch": func(ctx context.Context, client *clientv3.Client, key string) error {
+		if events == nil {
+			events = client.Watch(ctx, "/registry/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+			<-events
+		}
+		if _, err := client.Put(ctx, key, value); err != nil {
+			return err
+		}
+		if response := <-events; len(response.Events) != 1 {
+			return fmt.Errorf("received %d events, expected 1: %v", len(response.Events), response.Err())
+		}
+		return nil
 	},
 	"fill": func(ctx context.Context, client *clientv3.Client, _ string) error {
 		_, err := putNext(ctx, client, func(at int) int { return at })
@@ -185,7 +204,7 @@ func run(connected []*clientv3.Client, clients int, duration time.Duration, call
 		go func() {
 			defer running.Done()
 			client := connected[i%len(connected)]
-			for errs[i] == nil && time.Since(began) < duration {
+			for errs[i] == nil && time.Since(began) < duration && (*maxCalls == 0 || begun.Add(1) <= *maxCalls) {
 				sent := time.Now()
 				errs[i] = call(ctx, client, keyAt(rand.IntN(*keyCount)))
 				latencies[i] = append(latencies[i], time.Since(sent))

@@ -53,7 +53,10 @@ async function measure(
   }
 }
 
-async function startNodes({ learners, slow }: Situation): Promise<readonly RaftNode[]> {
+export async function startNodes({
+  learners,
+  slow,
+}: Omit<Situation, 'what'>): Promise<readonly RaftNode[]> {
   const network = memoryNetwork()
   const ids = ['a', 'b', 'c', ...learners]
   const peers = ids.map((id) => ({ id, address: '' }))
@@ -77,7 +80,7 @@ async function startNodes({ learners, slow }: Situation): Promise<readonly RaftN
  * Returns the leader, first transferring leadership away from the slow node so that it does not
  * skew the results.
  */
-async function leaderOf(nodes: readonly RaftNode[]): Promise<RaftNode> {
+export async function leaderOf(nodes: readonly RaftNode[]): Promise<RaftNode> {
   await (nodes[0] as RaftNode).propose(COMMAND)
   const leader = nodes.find((node) => node.status().role === 'leader')
   if (leader === undefined) throw new Error('the leader was lost immediately')

@@ -15,10 +15,12 @@ import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchLibraries } from './libraries.ts'
 import { line, markdown } from './markdown.ts'
+import { benchOpenraft } from './openraft.ts'
 import { benchProtocol } from './protocol.ts'
 import { benchReplica } from './replica/bench.ts'
 import { useScratchDirectory } from './scratch.ts'
 import { benchSimulation } from './simulation.ts'
+import { benchStore } from './store.ts'
 import { TABLES_BENCHES } from './tables/bench.ts'
 import { type Bench, machine, type Row } from './report.ts'
 import { saveResults } from './saved-results.ts'
@@ -28,6 +30,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   protocol: benchProtocol,
   log: benchGrowingLog,
   node: benchInProcess,
+  openraft: benchOpenraft,
+  store: benchStore,
   libraries: benchLibraries,
   adapters: benchAdapters,
   replica: benchReplica,

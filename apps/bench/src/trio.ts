@@ -20,6 +20,8 @@ export interface Load {
   readonly inFlight: number
   /** Whether calls share an event-loop task or run in separate tasks. */
   readonly pace: 'together' | 'apart'
+  /** Only for key-value stores. */
+  readonly valueBytes?: number
 }
 
 /** A three-process cluster, controlled over stdin and stdout as described in replica/member.ts. */
@@ -59,8 +61,9 @@ export async function startTrio(program: string, args: readonly string[]): Promi
     throw error
   })
   return {
-    async rate({ inFlight, pace }) {
-      for (const { child } of members) child.stdin.write(`${inFlight} 1 ${pace}\n`)
+    async rate({ inFlight, pace, valueBytes }) {
+      const request = [inFlight, 1, pace, valueBytes ?? []].flat().join(' ')
+      for (const { child } of members) child.stdin.write(`${request}\n`)
       const rate = Math.max(...(await nextLines()).map(Number))
       if (rate === 0) throw new Error(`${args.join(' ')} has lost its leader: is the machine busy?`)
       return rate

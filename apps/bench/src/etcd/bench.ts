@@ -7,11 +7,11 @@ import { measureCleaning } from './cleaning.ts'
 import { measureFailover } from './failover.ts'
 import { goClient, loadGenerator } from './generator.ts'
 import { measureObjects } from './objects.ts'
-import { measureOutage, measureStart } from './restarts.ts'
+import { measureOutages, measureStart } from './restarts.ts'
 import type { Round } from './rounds.ts'
 import { measureScale } from './scale.ts'
 import { CORACLE, findEtcd, type Product, startClusters } from './servers.ts'
-import { measureFresh, measureMemory, measureWarm } from './throughput.ts'
+import { measureFresh, measureMemory, measureWarm, measureWatchedPuts } from './throughput.ts'
 import { measureTrial, TRIALS } from './trials.ts'
 
 /** Throughput, latency, CPU time and restarts. */
@@ -23,13 +23,13 @@ export const benchEtcd: Bench = async function* benchEtcd(progress) {
   progress('new clusters')
   yield* await measureFresh(products, generator)
   yield* benchObjects(progress)
+  yield* measureOutages(products, generator)
   await using clusters = await startClusters(products, 3)
   yield await measureMemory(clusters.all, 'new')
-  yield await measureOutage(clusters.all, 'small store')
   progress('warming up')
   yield* measureWarm(clusters.all, generator)
   yield await measureMemory(clusters.all, 'after load')
-  yield await measureOutage(clusters.all, 'after load')
+  if (generator.isGo) yield await measureWatchedPuts(clusters.all, generator)
 }
 
 /** Benchmarks lists, historical watches and large values. Included in {@link benchEtcd}. */

@@ -4,24 +4,27 @@ import { buildGoProgram } from '../go-program.ts'
 import { runClients } from './node-clients.ts'
 import type { DataSetLoad, Generator, Load, Measured } from './load.ts'
 
+type GoClient = Generator<Load | DataSetLoad> & { readonly isGo: true }
+
 /**
  * Returns a load generator that uses etcd's Go client. If the Go build fails, falls back to Node.js
  * clients, which use several times more CPU.
  */
-export async function loadGenerator(): Promise<Generator> {
+export async function loadGenerator(): Promise<GoClient | (Generator & { readonly isGo: false })> {
   try {
     return await goClient()
   } catch (error) {
     const name = `clients on grpc-js (${error instanceof Error ? error.message : String(error)})`
-    return { name, run: runClients, async [Symbol.asyncDispose]() {} }
+    return { name, isGo: false, run: runClients, async [Symbol.asyncDispose]() {} }
   }
 }
 
 /** Builds etcd's Go client. */
-export async function goClient(): Promise<Generator<Load | DataSetLoad>> {
+export async function goClient(): Promise<GoClient> {
   const program = await buildGoProgram('go-client')
   return {
     name: 'etcd’s Go client',
+    isGo: true,
     run: async (load) => JSON.parse(await output(program.path, flagsOf(load))) as Measured,
     [Symbol.asyncDispose]: () => program[Symbol.asyncDispose](),
   }

@@ -14,6 +14,8 @@ export interface Load {
   /** Total number of clients across all connections. */
   readonly clients: number
   readonly seconds: number
+  /** Ends the workload early, after this many requests. */
+  readonly calls?: number
 }
 
 export interface DataSet {
@@ -25,10 +27,10 @@ export interface DataSet {
 
 /**
  * `fill` writes each key once, in transactions of up to 100 puts. `churn` performs the same number
- * of puts on random keys, with compaction.
+ * of puts on random keys, with compaction. `watch` puts a key and waits for its event.
  */
 export interface DataSetLoad extends Omit<Load, 'operation'>, DataSet {
-  readonly operation: Operation | 'churn' | 'fill'
+  readonly operation: Operation | 'churn' | 'fill' | 'watch'
 }
 
 export interface Measured {

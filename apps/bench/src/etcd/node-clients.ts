@@ -22,10 +22,11 @@ export async function runClients(load: Load): Promise<Measured> {
   )
   const [path, requestOf] = CALLS[operation]
   const latencies: number[] = []
+  let left = load.calls ?? Infinity
   const cpu = process.cpuUsage()
   const began = performance.now()
   const work = async (client: Client): Promise<void> => {
-    for (let sent = began; sent - began < seconds * 1_000;) {
+    for (let sent = began; sent - began < seconds * 1_000 && left-- > 0;) {
       await call(client, path, requestOf(`key/${Math.floor(Math.random() * KEYS)}`))
       const answered = performance.now()
       latencies.push(answered - sent)

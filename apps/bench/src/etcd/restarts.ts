@@ -1,7 +1,8 @@
 /** Measures startup and crash recovery time. */
 import { connect as connectTo } from 'node:net'
 import { roundCount } from '../interleave.ts'
-import type { Row } from '../report.ts'
+import { figure, type Row } from '../report.ts'
+import type { Generator } from './load.ts'
 import { putRequest } from './requests.ts'
 import { compare, inTurn, type Round } from './rounds.ts'
 import { type Cluster, type Product, startClusters } from './servers.ts'
@@ -9,6 +10,7 @@ import { call, connect } from './streams.ts'
 
 const ROUNDS = roundCount(5)
 const RETRY_MS = 5
+const LOADED_PUTS = 250_000
 
 /**
  * Measures CPU time from startup until the first successful write. An open port is not a comparable
@@ -50,6 +52,21 @@ export async function measureOutage(
     unit: 's',
     ...compare(rounds, (seconds) => seconds),
   }
+}
+
+/** Loads a fixed number of puts, because a fixed time would give the faster server more data. */
+export async function* measureOutages(
+  products: Round<Product>,
+  generator: Generator,
+): AsyncGenerator<Row> {
+  await using clusters = await startClusters(products, 3)
+  yield await measureOutage(clusters.all, 'small store')
+  const load = { connections: 10, clients: 1_000, seconds: 600, calls: LOADED_PUTS }
+  await inTurn(clusters.all, 1, async ({ addresses }) => {
+    for (const address of addresses) await retry(() => writes(address))
+    await generator.run({ ...load, operation: 'put', addresses })
+  })
+  yield await measureOutage(clusters.all, `after ${figure(LOADED_PUTS)} puts`)
 }
 
 async function retry(attempt: () => Promise<boolean>): Promise<void> {

@@ -2,7 +2,7 @@
 import { roundCount } from '../interleave.ts'
 import type { Row } from '../report.ts'
 import { leadFirst } from './leader.ts'
-import type { Generator, Load, Measured } from './load.ts'
+import type { DataSetLoad, Generator, Load, Measured } from './load.ts'
 import { compare, formatMedians, inTurn, type Round } from './rounds.ts'
 import { type Cluster, type Product, startCluster } from './servers.ts'
 
@@ -92,6 +92,20 @@ export async function* measureWarm(
     const rounds = await inTurn(clusters, ROUNDS, (cluster) => run(kind, cluster, generator))
     yield rowOf(kind.what, rounds)
   }
+}
+
+/** Measures a single client that waits for the watch event of each put. */
+export async function measureWatchedPuts(
+  clusters: Round<Cluster>,
+  generator: Generator<DataSetLoad>,
+): Promise<Row> {
+  const load = { operation: 'watch', connections: 1, clients: 1, seconds: SECONDS } as const
+  const dataSet = { keys: 10_000, valueBytes: 256, compactEvery: 0 }
+  const rounds = await inTurn(clusters, ROUNDS + 1, ({ leader }) =>
+    generator.run({ ...load, ...dataSet, addresses: [leader] }),
+  )
+  const rates = compare(rounds.slice(1), ({ calls, seconds }) => calls / seconds)
+  return { what: 'put until watched, 1 client', unit: '/s', ...rates }
 }
 
 /** Measures mean resident memory per member. `when` names the benchmark phase in the report. */

@@ -1,14 +1,17 @@
 /**
  * A benchmark cluster member. Prints a line when ready, then runs a workload for each input line
- * `IN_FLIGHT SECONDS PACE`. The leader prints its throughput, and followers print 0.
+ * `IN_FLIGHT SECONDS PACE [VALUE_BYTES]`. The leader prints its throughput, and followers print 0.
  */
+import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline'
 import { setImmediate as nextTask } from 'node:timers/promises'
 import { startMember } from '@coracle/cluster'
+import { encodeCommand, kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
 import {
   bootstrapMembership,
   type RaftNode,
   startNode,
+  type StartOptions,
   type StateMachine,
   type Storage,
 } from '@coracle/raft-core'
@@ -18,9 +21,10 @@ import { levelStorage } from '@coracle/storage-level'
 import { memoryStorage } from '@coracle/storage-memory'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
+import { dataSetOf } from '../store-data.ts'
 
 interface Subject {
-  readonly call: () => Promise<unknown>
+  readonly call: (valueBytes: number) => Promise<unknown>
   readonly status: () => { readonly role: string }
 }
 
@@ -29,13 +33,16 @@ const PAYLOAD = 'x'.repeat(256)
 const [kind = '', location = '', address = '', ...others] = process.argv.slice(2)
 const security = kind === 'unencrypted' ? { insecure: true } : { secret: process.env['SECRET'] }
 const options = { location, address, founders: [address, ...others], ...security }
-const { call, status } = await (kind === 'replica' ? replica() : bareNode())
+const start = kind === 'replica' ? replica : kind.startsWith('store:') ? store : bareNode
+const subject = await start()
 console.log('ready')
 for await (const line of createInterface(process.stdin)) {
-  const [inFlight, seconds, pace] = line.split(' ')
+  const [inFlight, seconds, pace, valueBytes] = line.split(' ')
+  const call = (): Promise<unknown> => subject.call(Number(valueBytes))
   // Issue each call from a separate event-loop task, as an HTTP server would.
   const paced = pace === 'apart' ? () => nextTask().then(call) : call
-  console.log(status().role === 'leader' ? await rate(paced, Number(inFlight), Number(seconds)) : 0)
+  const isLeader = subject.status().role === 'leader'
+  console.log(isLeader ? await rate(paced, Number(inFlight), Number(seconds)) : 0)
 }
 process.exit()
 
@@ -46,6 +53,23 @@ async function replica(): Promise<Subject> {
   })
   const started = await startReplica(counter, options)
   return { call: () => started.commands.add(PAYLOAD), status: () => started.status() }
+}
+
+async function store(): Promise<Subject> {
+  const kv = await startKvStore({ ...createAdapters(), stateMachine: kvStateMachine() })
+  await kv.node.read()
+  // LevelDB would compress repetitive values.
+  const random = randomBytes(4 << 20)
+  const pick = (count: number): number => Math.floor(Math.random() * count)
+  async function call(valueBytes: number): Promise<void> {
+    const { keys, compactEvery } = dataSetOf(valueBytes)
+    const at = pick(random.length - valueBytes)
+    const key = `/registry/things/${String(pick(keys)).padStart(10, '0')}`
+    const { revision } = await kv.put(key, random.subarray(at, at + valueBytes))
+    if (revision % compactEvery === 0)
+      await kv.node.propose(encodeCommand({ type: 'compact', request: { revision } }))
+  }
+  return { call, status: () => kv.node.status() }
 }
 
 async function bareNode(): Promise<Subject> {
@@ -68,12 +92,21 @@ async function bareNode(): Promise<Subject> {
   return { call: () => node.propose(command), status: () => node.status() }
 }
 
-/** Starts a node with the adapters named by `kind`, e.g. `level+tcp`, and waits for a leader. */
 async function withAdapters(stateMachine: StateMachine<number>): Promise<RaftNode<number>> {
+  const node = await startNode({ ...createAdapters(), stateMachine })
+  await node.read()
+  return node
+}
+
+/** Creates the adapters that `kind` names, e.g. `level+tcp`. */
+function createAdapters(): Pick<
+  StartOptions<unknown>,
+  'id' | 'membership' | 'storage' | 'transport'
+> {
   const [host = '', port] = address.split(':')
   const createTransport = kind.endsWith('+grpc') ? grpcTransport : tcpTransport
   const peers = options.founders.toSorted().map((each) => ({ id: each, address: each }))
-  const node = await startNode({
+  return {
     id: address,
     membership: bootstrapMembership(peers),
     storage: createStorage(),
@@ -82,24 +115,25 @@ async function withAdapters(stateMachine: StateMachine<number>): Promise<RaftNod
       cluster: 'bench',
       listen: { host, port: Number(port) },
     }),
-    stateMachine,
-  })
-  await node.read()
-  return node
+  }
 }
 
 function createStorage(): Storage {
   if (kind.startsWith('memory+')) return memoryStorage()
-  return kind.startsWith('level+') ? levelStorage({ location }) : fileStorage({ location })
+  return kind.includes('level+') ? levelStorage({ location }) : fileStorage({ location })
 }
 
-async function rate(request: Subject['call'], inFlight: number, seconds: number): Promise<number> {
-  const start = performance.now()
+async function rate(
+  request: () => Promise<unknown>,
+  inFlight: number,
+  seconds: number,
+): Promise<number> {
+  const began = performance.now()
   const over = AbortSignal.timeout(seconds * 1_000)
   let answered = 0
   const client = async (): Promise<void> => {
     for (; !over.aborted; answered++) await request()
   }
   await Promise.all(Array.from({ length: inFlight }, client))
-  return (answered * 1_000) / (performance.now() - start)
+  return (answered * 1_000) / (performance.now() - began)
 }

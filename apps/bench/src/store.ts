@@ -1,0 +1,54 @@
+/**
+ * Compares the README's stack with etcd. Calls to the store are made in the leader's process, while
+ * those of etcd's Go client cross a socket.
+ */
+import { goClient } from './etcd/generator.ts'
+import { findEtcd, startCluster } from './etcd/servers.ts'
+import { measureInTurns, MEMBER, startTrio, type Trio } from './trio.ts'
+import { figure, type Row } from './report.ts'
+import { dataSetOf } from './store-data.ts'
+import { relativeTo } from './statistics.ts'
+
+const LOADS = [
+  { inFlight: 1, valueBytes: 100 },
+  { inFlight: 64, valueBytes: 100 },
+  { inFlight: 64, valueBytes: 4_096 },
+  { inFlight: 64, valueBytes: 65_536 },
+]
+
+export async function* benchStore(progress: (what: string) => void): AsyncGenerator<Row> {
+  await using tcp = await startTrio(process.execPath, [MEMBER, 'store:level+tcp'])
+  await using grpc = await startTrio(process.execPath, [MEMBER, 'store:level+grpc'])
+  await using etcd = await startEtcd(progress)
+  const trios = { TCP: tcp, gRPC: grpc, ...(etcd && { etcd }) }
+  for (const load of LOADS) {
+    const rates = await measureInTurns(trios, { ...load, pace: 'together' })
+    const what = `put of ${figure(load.valueBytes)} bytes, ${load.inFlight} in flight`
+    yield { what, unit: '/s', ...relativeTo('etcd', rates) }
+  }
+}
+
+async function startEtcd(progress: (what: string) => void): Promise<Trio | null> {
+  const product = findEtcd()
+  progress(product === null ? 'etcd is not installed' : `comparing with ${product.name}`)
+  if (product === null) return null
+  const generator = await goClient()
+  const cluster = await startCluster(product, 3)
+  return {
+    async rate({ inFlight, valueBytes = 0 }) {
+      const { calls, seconds } = await generator.run({
+        operation: 'put',
+        addresses: [cluster.leader],
+        connections: 1,
+        clients: inFlight,
+        seconds: 1,
+        ...dataSetOf(valueBytes),
+      })
+      return calls / seconds
+    },
+    async [Symbol.asyncDispose]() {
+      await cluster[Symbol.asyncDispose]()
+      await generator[Symbol.asyncDispose]()
+    },
+  }
+}
