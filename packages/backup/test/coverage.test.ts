@@ -310,7 +310,7 @@ test('sets mayBeStale if the agent was paused for four seconds between two polls
       confirm.apply(this, args)
       const middle = new Date(Date.now() + 2_000)
       shiftClock(4_000)
-      void client.put('during the pause', '').then(() => paused(middle))
+      paused(client.put('during the pause', '').then(() => middle))
       // Keep the poll from confirming that the agent has caught up.
       vi.spyOn(client.leases, 'list').mockReturnValue(new Promise(() => {}))
     }),
