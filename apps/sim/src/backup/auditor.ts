@@ -118,16 +118,9 @@ export class Auditor {
     return !backup.mayBeStale
   }
 
-  /**
-   * Checks that `verifyBackups` finds no problem. It rightly reports a full backup as missing if the
-   * agent crashed during the upload, after saving later changes.
-   */
+  /** Checks that `verifyBackups` finds no problem. */
   async checkIntact(): Promise<void> {
-    const { written } = this.#deployment.bucket
-    const problems = (await verifyBackups(this.#source)).problems.filter((problem) => {
-      const [, name] = /^(\S+\.full) is missing$/.exec(problem) ?? []
-      return name === undefined || written.has(name)
-    })
+    const { problems } = await verifyBackups(this.#source)
     if (problems.length > 0) this.#deployment.world.violated('intact archive', problems.join('; '))
   }
 

@@ -27,8 +27,6 @@ type Send = <Result>(
 
 export class Bucket {
   conditions: Conditions = HEALTHY
-  /** The names of all files that were ever stored. */
-  readonly written: Set<string> = new Set()
   readonly #world: World
   readonly #files = new Map<string, Uint8Array>()
 
@@ -108,7 +106,6 @@ export class Bucket {
   #put(name: string, bytes: Uint8Array): void {
     if (this.#world.plan.isImmutable && this.#files.has(name)) throw s3Error('AccessDenied', 403)
     this.#files.set(name, bytes)
-    this.written.add(name)
     this.#world.record('bucket: put', `${name} (${bytes.length} bytes)`)
   }
 }

@@ -81,7 +81,7 @@ export async function fetchPairs(
   }
 }
 
-/** Takes a third of the time of `Object.defineProperties`. */
+/** Cheaper than `Object.defineProperty`, which must parse a descriptor. */
 const defineGetter = Reflect.get(Object.prototype, '__defineGetter__') as (
   this: Pair,
   name: string,

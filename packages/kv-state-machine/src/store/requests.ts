@@ -218,7 +218,7 @@ function encode(name: string, value: KvBytes): Uint8Array {
   return value
 }
 
-/** Five times as fast as `TextEncoder`, which never allocates on the heap. */
+/** Avoids `TextEncoder`, whose results are always allocated outside V8's heap. */
 function tryEncodeAscii(text: string): Uint8Array | null {
   const bytes = new Uint8Array(text.length)
   for (let at = 0; at < text.length; at++) {

@@ -88,7 +88,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
       checkOptions(options, 'revision', 'consistency')
       const request = toRange(typeof key === 'string' ? key : encodeKey(key), options)
       await node.read(options)
-      // Unlike `range`, await only actual promises, because each `await` is a measurable cost here.
+      // Unlike `range`, await only actual promises, to save two microtasks per get.
       const reading = cooperative.range(request)
       const result = reading instanceof Promise ? await reading : reading
       if (result.type === 'failure') throw new KvError(result.code)
