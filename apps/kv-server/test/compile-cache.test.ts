@@ -4,7 +4,7 @@ import * as nodeModule from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { builtProgram } from './members.ts'
+import { builtProgram } from './support/members.ts'
 
 test('writes a compile cache if Node.js supports it', () => {
   // Use a separate installation, because other tests write to the workspace cache.

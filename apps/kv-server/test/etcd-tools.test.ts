@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import manifest from '../package.json' with { type: 'json' }
-import { builtProgram } from './members.ts'
+import { builtProgram } from './support/members.ts'
 
 const bin = mkdtempSync(join(tmpdir(), 'coracle-test-'))
 afterAll(() => rmSync(bin, { recursive: true }))

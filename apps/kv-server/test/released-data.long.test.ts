@@ -10,7 +10,7 @@ import { levelStorage } from '@coracle/storage-level'
 import { type ClusterPlan, flagsOf, planCluster } from '@coracle/tooling-processes'
 import { ReleasedData } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { builtProgram, TestMember } from './members.ts'
+import { builtProgram, TestMember } from './support/members.ts'
 import { backupOf, inventory, writeContents } from './released/contents.ts'
 
 const ofMembers = new ReleasedData(join(import.meta.dirname, 'released'))

@@ -8,7 +8,7 @@ import { Client, credentials, status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { COMMANDS } from '../src/commands.ts'
 import { FLAGS, parseCommandLine, toVariableName } from '../src/member/flags/parse.ts'
-import { startCluster, type TestCluster, type TestMember } from './members.ts'
+import { startCluster, type TestCluster, type TestMember } from './support/members.ts'
 
 const names = new ReleasedNames(new URL('released/names.txt', import.meta.url))
 

@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { ReleasedNames } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { COMMANDS } from '../src/commands.ts'
-import { builtProgram } from './members.ts'
+import { builtProgram } from './support/members.ts'
 
 const released = new ReleasedNames(new URL('released/options.txt', import.meta.url))
 

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { database, queue, table } from '../src/index.ts'
-import { useServer } from './support.ts'
+import { useServer } from './support/server.ts'
 
 const server = useServer()
 const TABLES = { counts: table<number>(), jobs: queue<string>() }

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startEmbedded } from '@coracle/embedded'
-import { testTables } from './suite.ts'
+import { testTables } from './support/suite.ts'
 
 testTables(async () => {
   const location = await mkdtemp(join(tmpdir(), 'coracle-test-'))

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { queue, table } from '../src/index.ts'
-import { useServer } from './support.ts'
+import { useServer } from './support/server.ts'
 
 const server = useServer()
 const TABLES = { counts: table<number>(), jobs: queue<string>() }

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { expect, test } from 'vitest'
 import { type OpenDatabase, queue, table, type TransactionTables, typed } from '../src/index.ts'
-import { range, useServer } from './support.ts'
+import { range, useServer } from './support/server.ts'
 
 const KEYS = 4
 const VALUES = 3

@@ -2,7 +2,7 @@
 import { startServer } from '@coracle/etcd-api'
 import { expect, test, vi } from 'vitest'
 import { database, table, type View } from '../src/index.ts'
-import { range } from './support.ts'
+import { range } from './support/server.ts'
 
 const TABLES = { rows: table({ indexes: { byGroup: { on: ['group'] } } }) }
 const ROWS = 3_000

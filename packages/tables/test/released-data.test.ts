@@ -7,8 +7,8 @@ import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
 import { type Database, type Key, queue, table, typed } from '../src/index.ts'
 import { fetchContents, fetchJobs, fetchRows, Reader } from '../src/inspect.ts'
-import { HOUR_MS, NOW, useSampleDirectory } from './key-samples.ts'
-import { useServer } from './support.ts'
+import { HOUR_MS, NOW, useSampleDirectory } from './support/key-samples.ts'
+import { useServer } from './support/server.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released'))
 const server = useServer()

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { ReleasedData, until } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
 import { JobError, type OpenDatabase, queue, table } from '../src/index.ts'
-import { HOUR_MS, NOW, useSampleDirectory } from './key-samples.ts'
-import { range, useServer } from './support.ts'
+import { HOUR_MS, NOW, useSampleDirectory } from './support/key-samples.ts'
+import { range, useServer } from './support/server.ts'
 
 const released = new ReleasedData(join(import.meta.dirname, 'released', 'format-2'))
 const server = useServer()

@@ -1,7 +1,7 @@
 import { ReleasedNames } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { queue } from '../src/index.ts'
-import { startBench } from './virtual.ts'
+import { startBench } from './support/virtual.ts'
 
 const released = new ReleasedNames(new URL('released/metrics.txt', import.meta.url))
 

@@ -8,7 +8,7 @@ import {
   type Transaction,
   type View,
 } from '../src/index.ts'
-import { useServer } from './support.ts'
+import { useServer } from './support/server.ts'
 
 const server = useServer()
 const tables = { rows: table<number>(), jobs: queue<string>() }

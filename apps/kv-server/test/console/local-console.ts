@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { builtProgram } from '../members.ts'
+import { builtProgram } from '../support/members.ts'
 
 /** Runs `coracle console`. Disposal sends SIGINT and expects a clean exit. */
 export async function startLocalConsole(

@@ -5,7 +5,7 @@
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { concurrently } from '@coracle/tooling-test-support'
 import type { Page } from 'playwright-core'
-import { startCluster, type TestCluster, type TestMember } from '../members.ts'
+import { startCluster, type TestCluster, type TestMember } from '../support/members.ts'
 import { launchChromium } from '@coracle/tooling-test-support/browser'
 import { profileOf, shareOfStatistics } from './profile.ts'
 

@@ -5,7 +5,7 @@ import type { Profiler } from 'node:inspector'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
-import { startCluster } from '../members.ts'
+import { startCluster } from '../support/members.ts'
 
 /**
  * Functions that wrap a request handler to collect statistics. Only their self time counts as

@@ -9,8 +9,13 @@ import { concurrently, freePorts, until } from '@coracle/tooling-test-support'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseKey, formatKey } from '../../src/console/operations/key-text.ts'
-import { Authority } from '../authority.ts'
-import { builtProgram, startCluster, type TestCluster, type TestMember } from '../members.ts'
+import { Authority } from '../support/authority.ts'
+import {
+  builtProgram,
+  startCluster,
+  type TestCluster,
+  type TestMember,
+} from '../support/members.ts'
 import { startLocalConsole } from './local-console.ts'
 
 const FLAGS = [

@@ -1,7 +1,7 @@
 /** Extracts and runs commands from the documentation. */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { builtProgram } from '../members.ts'
+import { builtProgram } from '../support/members.ts'
 
 /** Defines `coracle` as a shell function. */
 export const CORACLE: string = `coracle() { "${process.execPath}" "${builtProgram('main')}" "$@"; }`

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { type MemberProcess, startMember } from '../../src/tools/processes/index.ts'
-import { builtProgram } from '../members.ts'
+import { builtProgram } from '../support/members.ts'
 import { CORACLE, shell } from './guide.ts'
 
 export class Machine {

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { Child, coracle, startCluster } from '@coracle/tooling-processes'
 import { freePorts } from '@coracle/tooling-test-support'
-import { Authority } from '../authority.ts'
+import { Authority } from '../support/authority.ts'
 import { waitFor } from './wait.ts'
 
 const CONTROLLERS =

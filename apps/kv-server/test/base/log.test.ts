@@ -1,0 +1,33 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { openLog } from '../../src/base/log/log.ts'
+
+function directory(): string {
+  const path = mkdtempSync(join(tmpdir(), 'coracle-log-'))
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }))
+  return path
+}
+
+test('the logger writes to every output and appends to existing files', async () => {
+  const [a, b] = ['a.log', 'b.log'].map((name) => join(directory(), name)) as [string, string]
+  for (const msg of ['first', 'second']) {
+    const { log, settle, flush } = openLog({ level: 'info', format: 'json', outputs: [a, b, a] })
+    log.info(msg)
+    log.debug('not this')
+    log.info('last')
+    await settle()
+    flush()
+  }
+  const messages = (path: string): string[] =>
+    [...readFileSync(path, 'utf8').matchAll(/"msg":"(\w+)"/g)].map(([, msg = '']) => msg)
+  for (const path of [a, b]) expect(messages(path)).toEqual(['first', 'last', 'second', 'last'])
+})
+
+test('reports an unwritable log output with a one-line error', () => {
+  const outputs = [join(directory(), 'no', 'such.log')]
+  expect(() => openLog({ level: 'info', format: 'json', outputs })).toThrow(
+    /^--log-outputs: ENOENT/,
+  )
+})

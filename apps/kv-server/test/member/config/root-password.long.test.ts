@@ -1,0 +1,172 @@
+/** Tests clusters that are bootstrapped or restored with a root password. */
+import { spawnSync } from 'node:child_process'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
+import { eventually } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { writeRestored } from '../../../src/member/data-dir/restored.ts'
+import { formatPasswordOrigin } from '../../../src/member/peers/origin.ts'
+import {
+  builtProgram,
+  createCluster,
+  SHORT_TIMEOUTS,
+  type StartOptions,
+  type TestCluster,
+  type TestMember,
+} from '../../support/members.ts'
+
+type Three = [TestMember, TestMember, TestMember]
+
+const PASSWORD = 'correct-horse'
+const ANONYMOUS = 'user name is empty'
+
+function withPassword(password = PASSWORD, ...flags: string[]): StartOptions {
+  return { through: ['env', `ETCD_ROOT_PASSWORD=${password}`], flags }
+}
+
+async function wipe(member: TestMember): Promise<void> {
+  await member.kill()
+  await rm(member.plan.dataDir, { recursive: true, force: true })
+  member.log.length = 0
+}
+
+async function createStoppedCluster(size: number): Promise<TestCluster> {
+  const cluster = await createCluster({ size, flags: SHORT_TIMEOUTS })
+  await Promise.all(cluster.members.map(wipe))
+  return cluster
+}
+
+function asRoot({ address }: TestMember, password = PASSWORD) {
+  return etcdClient({
+    endpoints: address,
+    user: { name: 'root', password },
+    timeoutMs: 30_000,
+  })
+}
+
+function logged(member: TestMember, text: string): Promise<unknown> {
+  return member.logged((line) => line.text.includes(text))
+}
+
+function coracle(...args: string[]): string {
+  const run = spawnSync(process.execPath, [builtProgram('main'), ...args], { encoding: 'utf8' })
+  expect(run).toMatchObject({ status: 0 })
+  return run.stderr
+}
+
+async function expectProtected(member: TestMember): Promise<void> {
+  await member.ready()
+  await eventually(() => expect(member.client.get('key')).rejects.toThrow(ANONYMOUS))
+  await using root = asRoot(member)
+  expect((await root.get('key'))?.text).toBe('value')
+}
+
+test('a cluster requires the password before its first election, and on members that join', async () => {
+  await using cluster = await createStoppedCluster(3)
+  const [first, second, odd] = cluster.members as Three
+  await logged(first.start(withPassword()), 'started member')
+  await first.kill()
+  first.log.length = 0
+  await logged(first.start(), 'started member')
+  await expect(first.client.status()).rejects.toThrow(ANONYMOUS)
+  const early = first.client.put('key', 'anonymous').catch(String)
+  await Promise.all([second.restart(withPassword()), first.ready()])
+  expect(await early).toContain(ANONYMOUS)
+  await using root = asRoot(first)
+  await root.put('key', 'value')
+
+  for (const [options, problem] of [
+    [withPassword('other'), /fingerprint \w+, but .*need the same root password/],
+    [{}, /started without a root password, but .*need the same root password/],
+  ] as const) {
+    await expect(odd.restart(options)).rejects.toThrow(problem)
+    await wipe(odd)
+  }
+  // The leader cannot reach this listen URL, so the member joins but receives no data.
+  odd.start(withPassword('other', '--auto-join', '--listen-peer-urls=http://127.0.0.1:0'))
+  await logged(odd, 'started member')
+  await logged(odd, 'root password is ignored')
+  await expect(odd.client.status({ timeoutMs: 500 })).rejects.toThrow('deadline exceeded')
+  await odd.kill()
+  odd.start()
+  await expectProtected(odd)
+
+  const url = `http://${second.address}`
+  for (const path of ['health', 'livez', 'readyz'])
+    expect((await fetch(`${url}/${path}`)).status).toBe(200)
+  const range = await fetch(`${url}/v3/kv/range`, { method: 'POST', body: '{"key":"a2V5"}' })
+  expect(await range.text()).toContain(ANONYMOUS)
+  expect(JSON.stringify(second.log)).not.toContain(PASSWORD)
+  await second.stop()
+  for (const file of await readdir(second.plan.dataDir, { recursive: true, withFileTypes: true }))
+    if (file.isFile())
+      expect((await readFile(join(file.parentPath, file.name))).includes(PASSWORD)).toBe(false)
+})
+
+test('with --auto-join, new members wait for an unreachable member, and then join it', async () => {
+  await using cluster = await createStoppedCluster(3)
+  const [single, ...added] = cluster.members as Three
+  const options = withPassword(PASSWORD, '--auto-join')
+  await single.restart(
+    withPassword(PASSWORD, `--initial-cluster=${single.plan.name}=${single.peerUrl}`),
+  )
+  await using root = asRoot(single)
+  await root.put('key', 'value')
+  await single.kill()
+  await Promise.all(added.map((member) => logged(member.start(options), 'started member')))
+  single.start(options)
+  for (const member of added) await expectProtected(member)
+})
+
+test('an existing cluster ignores the password, and a restore applies it', async () => {
+  await using cluster = await createStoppedCluster(1)
+  const [member] = cluster.members as [TestMember]
+  const { dataDir } = member.plan
+  const [snapshot, file] = [join(cluster.directory, 'saved.db'), join(cluster.directory, 'root')]
+  const restore = async (...flags: string[]): Promise<string> => {
+    await wipe(member)
+    return coracle('snapshot', 'restore', snapshot, `--data-dir=${dataDir}`, ...flags)
+  }
+  const save = (client: EtcdClient) => writeFile(snapshot, client.snapshot())
+  const flag = `--initial-root-password-file=${file}`
+  await member.restart(withPassword('old'))
+  await using root = asRoot(member, 'old')
+  await root.auth.disable()
+  await member.stop()
+  await member.restart({ flags: [flag] })
+  await logged(member, 'root password is ignored')
+  await member.client.put('key', 'value')
+  await save(member.client)
+
+  await writeFile(file, `${PASSWORD}\n`)
+  await restore()
+  await expect(member.restart({ flags: [flag] })).rejects.toThrow('restored without authentication')
+  expect(await restore(flag)).toContain('enabling authentication')
+  await member.restart({ flags: [flag] })
+  await expectProtected(member)
+  const health = [builtProgram('main'), `--endpoints=${member.address}`, 'endpoint', 'health']
+  expect(spawnSync(process.execPath, health, { encoding: 'utf8' }).stderr).toContain('--user')
+
+  await using restoredRoot = asRoot(member)
+  await save(restoredRoot)
+  await writeFile(file, 'other')
+  expect(await restore(flag)).toContain('root password is ignored')
+  await member.restart({ flags: [flag] })
+  await expectProtected(member)
+})
+
+test('a first start that crashed before recording its identity is repeated', async () => {
+  await using cluster = await createStoppedCluster(2)
+  const [crashed, other] = cluster.members as Three
+  const { dataDir } = crashed.plan
+  await logged(crashed.start(withPassword('old')), 'started member')
+  await crashed.kill()
+  await rm(join(dataDir, 'member.json'))
+  const origin = formatPasswordOrigin('old')
+  await writeRestored(dataDir, { beginning: null, state: '', origin, isWhole: false })
+  await Promise.all([crashed.restart(withPassword()), other.restart(withPassword())])
+  await using root = asRoot(crashed)
+  await root.put('key', 'value')
+  await expectProtected(other)
+})

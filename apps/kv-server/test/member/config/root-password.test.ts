@@ -1,0 +1,55 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { parseCommandLine } from '../../../src/member/flags/parse.ts'
+import { findRootPassword } from '../../../src/member/flags/root-password.ts'
+
+const directory = mkdtempSync(join(tmpdir(), 'coracle-password-'))
+afterAll(() => rmSync(directory, { recursive: true }))
+
+function save(content: string | Buffer, name = 'password'): string {
+  writeFileSync(join(directory, name), content)
+  return join(directory, name)
+}
+
+test.each([
+  ['no line ending', 'sé cret'],
+  ['CRLF and blank lines', 'sé cret\r\n \r\n'],
+  ['a byte order mark', '\uFEFFsé cret\n'],
+  ['UTF-16', Buffer.from('\uFEFFsé cret\r\n', 'utf16le')],
+])('reads a root password file with %s', async (_, content) => {
+  expect(await findRootPassword(save(content), {})?.()).toBe('sé cret')
+})
+
+test.each([
+  ['\n', 'it is empty'],
+  ['# root\nsecret\n', 'single line'],
+  ['secret \n', 'ends with a space'],
+  ['secret'.repeat(13), 'longer than 72 bytes'],
+  [Buffer.from('secreté', 'latin1'), 'save the file as UTF-8'],
+])('rejects the root password file %j without printing it', async (content, reason) => {
+  const message = await findRootPassword(save(content), {})?.().catch(String)
+  expect(message).toContain(reason)
+  expect(message).not.toContain('secret')
+})
+
+test('a file takes precedence over ETCD_ROOT_PASSWORD, and empty variables are unset', async () => {
+  const env = { ETCD_ROOT_PASSWORD: 'value', ETCD_ROOT_PASSWORD_FILE: save('file') }
+  expect(await findRootPassword('', env)?.()).toBe('file')
+  expect(await findRootPassword('', { ...env, ETCD_ROOT_PASSWORD_FILE: '' })?.()).toBe('value')
+  expect(findRootPassword('', { ETCD_ROOT_PASSWORD: '' })).toBeNull()
+})
+
+test('names a Windows line ending in ETCD_ROOT_PASSWORD', async () => {
+  const read = findRootPassword('', { ETCD_ROOT_PASSWORD: 'secret\r' })
+  await expect(read?.()).rejects.toThrow('Windows line ending')
+})
+
+test('--config-file does not discard the root password', () => {
+  const args = [`--config-file=${save('name: a\n', 'etcd.yml')}`, '--initial-root-password-file=p']
+  expect(parseCommandLine(args, { ETCD_ROOT_PASSWORD: 'secret' })).toMatchObject({
+    settings: { 'initial-root-password-file': 'p' },
+    warnings: [],
+  })
+})

@@ -1,0 +1,110 @@
+/** A test CA that writes keys and certificates to temporary files. */
+import { X509Certificate } from 'node:crypto'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import {
+  CertificateList,
+  RevokedCertificate,
+  TBSCertList,
+  Time,
+  Version,
+} from '@peculiar/asn1-x509'
+import {
+  ECDSA_WITH_SHA256,
+  issueCertificate,
+  type Issued,
+  pem,
+  signStructure,
+} from '../../src/member/tls/x509.ts'
+
+export interface Files {
+  readonly certFile: string
+  readonly keyFile: string
+  readonly cert: string
+  readonly key: string
+}
+
+export interface Wanted {
+  readonly commonName?: string
+  /** The subject alternative names. Default: the loopback addresses. */
+  readonly hosts?: readonly string[]
+  /** Base file name. Default: the common name. */
+  readonly as?: string
+  /** Expiry date. Default: one year from now. */
+  readonly notAfter?: Date
+}
+
+const YEAR_MS = 365 * 24 * 3_600_000
+
+export class Authority implements Disposable {
+  readonly directory: string = mkdtempSync(join(tmpdir(), 'coracle-tls-'))
+  readonly caFile: string
+  readonly ca: string
+  readonly #issuer: Issued
+
+  constructor(commonName = 'test authority') {
+    this.#issuer = issueCertificate({ commonName, isAuthority: true, ...validity() })
+    this.ca = this.#issuer.certificatePem
+    this.caFile = this.write('ca.pem', this.ca)
+  }
+
+  issue(wanted: Wanted = {}): Files {
+    const { commonName = 'server', hosts = ['127.0.0.1', 'localhost'], as } = wanted
+    const name = as ?? commonName
+    const issuer = this.#issuer
+    const { notBefore, notAfter } = { ...validity(), ...wanted }
+    const issued = issueCertificate({ commonName, hosts, issuer, notBefore, notAfter })
+    return {
+      certFile: this.write(`${name}.pem`, issued.certificatePem),
+      keyFile: this.write(`${name}-key.pem`, issued.keyPem),
+      cert: issued.certificatePem,
+      key: issued.keyPem,
+    }
+  }
+
+  /** Writes a certificate revocation list, valid for one year by default. */
+  revoke(
+    name: string,
+    files: readonly Files[],
+    { nextUpdate = validity().notAfter }: { readonly nextUpdate?: Date } = {},
+  ): string {
+    const { notBefore } = validity()
+    const revokedCertificates = files.map(({ cert }) => {
+      const serial = Buffer.from(new X509Certificate(cert).serialNumber, 'hex')
+      return new RevokedCertificate({
+        userCertificate: Uint8Array.from(serial).buffer,
+        revocationDate: new Time(notBefore),
+      })
+    })
+    const tbsCertList = new TBSCertList({
+      version: Version.v2,
+      signature: ECDSA_WITH_SHA256,
+      issuer: this.#issuer.subject,
+      thisUpdate: new Time(notBefore),
+      nextUpdate: new Time(nextUpdate),
+      revokedCertificates,
+    })
+    const list = new CertificateList({
+      tbsCertList,
+      signatureAlgorithm: ECDSA_WITH_SHA256,
+      signature: signStructure(tbsCertList, this.#issuer.key),
+    })
+    return this.write(name, pem('X509 CRL', list))
+  }
+
+  write(name: string, content: string | Uint8Array): string {
+    const path = join(this.directory, name)
+    writeFileSync(path, content)
+    return path
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.directory, { recursive: true, force: true })
+  }
+}
+
+function validity(): { readonly notBefore: Date; readonly notAfter: Date } {
+  const now = Date.now()
+  return { notBefore: new Date(now - YEAR_MS), notAfter: new Date(now + YEAR_MS) }
+}

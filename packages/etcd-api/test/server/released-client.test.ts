@@ -1,0 +1,79 @@
+/** Backward compatibility tests for `server.client`. */
+import type { Connection } from '@coracle/etcd-client/carrier'
+import { Code, fromBigInt } from '@coracle/etcd-protocol'
+import { noLeader } from '@coracle/etcd-protocol/errors'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { startServer } from '../../src/index.ts'
+
+const server = await startServer()
+const { client } = server
+afterAll(() => server.close())
+
+function spyOnCalls() {
+  const spy = vi.spyOn(server.carrier.ready() as Connection, 'call')
+  onTestFinished(() => spy.mockRestore())
+  return spy
+}
+
+test('calls from server.client do not time out', async () => {
+  let answer!: (response: object) => void
+  const response = new Promise<object>((resolve) => (answer = resolve))
+  spyOnCalls().mockReturnValueOnce({ response, cancel() {} })
+  const slow = client.get('a').catch((error: unknown) => error)
+  await server.advanceTime(60_000)
+  answer({ kvs: [] })
+  expect(await slow).toBeNull()
+})
+
+test('server.client does not retry failed calls or set hasleader', async () => {
+  const calls = spyOnCalls().mockReturnValueOnce({
+    response: Promise.reject(noLeader),
+    cancel() {},
+  })
+  await expect(client.get('a')).rejects.toThrow(noLeader.message)
+  expect(calls.mock.calls[0]?.[2]).not.toMatchObject({ hasleader: 'true' })
+})
+
+test("reports a rejected watch as CANCELLED with the server's reason", async () => {
+  const events = client.watch({ from: 'b', to: 'a' })[Symbol.asyncIterator]()
+  await expect(events.next()).rejects.toMatchObject({
+    code: Code.CANCELLED,
+    message: 'mvcc: watcher range is empty',
+  })
+})
+
+test('ignores extra properties in options and key ranges', async () => {
+  const own = { from: 'q', limit: 1, ttl: 60, revision: 0, metadata: {} }
+  await using lease = await client.lease(own.ttl, own)
+  const events = client.watch(own, own)[Symbol.asyncIterator]()
+  const first = events.next()
+  await client.put('q', '', { ...own, lease: lease.id })
+  expect((await first).value.pair.keyText).toBe('q')
+  await events.return?.()
+  expect((await client.range(own, own)).count).toBe(1)
+  expect((await client.delete({ ...own, to: 'r' }, own)).deleted).toBe(1)
+})
+
+test('a prefix takes precedence over from and to in a key range', async () => {
+  const keys = { prefix: 'p/', from: 'z' }
+  await client.put('p/1', 'first')
+  expect((await client.get(keys as never))?.text).toBe('first')
+  expect((await client.delete(keys)).deleted).toBe(1)
+})
+
+test('`call` returns 64-bit integers as numbers, except for ids', async () => {
+  await client.call('etcdserverpb.Lease/LeaseGrant', { ID: 7, TTL: 60 })
+  const { revision } = await client.put('n', 'v', { lease: 7n })
+  expect(await client.call('etcdserverpb.KV/Range', { key: Buffer.from('n') })).toMatchObject({
+    header: { revision },
+    count: 1,
+    kvs: [{ mod_revision: revision, lease: fromBigInt(7n), value: Uint8Array.of(118) }],
+  })
+})
+
+test('truncates fractional TTLs and limits', async () => {
+  await using lease = await client.lease(60.5)
+  expect(lease.ttl).toBe(60)
+  await Promise.all([client.put('f/1', ''), client.put('f/2', '')])
+  expect((await client.range({ prefix: 'f/' }, { limit: 1.5 })).pairs).toHaveLength(1)
+})
