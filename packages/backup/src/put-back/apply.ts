@@ -200,7 +200,9 @@ export class Writer {
     if (this.#commits > 0 || this.#lockedDatabase !== null) {
       const closed = this.#lockedDatabase && toText(this.#lockedDatabase)
       const urgency =
-        closed === null ? '' : `. Requests to the database ${closed} may block until then`
+        closed === null
+          ? ''
+          : `. Requests to the database ${closed} may block until the retry completes`
       const message = `the restore may be only partially applied (${describe(cause)}): retry with the same restore point${urgency}`
       return new BackupError('UNFINISHED', message, { cause })
     }

@@ -205,6 +205,6 @@ async function checkTimeline(
   if (own && presumedEnded.includes(own))
     throw new BackupError(
       'AMBIGUOUS',
-      `this cluster's timeline is ${own}, but another cluster has since started timeline ${moment.timeline}: choose one of them`,
+      `this cluster's timeline is ${own}, but another cluster has since started timeline ${moment.timeline}, so nothing was changed: choose one of them with the timeline option`,
     )
 }

@@ -38,7 +38,7 @@ export async function describeLateChanges(
     position = added.reduce((_, event) => revisionOf(event), position)
     if (auth !== undefined || !added.every(isAgentEvent)) lastLate = position
   }
-  const warning = `the backup was behind at that time, so revisions after ${restored.revision} may also predate it: restore by revision to include them, up to revision ${lastLate}`
+  const warning = `the backup was behind at that time, so revisions after ${restored.revision} may also have been written before the requested time: restore by revision to include them, up to revision ${lastLate}`
   return [
     ...(lastLate > 0 ? [warning] : []),
     ...(until < restored.time ? [describeCoverage(until)] : []),

@@ -87,7 +87,10 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
     const mixed = await describeSharing(reader, chosen)
     const isNamed = options.timeline !== undefined
     if (mixed.length > 0 && !isNamed)
-      throw new BackupError('AMBIGUOUS', `${mixed.join()}: name the timeline to use it anyway`)
+      throw new BackupError(
+        'AMBIGUOUS',
+        `${mixed.join()}: to use it anyway, specify it with the timeline option`,
+      )
     const isByTime = !isNamed && target.revision === Infinity
     const { timeline, full, fileErrors } = await findBase(reader, chosen, target)
     try {
@@ -162,7 +165,7 @@ async function findFull(reader: Reader, timeline: Timeline, target: Target): Pro
     )
   throw new BackupError(
     'NOT_FOUND',
-    `the oldest state of timeline ${timeline.name} is revision ${first.revision}, of ${new Date(first.time).toISOString()}`,
+    `the restore point is too early: the oldest state of timeline ${timeline.name} is revision ${first.revision}, of ${new Date(first.time).toISOString()}`,
   )
 }
 

@@ -80,11 +80,12 @@ export function resolveSettings(options: BackupOptions): Settings {
   const { fullIntervalMs = Math.min(DAY_MS, Math.ceil(keepMs / 2)) } = options
   checkInteger('fullIntervalMs', fullIntervalMs, 1)
   checkInteger('intervalMs', intervalMs, 10)
-  if (intervalMs > HOUR_MS) throw new RangeError(`intervalMs is ${intervalMs}, more than an hour`)
+  if (intervalMs > HOUR_MS)
+    throw new RangeError(`intervalMs must be at most one hour, not ${intervalMs} ms`)
   const { verifyIntervalMs = Math.min(Math.max(12 * intervalMs, 1_000), MINUTE_MS) } = options
   checkInteger('verifyIntervalMs', verifyIntervalMs, 10)
   if (verifyIntervalMs > MINUTE_MS)
-    throw new RangeError(`verifyIntervalMs is ${verifyIntervalMs}, more than a minute`)
+    throw new RangeError(`verifyIntervalMs must be at most one minute, not ${verifyIntervalMs} ms`)
   const scratch = resolveScratch(options)
   const platform = resolvePlatform(options)
   return {

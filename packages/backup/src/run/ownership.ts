@@ -121,7 +121,7 @@ export class Ownership {
     this.#journal.recordCoverage()
     if (this.#isOverwriteRejected) return
     this.#isOverwriteRejected = true
-    const message = `the heartbeat file cannot be overwritten (${describe(error)}), so the agent writes an empty change file instead. Until ${heartbeatName(this.#timeline)} may be overwritten, the stored retention period cannot change, and a copy of this cluster that writes to the same timeline is not detected`
+    const message = `the heartbeat file cannot be overwritten (${describe(error)}), so the agent writes an empty change file instead. Until ${heartbeatName(this.#timeline)} can be overwritten, the stored retention period cannot change, and a copy of this cluster that writes to the same timeline is not detected`
     this.#context.log({ level: 'warn', type: 'backup-immutable', message })
   }
 

@@ -99,7 +99,7 @@ export class Standby {
     }
     if (++this.#misses < MISSES_BEFORE_WARNING || this.#warning !== null) return
     this.#raiseWarning(
-      `the standby agent on ${archive.platform.hostname()} cannot continue the backup in ${archive.address}: ${reason}. All agents must share one bucket or network directory`,
+      `the standby agent on ${archive.platform.hostname()} would not be able to take over the backup in ${archive.address}: ${reason}. All agents must share one bucket or network directory`,
     )
   }
 

@@ -93,7 +93,7 @@ export async function findStartPoint(
   if (origin !== null && lineage !== origin.lineage)
     throw new BackupError(
       'OTHER_CLUSTER',
-      `${archive.address} has the backups of another cluster, and is unchanged: restore from it, or back up to another location`,
+      `${archive.address} has the backups of another cluster, so this cluster is not being backed up. The archive is unchanged: restore from it, or back up to another location`,
     )
   if (isOwn && (header === null || comparison === 'compacted')) times.gapTime = now()
   if (header && comparison && (await isSameCluster(context, timeline, comparison, signal))) {
