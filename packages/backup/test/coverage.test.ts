@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { writeHeartbeat } from '../src/archive/heartbeat.ts'
 import { openArchive } from '../src/archive/open.ts'
 import { scanTimeline } from '../src/archive/timelines.ts'
+import { systemClock } from '../src/base/clock.ts'
 import { openBackup, planPutBack, verifyBackups } from '../src/index.ts'
 import { Journal } from '../src/run/journal.ts'
 import {
@@ -301,15 +302,20 @@ test('sets mayBeStale if the agent was paused for four seconds between two polls
   const shiftClock = shiftableClock()
   const { client, to: from } = await newBackedUp()
   await untilIdle(client, () => listFiles(from))
-  const confirm = Object.getOwnPropertyDescriptor(Journal.prototype, 'confirm')?.value
+  const expectTimer = Object.getOwnPropertyDescriptor(Journal.prototype, 'expectTimer')?.value
   const at = await new Promise<Date>((paused) =>
-    vi.spyOn(Journal.prototype, 'confirm').mockImplementationOnce(function (
+    vi.spyOn(Journal.prototype, 'expectTimer').mockImplementation(function (
       this: Journal,
-      ...args
+      overdueAt,
     ) {
-      confirm.apply(this, args)
+      expectTimer.call(this, overdueAt)
+      if (overdueAt === Infinity) return
+      vi.mocked(this.expectTimer).mockRestore()
       const middle = new Date(Date.now() + 2_000)
       shiftClock(4_000)
+      const monotonic = vi.spyOn(systemClock, 'now')
+      monotonic.mockImplementation(() => performance.now() + 4_000)
+      onTestFinished(() => monotonic.mockRestore())
       paused(client.put('during the pause', '').then(() => middle))
       // Keep the poll from confirming that the agent has caught up.
       vi.spyOn(client.leases, 'list').mockReturnValue(new Promise(() => {}))

@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Event } from '@coracle/etcd-protocol/wire'
 import { expect, test, vi } from 'vitest'
 import { formatName, parseName } from '../src/archive/names.ts'
+import { systemClock as clock } from '../src/base/clock.ts'
 import { Journal } from '../src/run/journal.ts'
 import { findExpired } from '../src/run/retention.ts'
 import { NEVER } from './support.ts'
@@ -11,7 +12,7 @@ const timeline = '20300101T000000000Z-00000000'
 
 test('the journal applies backpressure when its buffer is full', async () => {
   const last = { timeline, name: 'last', revision: 1, time: 0 }
-  const context = { now: () => 0, archive: { write: async () => last } }
+  const context = { now: () => 0, clock, archive: { write: async () => last } }
   const journal = new Journal(
     context as never,
     { last, header: { witnesses: [] }, savedUntil: 0 } as never,
@@ -35,7 +36,7 @@ test('the journal applies backpressure when its buffer is full', async () => {
 test('a slow lease poll does not reduce the coverage, but a clock reset does', () => {
   let now = 10
   const start = { last: { revision: 1 }, header: {}, savedUntil: 0 }
-  const journal = new Journal({ now: () => now } as never, start as never, () => {})
+  const journal = new Journal({ now: () => now, clock } as never, start as never, () => {})
   journal.markReceived(9)
   journal.markReceived(5)
   expect(journal.savedUntil).toBe(9)
@@ -76,7 +77,7 @@ test('an aborted save leaves the buffered changes subject to the end time of the
     signal.throwIfAborted()
     return last
   })
-  const context = { now: () => 2, archive: { write } }
+  const context = { now: () => 2, clock, archive: { write } }
   const journal = new Journal(context as never, { last, header: {} } as never, () => {})
   journal.recordLeases()
   await expect(journal.save(AbortSignal.abort())).rejects.toThrow('aborted')

@@ -194,7 +194,7 @@ test('falls back to an older full backup if the newest is corrupt', async () => 
  */
 async function writeOverlap(
   from: string,
-  { first, count }: { first: string; count: number },
+  { first, count, time }: { first: string; count: number; time?: number },
   change: (event: Event) => void = () => {},
 ): Promise<void> {
   using archive = await openArchive(from, {})
@@ -207,7 +207,7 @@ async function writeOverlap(
     decodeChanges(file, read[i]!).flatMap((record) => record.events),
   )
   events.forEach(change)
-  const last = files.at(-1)!
+  const last = { ...files.at(-1)!, ...(time && { time }) }
   const times = { since: last.time, time: last.time }
   const body = [await encodeBatch({ revisions: [{ number: 0, events, bytes: 0 }] }, times)]
   await archive.write({ ...last, after: files[0]!.after }, { header: read[0]!.header, body }, NEVER)
@@ -233,6 +233,21 @@ test('restores user and lease changes when change files overlap', async () => {
   await writeOverlap(from, { first, count: Infinity })
   const state = await restore({ from })
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
+})
+
+test('restores to a time at which a paused agent missed revisions that it saved again later', async () => {
+  const setTime = useFakeDate()
+  const { client, to: from, agent } = await newBackedUp()
+  const first = await findFile(from, await saved(client, 'a'))
+  await saved(client, 'b')
+  const revision = await saved(client, 'c')
+  setTime('10:00:02')
+  const later = await saved(client, 'd')
+  await agent.close()
+  await writeOverlap(from, { first, count: 1, time: at('10:00:03').getTime() })
+  const state = await describeState({ from, at: at('10:00:01') })
+  expect(state.revision).toBeGreaterThanOrEqual(revision)
+  expect(state.revision).toBeLessThan(later)
 })
 
 test('ignores a stale lease revocation if the lease ID was reused', () => {

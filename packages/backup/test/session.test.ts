@@ -1,8 +1,12 @@
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { formatTimeline, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
+import { verifyBackups } from '../src/index.ts'
 import { findStartPoint } from '../src/run/start-point.ts'
 import { HistoryError, toWriteSample } from '../src/run/history.ts'
 import { resolveSettings } from '../src/run/options.ts'
@@ -10,9 +14,11 @@ import { Session } from '../src/run/session.ts'
 import { StatusKey } from '../src/run/status.ts'
 import {
   fetchStatus,
+  intercept,
   listFiles,
   NEVER,
   newAgent,
+  newBackedUp,
   newDirectory,
   newRestored,
   newServer,
@@ -24,8 +30,8 @@ import {
  * Creates an agent that has taken its first snapshot. A test can revoke the agent's leadership by
  * creating the key `rival`.
  */
-async function newLeader() {
-  const [{ client }, to] = [await newServer(), await newDirectory()]
+async function newLeader(existing?: { readonly client: EtcdClient; readonly to: string }) {
+  const { client, to } = existing ?? { ...(await newServer()), to: await newDirectory() }
   const archive = await openArchive(to, {})
   const context = { ...resolveSettings({ to, log() {} }), client, archive }
   const key = new StatusKey(context, { held: { key: 'rival', modRevision: 0 }, token: 1 })
@@ -82,3 +88,68 @@ test("the agent of a restored cluster does not report the previous cluster's age
     message: expect.stringContaining("the previous cluster's agent"),
   })
 })
+
+/**
+ * Runs a session that saves a change file while it uploads its first full backup. That backup is
+ * missing afterwards, because its upload is interrupted or because it is deleted.
+ */
+async function runWithoutFull(
+  { client, to, context, key, startPoint }: Awaited<ReturnType<typeof newLeader>>,
+  how: 'interrupted' | 'deleted',
+): Promise<string> {
+  const { name } = startPoint.last
+  intercept('writeAs', async (written) => {
+    if (written !== name) return
+    await client.put('during the upload', '')
+    await until(async () => (await listFiles(to)).some((each) => each > name))
+    if (how === 'interrupted') throw new Error('interrupted')
+  })
+  const leading = new AbortController()
+  const session = new Session({ ...context, intervalMs: 20, fileBytes: 1 }, key, startPoint)
+  const ended = session.run(leading.signal, NEVER)
+  if (how === 'interrupted') {
+    await expect(ended).rejects.toThrow('interrupted')
+    return name
+  }
+  await saved(client)
+  leading.abort()
+  await ended
+  await rm(join(to, name))
+  return name
+}
+
+async function compact(client: EtcdClient): Promise<void> {
+  await client.put('k', '')
+  await client.compact((await client.put('k', '')).revision)
+}
+
+test.for(['interrupted', 'deleted'] as const)(
+  'verify reports the full backup after a gap only if it was uploaded (%s)',
+  async (how) => {
+    const { client, to, agent } = await newBackedUp()
+    await agent.close()
+    await compact(client)
+    const name = await runWithoutFull(await newLeader({ client, to }), how)
+    const missing = [`${name} is missing`]
+    expect((await verifyBackups({ from: to })).problems).toEqual(missing)
+    await (await newAgent(client, { to })).logged('backup-full')
+    await saved(client)
+    expect((await verifyBackups({ from: to })).problems).toEqual(how === 'deleted' ? missing : [])
+  },
+)
+
+test.for(['interrupted', 'deleted'] as const)(
+  'verify reports the first full backup of an older timeline only if it was uploaded (%s)',
+  async (how) => {
+    const leader = await newLeader()
+    const { to, status } = leader
+    await runWithoutFull(leader, how)
+    await rm(join(to, `${status.timeline}/.heartbeat`), { force: true })
+    const missing = [`timeline ${status.timeline} has no full backup`]
+    expect((await verifyBackups({ from: to })).problems).toEqual(missing)
+    const { client: restored } = await newServer()
+    await restored.put(BACKUP_KEYS.status, JSON.stringify({ ...status, timeline: null }))
+    await (await newAgent(restored, { to })).logged('backup-timeline')
+    expect((await verifyBackups({ from: to })).problems).toEqual(how === 'deleted' ? missing : [])
+  },
+)

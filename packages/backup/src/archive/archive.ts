@@ -58,6 +58,12 @@ export interface Header {
    * name is much later if the agent had a backlog. Undefined in files of releases before 0.6.
    */
   readonly savedUntil?: number | undefined
+  /**
+   * The revision of the timeline's newest full backup whose upload had completed, or 0. It
+   * distinguishes a lost full backup from an interrupted upload. Undefined in files of releases
+   * before 0.6.
+   */
+  readonly fullRevision?: number | undefined
 }
 
 export interface OpenFile extends AsyncDisposable {
@@ -265,8 +271,8 @@ function parseHeader(name: string, line: string): Header {
     throw damaged(name, 'has an unknown format, and may have been written by a newer release')
   if (header.name !== name)
     throw damaged(name, `is misnamed: it was written as ${String(header.name)}`)
-  const { origin, previous, witnesses, usersMark, repeatedTimes, savedUntil } = header
-  return { origin, previous, witnesses, usersMark, repeatedTimes, savedUntil }
+  const { origin, previous, witnesses, usersMark, repeatedTimes, savedUntil, fullRevision } = header
+  return { origin, previous, witnesses, usersMark, repeatedTimes, savedUntil, fullRevision }
 }
 
 async function* decompress(

@@ -1,6 +1,7 @@
 /** Archive listing and verification. */
 import { encodeSnapshot } from '@coracle/kv-state-machine'
 import { checkInteger } from '@coracle/raft-core/checks'
+import type { Header } from '../archive/archive.ts'
 import type { ArchiveFile } from '../archive/names.ts'
 import { resolvePlatform } from '../archive/open.ts'
 import { type Listing, sumBytes, type Timeline } from '../archive/timelines.ts'
@@ -113,9 +114,7 @@ async function inspect(
   const lineages = new Set<string>()
   for (const timeline of listing.timelines) {
     const { name, first, fulls, files, bytes } = timeline
-    const header = await reader.archive
-      .readHeader(first.name, reader.signal)
-      .catch((error: unknown) => (isCold(error) ? null : catchFileError(error)))
+    const header = await readHeader(reader, first)
     const origin = header === null || header instanceof BackupError ? null : header.origin
     if (header instanceof BackupError) fileErrors.push(header)
     if (origin !== null && lineages.size > 0 && !lineages.has(origin.lineage))
@@ -125,7 +124,8 @@ async function inspect(
         ),
       )
     if (origin !== null) lineages.add(origin.lineage)
-    if (fulls.length === 0) fileErrors.push(new Error(`timeline ${name} has no full backup`))
+    if (fulls.length === 0 && !(await isAbandoned(reader, listing, timeline)))
+      fileErrors.push(new Error(`timeline ${name} has no full backup`))
     ambiguities.push(
       ...(await describeSharing(reader, timeline)),
       ...describeMisordered(name, origin, listing.timelines.at(-1)),
@@ -150,6 +150,26 @@ async function inspect(
       ...describeForeign(listing),
     ],
   }
+}
+
+/** Returns null for a file in cold storage, and the error for a missing or corrupt file. */
+function readHeader(
+  { archive, signal }: Reader,
+  { name }: ArchiveFile,
+): Promise<Header | BackupError | null> {
+  return archive
+    .readHeader(name, signal)
+    .catch((error: unknown) => (isCold(error) ? null : catchFileError(error)))
+}
+
+/**
+ * Whether a newer timeline took over before the first full backup was uploaded. Such a timeline was
+ * never restorable, so it is a gap in the archive rather than a loss.
+ */
+async function isAbandoned(reader: Reader, listing: Listing, timeline: Timeline): Promise<boolean> {
+  if (timeline === listing.timelines.at(-1) || timeline.heartbeat?.fullRevision) return false
+  const header = await readHeader(reader, timeline.last)
+  return !(header instanceof BackupError) && header?.fullRevision === 0
 }
 
 async function verifyUnlessCold(

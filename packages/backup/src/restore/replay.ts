@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { codecOf } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
+import type { Header } from '../archive/archive.ts'
 import { type ArchiveFile, type FileMetadata, parseName } from '../archive/names.ts'
 import type { ChangeRecord } from '../archive/records.ts'
 import { sumBytes, type Timeline } from '../archive/timelines.ts'
@@ -112,7 +113,8 @@ export class Replay {
 
   /**
    * Lists the change files to replay. The list includes the first file dated after the target time,
-   * because that file may also contain earlier changes.
+   * because that file may also contain earlier changes. A file does not count as the first if it
+   * repeats revisions of an earlier date, which happens when a paused agent resumes after a takeover.
    */
   async #chooseFiles({ archive, signal }: Reader): Promise<readonly ArchiveFile[]> {
     const { name, last } = this.#timeline
@@ -126,8 +128,9 @@ export class Replay {
         this.#fulls.push(file)
         continue
       }
-      if (file.time > this.#target.time && file.revision > this.revision)
-        limit = Math.min(limit, file.revision)
+      const isLate = file.time > this.#target.time
+      if (isLate && file.revision > this.revision) limit = Math.min(limit, file.revision)
+      if (!isLate && file.after <= limit) limit = this.#target.revision
       this.#changes.push(file)
     }
     return this.#changes.sort((a, b) => a.after - b.after).filter(({ after }) => after <= limit)
@@ -211,11 +214,20 @@ export class Replay {
    * the gap.
    */
   async #reportMissingFiles({ archive, signal }: Reader): Promise<void> {
-    for (const files of [this.#changes, this.#fulls]) {
+    const readNext = async (files: readonly ArchiveFile[]): Promise<Header | undefined> => {
       const next = files.find(({ after }) => after > this.revision)
       const header = next && (await archive.readHeader(next.name, signal).catch(catchFileError))
-      const missing = header instanceof BackupError ? null : this.#findMissing(header?.previous)
-      if (missing !== null) this.fileErrors.push(damaged(missing.name, 'is missing'))
+      return header instanceof BackupError ? undefined : header
+    }
+    const [changes, full] = [await readNext(this.#changes), await readNext(this.#fulls)]
+    for (const header of [changes, full]) {
+      const missing = this.#findMissing(header?.previous)
+      // After a gap, the agent saves changes while it uploads a full backup. If a crash interrupts
+      // the upload, that backup never existed, and the next one takes its place.
+      const wasInterrupted =
+        missing?.kind === 'full' && missing.revision > (full?.fullRevision ?? Infinity)
+      if (missing !== null && !wasInterrupted)
+        this.fileErrors.push(damaged(missing.name, 'is missing'))
     }
   }
 

@@ -70,13 +70,14 @@ export class ChainManager {
   }
 
   /** Calls `save` to write a full backup, and makes that backup the start of a new backup chain. */
-  async replace(save: () => Promise<ArchiveFile>): Promise<void> {
+  async replace(save: () => Promise<ArchiveFile>): Promise<ArchiveFile> {
     const changes: ArchiveFile[] = (this.#duringUpload = [])
     const full = await save().finally(() => (this.#duringUpload = null))
     this.chain = new Chain(this.#context.archive, { full, changes, isSizeKnown: true })
     this.damage = null
     this.intactTime = full.time
     this.#onChange()
+    return full
   }
 
   async verifyLoop(problems: ProblemTracker, signal: AbortSignal): Promise<never> {

@@ -65,8 +65,10 @@ export class Journal {
    * Unlike `#lagUntil`, this does not need a lease poll to end, because the watch was not interrupted.
    */
   #backlogUntil: number | null = null
-  /** See {@link setDeadline}. */
+  /** The deadline for the next `confirm` call. */
   #overdueAt = Infinity
+  /** See {@link expectTimer}. */
+  #timerOverdueAt = Infinity
 
   constructor(
     context: AgentContext,
@@ -133,6 +135,11 @@ export class Journal {
     this.#add(encodeState({}, this.#times()), true)
   }
 
+  /** Records that the upload of a full backup has completed. */
+  recordFull({ revision }: ArchiveFile): void {
+    this.#header = { ...this.#header, fullRevision: revision }
+  }
+
   recordUsers(auth: AuthState, usersMark: string): void {
     this.#header = { ...this.#header, usersMark }
     this.#add(encodeState({ auth }, this.#times()), true)
@@ -162,15 +169,22 @@ export class Journal {
     this.recordCoverage()
   }
 
-  /** The backup is considered to be lagging unless a new deadline is set by `overdueAt`. */
-  setDeadline(overdueAt: number): void {
+  /**
+   * The process is considered to have been paused unless this method is called again by `overdueAt`.
+   * That is a monotonic time, so that a small correction of the system clock does not count.
+   */
+  expectTimer(overdueAt: number): void {
     this.#detectStall(this.#context.now())
-    this.#overdueAt = overdueAt
+    this.#timerOverdueAt = overdueAt
   }
 
-  /** Records that all writes and lease changes before `time` have been received. */
+  /**
+   * Records that all writes and lease changes before `time` have been received. If this method is
+   * not called again by `overdueAt`, the backup is considered to be lagging.
+   */
   confirm(time: number, overdueAt: number): void {
-    this.setDeadline(overdueAt)
+    this.#detectStall(this.#context.now())
+    this.#overdueAt = overdueAt
     this.markReceived(time)
     if (this.#lagUntil === null || time < this.#lagUntil) return
     this.#lagUntil = null
@@ -251,11 +265,12 @@ export class Journal {
   }
 
   /**
-   * Marks the backup as lagging if the deadline has passed. This detects process pauses and
+   * Marks the backup as lagging if a deadline has passed. This detects process pauses and
    * network stalls, which do not raise errors.
    */
   #detectStall(now: number): void {
-    if (now > this.#overdueAt) this.#lagUntil = now
+    if (now > this.#overdueAt || this.#context.clock.now() > this.#timerOverdueAt)
+      this.#lagUntil = now
   }
 
   /**

@@ -218,9 +218,13 @@ export class Session {
     await using snapshot = this.#startPoint.snapshot
     if (snapshot === null) return
     const destination = { timeline: last.timeline, header }
-    await this.#chainManager.replace(() => writeFull(this.#context, snapshot, destination, signal))
+    await this.#replaceChain(() => writeFull(this.#context, snapshot, destination, signal))
     this.#isUploading = false
     if (previousFull !== undefined) this.#housekeeping.expire(previousFull)
+  }
+
+  async #replaceChain(saveFull: () => Promise<ArchiveFile>): Promise<void> {
+    this.#journal.recordFull(await this.#chainManager.replace(saveFull))
   }
 
   #watchLoop(signal: AbortSignal): Promise<never> {
@@ -267,10 +271,11 @@ export class Session {
       // Poll twice per backup interval. This reduces the backup delay for lease changes, which must
       // wait for both a poll and a flush.
       const pauseMs = Math.max(intervalMs / 2, this.#follower.surveyPauseMs)
-      this.#journal.confirm(begun, now() + pauseMs + PAUSE_MS)
+      this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
+      this.#journal.expectTimer(this.#clock.now() + pauseMs + PAUSE_MS)
       this.#problems.clear(FOLLOWING)
       await sleep(this.#clock, pauseMs, signal)
-      this.#journal.setDeadline(now() + pauseMs + STALL_MS)
+      this.#journal.expectTimer(Infinity)
     }
   }
 
@@ -390,7 +395,7 @@ export class Session {
       // `previous` is undefined if the last backup is corrupt. Expired files are then kept, because
       // they may be the only intact backups.
       const previous = chainManager.chain?.full
-      await chainManager.replace(() => this.#saveFull(signal))
+      await this.#replaceChain(() => this.#saveFull(signal))
       if (previous !== undefined) this.#housekeeping.expire(previous)
     }
   }

@@ -97,7 +97,13 @@ export async function findStartPoint(
     )
   if (isOwn && (header === null || comparison === 'compacted')) times.gapTime = now()
   if (header && comparison && (await isSameCluster(context, timeline, comparison, signal))) {
-    const end = { timeline, last, header }
+    // The status and the header also remember a full backup that has since been lost.
+    const fullRevision = Math.max(
+      header.fullRevision ?? 0,
+      isOwn ? status.fullRevision : 0,
+      timeline.fulls.at(-1)?.revision ?? 0,
+    )
+    const end = { timeline, last, header: { ...header, fullRevision } }
     if (comparison === 'continues' && (isOwn || status.lineage === null))
       return { ...(await resume(context, status, end, signal)), ...times }
     if (isOwn) return { ...(await bridgeGap(context, end, signal)), ...times }
@@ -255,7 +261,7 @@ async function beginTimeline(
   const origin: Origin = { lineage, parent: before.status.parent, clusterId }
   const empty = { lineage, timeline, to: archive.address, revision: 0, fullRevision: 0 }
   const witnesses = [await key.write({ ...before.status, ...empty }, signal)]
-  const header = { origin, previous: null, witnesses, repeatedTimes: null }
+  const header = { origin, previous: null, witnesses, repeatedTimes: null, fullRevision: 0 }
   return await beginWithSnapshot(context, { timeline, header }, signal)
 }
 
