@@ -75,7 +75,9 @@ function readFastClock(timeMs: number): number {
 function raiseTo(byClock: number, last: number, bump: number | undefined): number {
   const raised = bump === undefined && byClock > last ? byClock : last + (bump ?? STEP)
   if (!Number.isSafeInteger(raised))
-    throw new RangeError(`${last} cannot be raised to ${raised}: check the clock, or bump by less`)
+    throw new RangeError(
+      `the counter ${last} cannot be raised to ${raised}, which is not a safe integer: check the clock, or use a smaller bump`,
+    )
   return raised
 }
 

@@ -79,8 +79,8 @@ export class ClusterIdConflicts {
 function describeClaim(address: string, origin: Claim['origin'], isOutweighing: boolean): string {
   const conflict = `${address} lists this member in founders or join, but has ${origin ?? 'existing'} data from another cluster`
   return isOutweighing
-    ? `${conflict}. This cluster was bootstrapped empty, so this member is not ready. To keep that data, stop all ` +
+    ? `${conflict}. This cluster was bootstrapped empty, so this member is not ready. To keep the data of ${address}, stop all ` +
         `members of this cluster, move their directories aside, and start ${address} first. ` +
         'Otherwise start that member with an empty directory'
-    : `${conflict}, and cannot start: see its log for recovery steps`
+    : `${conflict}. That member cannot start: see its log for recovery steps`
 }

@@ -122,7 +122,7 @@ export class Supervisor {
     } while (environment.now() < deadline)
     throw new RaftError(
       'OUTCOME_UNKNOWN',
-      `the removal of ${describePeer(peer)} was not committed within the request timeout: ` +
+      `the removal of ${describePeer(peer)} was not confirmed within the request timeout, and may still take effect: ` +
         'retry when a majority of the remaining voters is running',
     )
   }

@@ -29,6 +29,6 @@ function describeCrowding(voters: readonly Progress[]): readonly string[] {
   return crowded === undefined
     ? []
     : [
-        `the loss of the zone ${crowded.zone} would stop the cluster: it needs running members in three zones`,
+        `the loss of the zone ${crowded.zone} would stop the cluster: run members in at least three zones`,
       ]
 }

@@ -84,7 +84,10 @@ export async function deliver<Tables>(
     return await (isInterrupted ? requeue() : fail(deps, claimed, job, completion.error))
   }
   if (completion.type === 'threw-when-finished')
-    report(`the job ${job.id} of ${jobs.name} is finished, but its handler threw`, completion.error)
+    report(
+      `the job ${job.id} of ${jobs.name} is finished and will not be retried, but its handler threw afterwards`,
+      completion.error,
+    )
   return true
 }
 

@@ -32,7 +32,7 @@ export class JobStore {
     if ((await buffer.get(key)) !== text)
       throw new TablesError(
         'JOB_LOST',
-        `the job ${job.id} is finished, or another worker has taken it`,
+        `the job ${job.id} is no longer owned by this worker: it has already finished, or another worker has claimed it`,
       )
     buffer.set(key, undefined)
     if (job.key !== undefined) buffer.set(this.layout.extraDedupEntry(job.key, job.id), undefined)

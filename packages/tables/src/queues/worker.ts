@@ -278,7 +278,7 @@ export class Worker<Tables> {
     const remedy = findRemedy(error)
     if (remedy === null) throw error
     if (remedy !== this.#pauseReason)
-      report(`a worker of ${this.#jobs.name} waits until ${remedy}`, error)
+      report(`a worker of ${this.#jobs.name} is paused until ${remedy}`, error)
     this.#pauseReason = remedy
     await clock.sleep(BLOCKED_RETRY_MS, signal)
   }

@@ -49,7 +49,7 @@ export function toScanSpec(
   over: string,
   { options, visit }: Pick<ScanSpec, 'options' | 'visit'>,
 ): ScanSpec {
-  checkType('the table or index of each', over, 'string')
+  checkType('the table or index passed to each()', over, 'string')
   const [table = '', index, ...rest] = over.split('.')
   const definition = tables[table]
   const isKnown =

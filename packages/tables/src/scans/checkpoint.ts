@@ -137,7 +137,7 @@ export class Checkpoint {
         `${this.#key} belongs to a scan with the bounds ${JSON.stringify(stored)}, and this call has ${JSON.stringify(given)}: pass the original bounds, or use another name`,
       )
     this.#store.warn(
-      `a named each over ${String(this.#over[0])} was called again with different bounds, and may skip rows: pass the original bounds, or use another name`,
+      `a named scan of ${String(this.#over[0])} was called again with different bounds, and may skip rows: pass the original bounds, or use another name`,
     )
   }
 }

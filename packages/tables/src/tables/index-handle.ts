@@ -191,7 +191,7 @@ export class IndexHandle {
         if (!index.on.slice(parts.length).some(isEach))
           return this.#locateRow(view, after, fullRange)
         throw new TypeError(
-          `after is ambiguous, because ${this.#name} lists a row once per array element: use page`,
+          `the after option is ambiguous, because ${this.#name} lists a row once per array element: use page`,
         )
       },
       scan: (range, options) => {

@@ -41,7 +41,7 @@ export function checkIndex(name: string, index: IndexDeclaration): void {
     throw new TypeError(`${name}.on must be a non-empty array of field names`)
   for (const [at, field] of on.entries()) checkField(`${name}.on[${at}]`, field)
   if (on.filter((field: IndexPath) => field.each).length > 1)
-    throw new TypeError(`${name}.on can have each in only one field`)
+    throw new TypeError(`${name}.on can have only one field with each: true`)
 }
 
 /** Returns a table's indexes, including its expiry index. */

@@ -143,7 +143,7 @@ export function checkSame(stored: StoredIndex | undefined, declared: DeclaredInd
   if (stored.name === EXPIRY)
     throw new TablesError(
       'INCOMPATIBLE',
-      `the rows of ${stored.table} expire by ${stored.on.map(formatField).join()}, and expiresAt is ${declared.on.map(formatField).join()}: drop the index ${formatIndexName(stored)} when no running code has the old field`,
+      `the rows of ${stored.table} expire by ${stored.on.map(formatField).join()} in the database, but this code declares expiresAt as ${declared.on.map(formatField).join()}: drop the index ${formatIndexName(stored)} when no running code has the old field`,
     )
   const describe = ({ on, unique }: DeclaredIndex): string => JSON.stringify({ on, unique })
   throw new TablesError(

@@ -72,7 +72,9 @@ describe.runIf(isInstalled('etcd'))('migrating a real etcd data directory', () =
     if (process.getuid?.() === 0) await chown(database, 4_711, 4_711)
     expect(migrate(member.dataDir)).toMatchObject({ status: 0 })
     expect((await stat(join(member.dataDir, 'raft'))).uid).toBe((await stat(database)).uid)
-    expect(migrate(member.dataDir).stderr).toMatch(/not empty.* starts it/)
+    expect(migrate(member.dataDir).stderr).toMatch(
+      /not empty.* To start the member, run `coracle --data-dir/,
+    )
 
     await using cluster = await createCluster({ size: 1 })
     const [own] = cluster.members as [TestMember]

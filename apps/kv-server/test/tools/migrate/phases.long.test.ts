@@ -231,7 +231,7 @@ describe('cutover', () => {
   test('can be forced if the source cluster is down', async () => {
     await follow(clusters, await clusters.target.state())
     await expect(finish(clusters.target, null)).rejects.toThrow('has not switched')
-    await expect(release(clusters.target, accessOf(next))).rejects.toThrow('is not lost')
+    await expect(release(clusters.target, accessOf(next))).rejects.toThrow('is still running at')
     expect(await writable()).toEqual(['old'])
     await old[Symbol.asyncDispose]()
     await release(clusters.target, accessOf(next))

@@ -52,12 +52,12 @@ ${howToStart(dataDir)}. etcd's own files are in ${join(dataDir, ETCD_MEMBER)}.`)
 }
 
 function howToStart(dataDir: string): string {
-  return `\`coracle --data-dir ${quoted(dataDir)}\` with the other flags of etcd starts it`
+  return `To start the member, run \`coracle --data-dir ${quoted(dataDir)}\` with etcd's other flags`
 }
 
 function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: EtcdDirectory): void {
   const remedy =
-    'If etcd was killed, start it again and stop it with SIGTERM. --skip-log-check takes the database as it is'
+    'If etcd was killed, start it again and stop it with SIGTERM. To convert the database without the writes that are only in the WAL, add --skip-log-check'
   if (!hasLog)
     throw new MigrationError(
       `the etcd WAL is not in ${log}. If etcd ran with --wal-dir, give the same flag here; if it stopped gracefully, use --skip-log-check`,
@@ -78,10 +78,10 @@ function checkLog(dataDir: string, { log, hasLog, isStopped, missingWrites }: Et
  */
 function checkMembers(flags: ConvertFlags, { members }: EtcdDirectory): void {
   if (members <= 1) return
-  const problem = `${flags.dataDir} belongs to one of ${members} members, which may lack the last writes of the others, and etcd and Coracle cannot share a cluster`
+  const problem = `${flags.dataDir} holds the data of only one of ${members} members, so it may lack the cluster's latest writes. Members cannot be converted one at a time, because etcd and Coracle cannot share a cluster`
   if (flags.forceNewCluster || flags.initialCluster !== undefined) return say(`warning: ${problem}`)
   throw new MigrationError(
-    `${problem}. Create every new member from one snapshot with \`coracle snapshot restore\`. --force-new-cluster makes a new cluster of this member alone`,
+    `${problem}. Nothing was changed. Create every new member from one snapshot with \`coracle snapshot restore\`, or add --force-new-cluster to create a single-member cluster from this directory`,
   )
 }
 

@@ -19,7 +19,7 @@ export async function copyCluster(from: Access, flags: MemberFlags): Promise<voi
     skipHashCheck: false,
   })
   say(`copied the cluster: data-dir ${dataDir}, ${text}, revision ${revision}
-Start the member, then \`coracle migrate --from ... --to ...\` follows the old cluster until clients move.`)
+Start the member, then run \`coracle migrate --from ... --to ...\` to replicate new writes until clients move.`)
 }
 
 async function saveSnapshot(from: Access, path: string): Promise<void> {

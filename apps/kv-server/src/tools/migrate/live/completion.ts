@@ -12,7 +12,7 @@ export const FINISHED =
   'The migration is finished: the new cluster accepts writes, and its leases expire as usual.'
 
 export const HOW_TO_FINISH =
-  'When all clients have moved, stop the old cluster, and rerun the command with --finish. Until then, a copied lease expires only after it was renewed at the new cluster.'
+  'When all clients have moved, stop the old cluster, and rerun the command with --finish. Until then, a copied lease cannot expire unless it has been renewed at the new cluster.'
 
 /**
  * Finishes the migration, which re-enables lease expiry on the target. First checks that the source
@@ -64,7 +64,7 @@ export async function abort(clusters: Clusters): Promise<void> {
     await follow(clusters, state, switchedAt)
   }
   for (const each of freezes) await unfreeze(source, each)
-  say('The old cluster accepts writes. Without --abort, the command resumes the migration.')
+  say('The old cluster accepts writes. To resume the migration, rerun the command without --abort.')
 }
 
 async function checkStopped(from: Access, { source, sourceUrls }: TargetState): Promise<void> {
@@ -113,7 +113,7 @@ async function checkLost(
   const url = urls[answers.findIndex(isServing)]
   if (url !== undefined)
     throw new MigrationError(
-      `nothing was changed: the old cluster is not lost, ${url} answers. Add --from=${sourceUrls.join()} to switch without losing writes, or stop it first`,
+      `nothing was changed: the old cluster is still running at ${url}. Add --from=${sourceUrls.join()} to switch without losing writes, or stop it first`,
     )
 }
 

@@ -52,7 +52,7 @@ export class TargetFollower extends Follower {
     } catch (cause) {
       if (cause instanceof CompactedError)
         throw new MigrationError(
-          `the old cluster has compacted revision ${cause.revision}: ${START_AGAIN}`,
+          `the old cluster has compacted revision ${cause.revision} before it was copied: ${START_AGAIN}`,
         )
       if (!hasCode(cause, Code.ABORTED) || this.#countConflict() < MAX_CONFLICTS) throw cause
       throw new MigrationError(

@@ -51,11 +51,11 @@ export async function migrateLive(clusters: Clusters, options: MigrationOptions)
     say(`Clients use these endpoints from now on: ${target.urls.join(',')}`)
     await settleLeases(clusters, { known: move?.leases ?? null, signal: options.signal })
     say(`The new cluster has everything up to revision ${await fetchRevision(clusters.source)}. ${pause}
-The old cluster serves reads only, until \`etcdctl alarm disarm\`; they are stale from now on.
+The old cluster serves reads only, and its data is stale from now on. Running \`etcdctl alarm disarm\` on it would let both clusters accept writes.
 ${target.hasPhases ? HOW_TO_FINISH : adviceOnLeases(status)}`)
   } catch (cause) {
     throw new MigrationError(
-      `the switch is done, and clients use ${target.urls.join(',')}. Rerun the command to copy the last leases without keys: ${explain(cause)}`,
+      `the switch is done, and clients must use ${target.urls.join(',')}. Leases that have no keys may not have been copied, so rerun the command: ${explain(cause)}`,
       { cause },
     )
   }

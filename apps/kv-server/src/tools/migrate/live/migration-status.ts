@@ -43,7 +43,9 @@ export async function fetchMigrationStatus(clusters: Clusters): Promise<Migratio
   if (isAlike && isSourceCoracle === target.hasPhases)
     throw refusal('--from and --to are the same cluster, or have the same id and client URLs')
   if (ofSource?.phase === 'following')
-    throw refusal('the cluster of --from follows another one: are --from and --to swapped?')
+    throw refusal(
+      'the --from cluster is itself the target of a migration: are --from and --to swapped?',
+    )
   if ((await fetchFreezes(target)).length > 0)
     throw refusal(
       'the cluster of --to has a CORRUPT alarm, as the old one has after a switch: are --from and --to swapped?',
@@ -95,7 +97,7 @@ export async function fetchBothRevisions({
   const last = await fetchRevision(source)
   if (copied <= last) return { copied, last }
   throw new MigrationError(
-    `the new cluster is at revision ${copied}, and the old one at ${last}: another client has written there. Unless clients have moved already, ${START_AGAIN}`,
+    `the new cluster is at revision ${copied}, and the old one at ${last}: another client has written to the new cluster. Unless clients have moved already, ${START_AGAIN}`,
   )
 }
 

@@ -24,7 +24,7 @@ const WHILE_FROZEN =
  * request, so it may still take effect after the rollback.
  */
 const LATE_FREEZE =
-  '. The request to stop its writes had no response: if it takes effect after all, add --abort'
+  '. The request to stop its writes had no response: if the old cluster starts to reject writes, rerun the command with --abort'
 
 export interface SwitchOptions {
   readonly follower: Pick<TargetFollower, 'reached'>
@@ -91,7 +91,7 @@ export async function switchOver(
     // taken effect.
     await unfreeze(source, alarm).catch(inDoubt)
     throw new MigrationError(
-      `${reason}; clients continue at the old cluster. Rerun the command to try again${isFrozen ? '' : LATE_FREEZE}`,
+      `${reason}; the switch was rolled back, and clients continue at the old cluster. Rerun the command to try again${isFrozen ? '' : LATE_FREEZE}`,
       { cause },
     )
   }

@@ -6,4 +6,4 @@ export class MigrationError extends OperatorError {
 }
 
 /** Recovery advice for a target that can no longer be synchronised with the source. */
-export const START_AGAIN = 'restore the new one from a new snapshot'
+export const START_AGAIN = 'restore the new cluster from a new snapshot of the old cluster'
