@@ -17,7 +17,7 @@ export CORACLE_ALL_TESTS=true
 scratch=$(mktemp -d)
 # The process group of the steps in the background, while they run.
 background=
-trap 'if [ -n "$background" ]; then kill -- "-$background"; fi; rm -rf "$scratch"' EXIT
+trap 'for group in $(jobs -pr); do kill -- "-$group" 2>/dev/null || true; done; rm -rf "$scratch"' EXIT
 PATH="$PATH:$scratch/usr/bin:$scratch/usr/sbin:$scratch/helm/bin:$scratch/weed/bin"
 # The project in which the tests of storage-level find the optional RocksDB binding.
 export CORACLE_ROCKSDB=$scratch/rocksdb
@@ -29,7 +29,7 @@ simulate() { node apps/sim/dist/main.js "$@"; }
 
 # step NAME COMMAND...: runs the command, and records its outcome and its time.
 step() {
-  local name=$1 outcome=ok began=$SECONDS
+  local name=${step_prefix:-}$1 outcome=ok began=$SECONDS
   local output="$scratch/output of $name"
   shift
   printf '\n=== %s\n' "$name"
@@ -45,12 +45,14 @@ step() {
 in_background() {
   set -m
   (
-    renice -n 15 -p "$BASHPID" >/dev/null || echo 'these steps run at the usual priority'
+    lower_priority
     "$1"
   ) >"$scratch/background" 2>&1 &
   background=$!
   set +m
 }
+
+lower_priority() { renice -n 15 -p "$BASHPID" >/dev/null || echo 'these steps run at the usual priority'; }
 
 finish() {
   if [ -n "$background" ]; then
@@ -88,7 +90,8 @@ has() { command -v "$1" >/dev/null; }
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo -n "$@"; fi; }
 
-install() { as_root apt-get install -qq -y --no-install-recommends "$1" >/dev/null; }
+# Concurrent jobs take turns, because apt-get fails if another instance is running.
+install() { as_root flock "$scratch" apt-get install -qq -y --no-install-recommends "$1" >/dev/null; }
 
 # A server is only unpacked, because installing it would start it as a service.
 unpack() { (cd "$scratch" && apt-get download -qq "$1" && dpkg --extract "$1"_*.deb .); }

@@ -1,4 +1,4 @@
-# Runs the checks that take hours. The steps are in .ci/nightly.
+# Runs the checks that take hours. The jobs are defined in .ci/nightly.
 name: nightly
 
 on:
@@ -10,17 +10,39 @@ permissions:
   contents: read
 
 jobs:
-  nightly:
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 5
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
     steps:
       - uses: actions/checkout@v5
         with:
-          # One check builds the last release, and upgrades from it.
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: |
+          jobs=$(.ci/nightly --list | jq -Rnc '[inputs | split(" ")[0]]')
+          echo "jobs=$jobs" >> "$GITHUB_OUTPUT"
+
+  run:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.list.outputs.jobs) }}
+    name: ${{ matrix.job }}
+    runs-on: ubuntu-24.04
+    # A job takes up to 45 minutes, after the installation and the build.
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Two jobs build the last release, and upgrade from it.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
           node-version: 20
           package-manager-cache: false
-      - run: .ci/nightly
+      - run: .ci/nightly ${{ matrix.job }}
