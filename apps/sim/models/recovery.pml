@@ -1,7 +1,7 @@
 /*
  * Verifies that a recovered member never starts after it has seen that the members that it removed
  * have a majority or a newer log, unless that data was wiped or an operator has confirmed. Models
- * protocol/rejoin.ts, member/rejoin-check.ts and `disputeRecovery` in cluster. Each `#ifndef` encloses
+ * protocol/rejoin*.ts, member/rejoin-check.ts and `disputeRecovery` in cluster. Each `#ifndef` encloses
  * one rule, and check.sh verifies that disabling it lets the member start.
  *
  * The old cluster has five voters: the recovered member and four peers. Any probe can fail. A set of

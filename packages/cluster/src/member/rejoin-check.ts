@@ -5,15 +5,14 @@ import {
   type Reply,
   type Request,
 } from '../protocol/messages.ts'
+import { checkRejoin, findDisputant } from '../protocol/rejoin.ts'
 import {
-  checkRejoin,
-  findDisputant,
   isConfirmed,
   listProbeTargets,
   type RejoinState,
   toClaim,
   updateConflicts,
-} from '../protocol/rejoin.ts'
+} from '../protocol/rejoin-state.ts'
 import type { OutgoingRequest } from './contacts.ts'
 import type { MemberContext } from './context.ts'
 import { URGENT_TIMEOUTS } from './peer-poller.ts'
