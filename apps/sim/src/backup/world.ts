@@ -1,5 +1,5 @@
 import { createRandom } from '@coracle/simulator/world'
-import { HostWorld } from '../harness/world.ts'
+import { HostWorld, toSettings } from '../harness/world.ts'
 
 export const TICK_MS = 200
 export const ELECTION_MS = 1_000
@@ -41,12 +41,7 @@ export class World extends HostWorld {
       fileBytes: random.pick([2_000, 2_000, 1_000_000]),
       isImmutable: random.chance(0.1),
     }
-    super(random, traceLines, {
-      tickMs: TICK_MS,
-      electionMs: ELECTION_MS,
-      network: { ...plan, notice: 1 },
-      disk: { meanLatencyMs: plan.diskMs },
-    })
+    super(random, traceLines, toSettings(plan, TICK_MS, ELECTION_MS))
     this.plan = plan
   }
 

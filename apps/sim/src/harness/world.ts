@@ -11,6 +11,16 @@ export interface Settings {
   readonly disk?: Partial<DiskConditions>
 }
 
+/** Applies a plan's network conditions and disk latency. Every lost message is reported. */
+export function toSettings(
+  plan: Conditions & { readonly diskMs: number },
+  tickMs: number,
+  electionMs: number,
+): Settings {
+  const disk = { meanLatencyMs: plan.diskMs }
+  return { tickMs, electionMs, network: { ...plan, notice: 1 }, disk }
+}
+
 /** The clock, network and random generator that the hosts of one run share. */
 export class HostWorld extends RecordedWorld {
   readonly random: Random

@@ -1,5 +1,5 @@
 import { createRandom } from '@coracle/simulator/world'
-import { HostWorld } from '../harness/world.ts'
+import { HostWorld, toSettings } from '../harness/world.ts'
 
 export const TICK_MS = 20
 export const ELECTION_MS = 80
@@ -36,12 +36,7 @@ export class World extends HostWorld {
       reportsConnections: random.chance(0.5),
       ...fixed,
     }
-    super(random, traceLines, {
-      tickMs: TICK_MS,
-      electionMs: ELECTION_MS,
-      network: { ...plan, notice: 1 },
-      disk: { meanLatencyMs: plan.diskMs },
-    })
+    super(random, traceLines, toSettings(plan, TICK_MS, ELECTION_MS))
     this.plan = plan
   }
 }

@@ -1,5 +1,5 @@
 import { createRandom } from '@coracle/simulator/world'
-import { HostWorld } from '../harness/world.ts'
+import { HostWorld, toSettings } from '../harness/world.ts'
 
 /** The server's startup timeouts are fixed, so this simulation keeps the default election timeout. */
 export const ELECTION_MS = 1_000
@@ -34,12 +34,7 @@ export class World extends HostWorld {
       snapshotEntries: random.pick([8, 10_000]),
       diskMs: random.pick([1, 40]),
     }
-    super(random, traceLines, {
-      tickMs: TICK_MS,
-      electionMs: ELECTION_MS,
-      network: { ...plan, notice: 1 },
-      disk: { meanLatencyMs: plan.diskMs },
-    })
+    super(random, traceLines, toSettings(plan, TICK_MS, ELECTION_MS))
     this.plan = plan
   }
 
