@@ -127,17 +127,13 @@ the new files are invalid or mismatched, the member logs a warning and keeps the
 As in etcd, revocation checks compare only serial numbers. The member logs a warning at startup if the revocation list
 has expired.
 
-As in Go's \`crypto/x509\`, an intermediate CA can be a trust anchor. See [Certificates](certificates.md) for the
-validation rules.
+See [Certificates](certificates.md) for the validation rules.
 
 ## Ignored flags
 
 These flags are accepted for etcd compatibility. Setting one logs a warning at startup.
 
-${table(
-  ['flag', 'reason'],
-  Object.entries(IGNORED_FLAGS).map(([name, { why }]) => [code(name), why]),
-)}
+${table(['flags', 'reason'], groupByReason(IGNORED_FLAGS))}
 
 \`--feature-gates\` accepts all etcd feature gates, but only \`InitialCorruptCheck\` has an effect.
 
@@ -160,6 +156,14 @@ These aliases still work, but log a warning: ${[...OLD_NAMES]
     )
     .join(', ')}.
 `
+}
+
+/** Returns one table row per reason, with all the flags that share it. */
+function groupByReason(flags: typeof IGNORED_FLAGS): string[][] {
+  const groups = new Map<string, string[]>()
+  for (const [name, { why }] of Object.entries(flags))
+    groups.set(why, [...(groups.get(why) ?? []), code(name)])
+  return [...groups].map(([why, names]) => [names.join(', '), why])
 }
 
 function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
