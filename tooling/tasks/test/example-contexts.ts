@@ -38,8 +38,7 @@ const HELP_DESK = `${TABLES}
     hooks: queue<{ tenant: string; id: string }>(),
   }
   declare const tenant: string, ticket: { title: string }
-  declare function deliver(hook: { tenant: string; id: string }): Promise<void>
-  declare function findUrl(tenant: string): Promise<string>`
+  declare function deliver(hook: { tenant: string; id: string }): Promise<void>`
 
 const SHOP = `${TABLES}
   import { coordination } from '@coracle/coordination'
