@@ -1,5 +1,6 @@
 /** Injects a sequence of faults under constant load, checking the cluster after each fault. */
 import { setTimeout } from 'node:timers/promises'
+import { AbortScope } from '@coracle/raft-core'
 import { type ClusterOptions, startCluster } from './cluster.ts'
 import { restoreCluster } from './restore-cluster.ts'
 import {
@@ -139,8 +140,8 @@ async function loadUnderFaults<Context extends FaultContext>(
   }: Scenario<Context>,
 ): Promise<void> {
   const { cluster, report } = context
-  const load = new AbortController()
-  const signal = AbortSignal.any([load.signal, report.signal])
+  const load = new AbortScope(report.signal)
+  const { signal } = load
   const checker = newWatchChecker(report)
   const leases = keepLeases(cluster, report, signal)
   const work = Promise.all([

@@ -4,16 +4,16 @@
  * @internal
  * @packageDocumentation
  */
-import { sleep as sleepOn, systemClock } from './base/clock.ts'
+import { sleepOrThrow as sleepOn, systemClock } from './base/clock.ts'
 
 export { alongside, inParallel, type Task } from './base/tasks.ts'
 export type { Batch, Copy } from './follow/copy.ts'
 export { Follower } from './follow/follower.ts'
 export { fetchLeaseIds, fetchTtls, toGrants, without } from './follow/leases.ts'
 export { CompactedError, countBytes, type Revision } from './follow/revisions.ts'
-export { ANY_KEY, fetchRevision, hasCode, nullIf, type Source } from './follow/source.ts'
+export { ANY_KEY, fetchRevision, nullIf, type Source } from './follow/source.ts'
 export { fetchUsers } from './follow/users.ts'
 
-export function sleep(ms: number, signal: AbortSignal): Promise<void> {
+export function sleepOrThrow(ms: number, signal: AbortSignal): Promise<void> {
   return sleepOn(systemClock, ms, signal)
 }

@@ -1,11 +1,11 @@
 import type { Condition, EtcdClient } from '@coracle/etcd-client'
+import { checkType } from '@coracle/etcd-client/carrier'
 import type { Holder } from './grant.ts'
 import { lead } from './lead.ts'
 import { type Leader, readLeader } from './leader.ts'
 import { acquire, hold, tryAcquire } from './lock.ts'
 import {
   checkOptions,
-  checkType,
   type CoordinationOptions,
   type LeadOptions,
   type LockOptions,

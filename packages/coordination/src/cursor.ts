@@ -4,7 +4,7 @@ import type { Grant } from './grant.ts'
 import type { Pair } from './store.ts'
 import type { Lock } from './options.ts'
 import { formatProgress, parseProgress, type Progress } from './progress.ts'
-import { afterGrace, pause, retry, RETRY_MS, retryWhileFull } from './waiting.ts'
+import { afterGrace, retry, RETRY_MS, retryWhileFull } from './waiting.ts'
 
 /** How long to keep trying to mark a run as complete after shutdown or loss of leadership. */
 const RECORD_GRACE_MS = 3_000
@@ -55,7 +55,7 @@ export class Cursor {
     if (isWritten) return true
     // Pause before the caller retries. If the write failed because leadership was lost, the abort
     // signal will fire shortly.
-    await pause(this.#lock.clock, RETRY_MS, signal)
+    await this.#lock.clock.sleepOrThrow(RETRY_MS, signal)
     return false
   }
 

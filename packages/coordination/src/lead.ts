@@ -1,9 +1,10 @@
 /** Leader election, implemented as a lock that is reacquired whenever it is lost. */
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import type { Holder } from './grant.ts'
 import { acquire, hold } from './lock.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import type { QueueEntry } from './queue-entry.ts'
-import { anyOf, isAbortOf, isTransient, retryWhileFull } from './waiting.ts'
+import { isAbortOf, isStoreOutage, retryWhileFull } from './waiting.ts'
 
 export async function lead(
   lock: Lock,
@@ -12,7 +13,7 @@ export async function lead(
 ): Promise<void> {
   const { signal = new AbortController().signal } = options
   const untilStopped: Holder<void> = async (grant) => {
-    using leading = anyOf(signal, grant.signal)
+    using leading = new AbortScope(signal, grant.signal)
     await callback({ ...grant, signal: leading.signal })
   }
   while (!signal.aborted) {
@@ -31,7 +32,7 @@ async function campaign(lock: Lock, options: LeadOptions): Promise<QueueEntry> {
   try {
     return await acquire(lock, options)
   } catch (error) {
-    if (isTransient(error)) lock.report('the campaign failed and will be retried', error)
+    if (isStoreOutage(error)) lock.report('the campaign failed and will be retried', error)
     throw error
   }
 }

@@ -2,7 +2,7 @@
 import { Code, type EtcdClient } from '@coracle/etcd-client'
 import { checkOptions, type Lock, locksOf, type ObserveOptions } from './options.ts'
 import type { LocalStore, Pair } from './store.ts'
-import { hasCode, isAbortOf, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
+import { hasStoreCode, isAbortOf, isStoreOutage, retry, RETRY_MS } from './waiting.ts'
 
 export interface Leader {
   /** The value that the leader published with the `value` option. */
@@ -85,8 +85,8 @@ async function mayHaveChanged(lock: Lock, head: Head, signal: AbortSignal): Prom
   } catch (error) {
     // OUT_OF_RANGE means that the history was compacted. ABORTED means that the cluster was
     // restored or replaced. In both cases, the caller reads the leader again.
-    if (!hasCode(error, Code.OUT_OF_RANGE, Code.ABORTED) && !isTransient(error)) throw error
-    await pause(lock.clock, RETRY_MS, signal)
+    if (!hasStoreCode(error, Code.OUT_OF_RANGE, Code.ABORTED) && !isStoreOutage(error)) throw error
+    await lock.clock.sleepOrThrow(RETRY_MS, signal)
     return true
   }
 }

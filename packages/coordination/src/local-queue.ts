@@ -9,7 +9,7 @@ import { ClientError, Code } from '@coracle/etcd-client'
 import { detached, onAbort } from '@coracle/etcd-client/carrier'
 import type { Lock } from './options.ts'
 import type { Store } from './store.ts'
-import { isTransient } from './waiting.ts'
+import { isStoreOutage } from './waiting.ts'
 
 const MAX_WAITERS = 100_000
 
@@ -83,7 +83,7 @@ export async function requestInOrder<Result>(
     })
   } catch (error) {
     // Fail queued calls together during an outage, instead of letting them time out one by one.
-    if (!signal?.aborted && isTransient(error)) queue.rejectUpTo(lastSequence, error)
+    if (!signal?.aborted && isStoreOutage(error)) queue.rejectUpTo(lastSequence, error)
     throw error
   } finally {
     if (!isPassedOn && !queue.admitNext()) byName.delete(name)

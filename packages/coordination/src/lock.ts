@@ -1,10 +1,11 @@
 /** Acquires a lock, and holds it while a callback runs. */
 import { Code } from '@coracle/etcd-client'
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import { type Holder, LockLostError } from './grant.ts'
 import { requestInOrder, isRequested } from './local-queue.ts'
 import type { LeadOptions, Lock } from './options.ts'
 import { waitForDeletion, QueueEntry } from './queue-entry.ts'
-import { anyOf, hasCode, isAbortOf } from './waiting.ts'
+import { hasStoreCode, isAbortOf } from './waiting.ts'
 
 /** Waits until the lock is acquired, and returns the holder's queue entry. */
 export function acquire(lock: Lock, options: LeadOptions): Promise<QueueEntry> {
@@ -16,7 +17,7 @@ export function acquire(lock: Lock, options: LeadOptions): Promise<QueueEntry> {
       if (predecessor === null) return entry
       await waitForDeletion(lock, predecessor, signal).catch((error: unknown) => {
         // ABORTED means the cluster was restored or replaced, so re-read the queue.
-        if (!hasCode(error, Code.ABORTED)) throw error
+        if (!hasStoreCode(error, Code.ABORTED)) throw error
       })
     }
   })
@@ -88,7 +89,7 @@ function enqueue<Result>(
     for (;;) {
       signal.throwIfAborted()
       const entry = new QueueEntry(lock, await lock.etcd.lease(lock.ttl, { signal }))
-      using waiting = anyOf(signal, entry.ended)
+      using waiting = new AbortScope(signal, entry.ended)
       try {
         await entry.join(value, waiting.signal)
         return await advance(entry, waiting.signal)

@@ -1,6 +1,6 @@
 /** Option types and runtime argument validation. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { captureContext, Clock } from '@coracle/etcd-client/carrier'
+import { captureContext, checkType, Clock } from '@coracle/etcd-client/carrier'
 import { type LocalStore, type Store, toStore } from './store.ts'
 
 export interface CoordinationOptions {
@@ -99,14 +99,6 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
   const unknown = Object.keys(options).find((name) => !known.includes(name))
   if (unknown !== undefined)
     throw new TypeError(`unknown option ${unknown}: valid options are ${known.join(', ')}`)
-}
-
-export function checkType(
-  name: string,
-  value: unknown,
-  type: 'string' | 'number' | 'function',
-): void {
-  if (typeof value !== type) throw new TypeError(`${name} must be a ${type}, not ${typeof value}`)
 }
 
 export function checkChoice(name: string, value: string, choices: readonly string[]): void {

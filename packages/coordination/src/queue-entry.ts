@@ -3,10 +3,11 @@
  * The key with the lowest create revision holds the lock.
  */
 import { Code } from '@coracle/etcd-client'
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import { type Grant, LockLostError } from './grant.ts'
 import type { Lock } from './options.ts'
 import type { Pair, StoreLease } from './store.ts'
-import { anyOf, hasCode, isTransient, pause, retry, RETRY_MS } from './waiting.ts'
+import { hasStoreCode, isStoreOutage, retry, RETRY_MS } from './waiting.ts'
 
 const MAX_RELEASE_MS = 10_000
 /** How long to wait for the lease to be revoked if the call was aborted or the lock was lost. */
@@ -78,7 +79,7 @@ export class QueueEntry {
         (error: unknown) => this.#lose('its key cannot be watched', error),
       )
     } catch (error) {
-      if (hasCode(error, Code.NOT_FOUND)) this.#lose('its lease expired or was revoked', error)
+      if (hasStoreCode(error, Code.NOT_FOUND)) this.#lose('its lease expired or was revoked', error)
       throw error
     }
   }
@@ -122,8 +123,8 @@ export class QueueEntry {
   async release(signal: AbortSignal | undefined): Promise<void> {
     const released = this.#revoke()
     if (!this.isLost && !signal?.aborted) return await released
-    using waiting = anyOf()
-    await Promise.race([released, pause(this.#lock.clock, SHORT_RELEASE_MS, waiting.signal)])
+    using waiting = new AbortScope()
+    await Promise.race([released, this.#lock.clock.sleepOrThrow(SHORT_RELEASE_MS, waiting.signal)])
   }
 
   async #revoke(): Promise<void> {
@@ -169,10 +170,10 @@ export async function waitForDeletion(
       for await (const { type } of etcd.watch(seen.key, { startRevision: revision + 1, signal }))
         if (type === 'delete') return
     } catch (error) {
-      const isCompacted = hasCode(error, Code.OUT_OF_RANGE)
-      if (!isCompacted && !isTransient(error)) throw error
+      const isCompacted = hasStoreCode(error, Code.OUT_OF_RANGE)
+      if (!isCompacted && !isStoreOutage(error)) throw error
     }
-    await pause(clock, RETRY_MS, signal)
+    await clock.sleepOrThrow(RETRY_MS, signal)
     const now = await retry(clock, () => etcd.range(seen.key, { signal }), signal)
     if (now.pairs[0]?.createRevision !== seen.createRevision) return
     revision = now.revision

@@ -1,11 +1,11 @@
 /** Scheduled jobs, run by the elected leader. */
+import { checkType } from '@coracle/etcd-client/carrier'
 import { Cursor } from './cursor.ts'
 import { lead } from './lead.ts'
-import { checkChoice, checkOptions, checkType, type LeadOptions, type Lock } from './options.ts'
+import { checkChoice, checkOptions, type LeadOptions, type Lock } from './options.ts'
 import { runJob, type ScheduledRun } from './run.ts'
 import { MAX_SKEW_MS, nextStep, type Rules } from './step.ts'
 import { fingerprint, type Missed, parseSchedule, type Timetable } from './ticks.ts'
-import { pause } from './waiting.ts'
 
 export type ScheduleOptions = Timetable &
   LeadOptions & {
@@ -101,7 +101,7 @@ async function pauseUntil({ clock }: Lock, time: number, signal: AbortSignal): P
   const began = clock.date()
   for (let now = began; now < time; now = clock.date()) {
     if (now < began - MAX_SKEW_MS) return false
-    await pause(clock, Math.min(time - now, MAX_PAUSE_MS), signal)
+    await clock.sleepOrThrow(Math.min(time - now, MAX_PAUSE_MS), signal)
   }
   return true
 }

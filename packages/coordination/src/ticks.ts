@@ -1,7 +1,7 @@
 /** Computes a schedule's run times, in milliseconds since the epoch. */
 import { crc32 } from 'node:zlib'
+import { checkType } from '@coracle/etcd-client/carrier'
 import { Cron } from 'croner'
-import { checkType } from './options.ts'
 
 /** A job's schedule, defined by a cron expression or a custom function. */
 export type Timetable =

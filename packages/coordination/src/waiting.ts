@@ -1,7 +1,6 @@
-/** Abortable sleep and retry helpers. When aborted, they reject with the signal's reason. */
-import { setMaxListeners } from 'node:events'
+/** Retry policy. When aborted, a retry loop rejects with the signal's reason. */
 import { ClientError, Code } from '@coracle/etcd-client'
-import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
+import { type Clock, isFull, isOutage, onAbort } from '@coracle/etcd-client/carrier'
 
 /**
  * Delay between retries. A short fixed delay is enough, because the etcd client also applies its
@@ -15,13 +14,9 @@ export const RETRY_MS = 250
  */
 const FULL_RETRY_MS = 1_000
 
-/** Whether the request may succeed if retried. */
-export function isTransient(error: unknown): boolean {
-  // Match these errors by message, because their status codes are ambiguous. For example,
-  // RESOURCE_EXHAUSTED can mean "too many requests" (transient) or a full database (not transient).
-  if (error instanceof ClientError && /(?:too many requests|cancell?ed)$/.test(error.message))
-    return true
-  return hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL)
+/** Like `isOutage`, but also recognizes the errors of a `KvStore`. */
+export function isStoreOutage(error: unknown): boolean {
+  return isOutage(error) || hasStoreCode(error, Code.UNAVAILABLE)
 }
 
 /** The equivalent status codes of a `KvStore`'s errors. */
@@ -33,7 +28,8 @@ const STORE_CODES = new Map<unknown, number>([
   ['LEASE_NOT_FOUND', Code.NOT_FOUND],
 ])
 
-export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
+/** Like `hasCode`, but also recognizes the errors of a `KvStore`. */
+export function hasStoreCode(error: unknown, ...codes: readonly number[]): boolean {
   const code = error instanceof ClientError ? error.code : STORE_CODES.get(storeCodeOf(error))
   return code !== undefined && codes.includes(code)
 }
@@ -43,26 +39,13 @@ function storeCodeOf(error: unknown): unknown {
   return isOfStore ? Reflect.get(error, 'code') : undefined
 }
 
-function isFull(error: unknown): boolean {
-  if (error instanceof ClientError) return error.message.endsWith('database space exceeded')
-  return storeCodeOf(error) === 'NO_SPACE'
-}
-
-/** Retries an idempotent request on transient errors. */
-export async function retry<Result>(
+/** Retries an idempotent request during an outage. */
+export function retry<Result>(
   clock: Clock,
   request: () => Promise<Result>,
   signal: AbortSignal,
 ): Promise<Result> {
-  for (;;) {
-    try {
-      return await request()
-    } catch (error) {
-      signal.throwIfAborted()
-      if (!isTransient(error)) throw error
-    }
-    await pause(clock, RETRY_MS, signal)
-  }
+  return clock.retry(request, (error) => signal.aborted || isStoreOutage(error), RETRY_MS, signal)
 }
 
 /**
@@ -79,16 +62,11 @@ export async function retryWhileFull<Result>(
     try {
       return await retry(clock, request, signal)
     } catch (error) {
-      if (!isFull(error)) throw error
+      if (!isFull(error) && storeCodeOf(error) !== 'NO_SPACE') throw error
       if (!isReported) report('waiting for free space in the database', error)
     }
-    await pause(clock, FULL_RETRY_MS, signal)
+    await clock.sleepOrThrow(FULL_RETRY_MS, signal)
   }
-}
-
-export async function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  await clock.sleep(ms, signal)
-  signal.throwIfAborted()
 }
 
 /**
@@ -116,33 +94,6 @@ export function afterGrace(
     [Symbol.dispose]() {
       stopListening()
       stopTimer()
-    },
-  }
-}
-
-/**
- * Returns a signal that aborts when any source signal aborts. `AbortSignal.any` is not used,
- * because it leaks memory on Node.js 20 with long-lived sources.
- */
-export function anyOf(
-  ...sources: readonly (AbortSignal | undefined)[]
-): Disposable & { readonly signal: AbortSignal } {
-  const controller = new AbortController()
-  const follow = (): void => {
-    const aborted = sources.find((source) => source?.aborted === true)
-    if (aborted !== undefined) controller.abort(aborted.reason)
-  }
-  for (const source of sources) {
-    // Many waiters may share a signal, so disable Node 20's max listeners warning.
-    if (source) setMaxListeners(0, source)
-    source?.addEventListener('abort', follow)
-  }
-  follow()
-  return {
-    signal: controller.signal,
-    [Symbol.dispose]() {
-      for (const source of sources) source?.removeEventListener('abort', follow)
-      controller.abort()
     },
   }
 }

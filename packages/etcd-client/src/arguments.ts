@@ -27,6 +27,14 @@ export function checkNames(name: string, value: unknown, known: readonly string[
       )
 }
 
+export function checkType(
+  name: string,
+  value: unknown,
+  type: 'string' | 'number' | 'boolean' | 'function',
+): void {
+  if (typeof value !== type) throw new TypeError(`${name} must be a ${type}, not ${typeof value}`)
+}
+
 export function text(name: string, value: unknown): string {
   if (typeof value !== 'string') throw wrongType(name, 'a string', value)
   return value

@@ -5,7 +5,8 @@
  * @internal
  * @packageDocumentation
  */
-export { interruptible, onAbort } from './call/abort.ts'
+export { checkType } from './arguments.ts'
+export { AbortScope, interruptible, onAbort, unlessAborted, whenAborted } from './call/abort.ts'
 export { captureContext, detached, type InContext } from './call/async-context.ts'
 export {
   type Carrier,
@@ -16,6 +17,7 @@ export {
   type Stream,
 } from './call/carrier.ts'
 export { Clock, ENVIRONMENT } from './call/clock.ts'
+export { hasCode, hasMessage, isFull, isOutage } from './call/error-kinds.ts'
 export {
   findLocalMember,
   type LocalMember,

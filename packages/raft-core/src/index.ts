@@ -78,4 +78,5 @@ export {
 export { consoleTrace, describeEvent, formatMembership, formatPosition } from './describe-event.ts'
 export type { RaftEvent, Role, Trace } from './trace.ts'
 export * from './types.ts'
+export { AbortScope, nextTurn, sleep, unlessAborted } from './waiting.ts'
 export { narrate, tellMembership, tellPosition } from './deprecated.ts'

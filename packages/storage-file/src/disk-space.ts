@@ -1,4 +1,5 @@
 /** Tracks disk space and file descriptor exhaustion so that it can be reported to the operator. */
+import { AbortScope } from '@coracle/raft-core'
 import { isFull, type WaitForSpace } from './full-disk.ts'
 
 /** @internal */
@@ -22,8 +23,8 @@ export interface ShortageLog {
  * @internal
  */
 export function diskSpace(log: ShortageLog, stop?: AbortSignal): DiskSpace {
-  const disposed = new AbortController()
-  const signal = stop === undefined ? disposed.signal : AbortSignal.any([stop, disposed.signal])
+  const scope = new AbortScope(stop)
+  const { signal } = scope
   const space = { waiting: 0, began: 'the disk is full', ended: 'the disk has space again' }
   const descriptors = {
     waiting: 0,
@@ -44,6 +45,6 @@ export function diskSpace(log: ShortageLog, stop?: AbortSignal): DiskSpace {
         if (shortage.waiting === 0 && !signal.aborted) log.ended(shortage.ended)
       }
     },
-    [Symbol.dispose]: () => disposed.abort(),
+    [Symbol.dispose]: () => scope.abort(),
   }
 }

@@ -1,9 +1,16 @@
 /** Implements the `OpenDatabase` interface. The table types are added by `database()`. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { captureContext, detached, interruptible } from '@coracle/etcd-client/carrier'
+import {
+  AbortScope,
+  captureContext,
+  checkType,
+  detached,
+  interruptible,
+  unlessAborted,
+} from '@coracle/etcd-client/carrier'
 import { CallSite } from './base/call-site.ts'
-import { checkIndexName, checkLimit, checkOptions, checkSignal, checkType } from './base/checks.ts'
-import { Scope, sleepUntil, unlessAborted } from './base/waiting.ts'
+import { checkIndexName, checkLimit, checkOptions, checkSignal } from './base/checks.ts'
+import { sleepUntil } from './base/waiting.ts'
 import {
   CallbackRunner,
   fenced,
@@ -142,7 +149,7 @@ export class DatabaseImpl {
     const deps = { store, scheduler, changes, jobs, poisonGate, finisher, counts }
     const worker = new Worker(deps, handler, options)
     this.#shutdown.checkOpen()
-    using scope = new Scope(this.#shutdown.closing, options.signal)
+    using scope = new AbortScope(this.#shutdown.closing, options.signal)
     await withSite(this.#shutdown.follow(outsideCallbacks(store, () => worker.run(scope.signal))))
   }
 
@@ -196,7 +203,7 @@ export class DatabaseImpl {
     if (this.#declarations.has(name))
       throw new TypeError(`${name} is declared here: remove its declaration before you drop it`)
     this.#checkStoppable(options)
-    using scope = new Scope(this.#store.closed, options.signal)
+    using scope = new AbortScope(this.#store.closed, options.signal)
     await dropIndex(this.#store, name, scope.signal)
   }
 
@@ -261,7 +268,7 @@ export class DatabaseImpl {
     checkSignal(signal)
     this.#checkNotNested(call)
     this.#shutdown.checkOpen()
-    using scope = new Scope(this.#shutdown.closing, signal)
+    using scope = new AbortScope(this.#shutdown.closing, signal)
     const transact = async (run: Run): Promise<unknown> => {
       scope.signal.throwIfAborted()
       return await this.#call('transaction', run, { signal, timeoutMs: Infinity })
@@ -275,7 +282,7 @@ export class DatabaseImpl {
     table: string,
     ...stops: (AbortSignal | undefined)[]
   ): AsyncGenerator<string, void> {
-    using scope = new Scope(this.#shutdown.closing, ...stops)
+    using scope = new AbortScope(this.#shutdown.closing, ...stops)
     const { signal } = scope
     const run: Run = (context) => openTableSnapshot(context, this.#declarations, table)
     const snapshot = await this.#call('query', run, { signal })
@@ -287,7 +294,7 @@ export class DatabaseImpl {
     site: CallSite,
     ...stops: (AbortSignal | undefined)[]
   ): AsyncGenerator<unknown, void> {
-    using scope = new Scope(this.#shutdown.closing, ...stops)
+    using scope = new AbortScope(this.#shutdown.closing, ...stops)
     const { signal } = scope
     try {
       while (!signal.aborted) {
@@ -307,7 +314,7 @@ export class DatabaseImpl {
   /** Waits until a live query's result may have changed, because a row was modified or expired. */
   async #awaitChange(attempt: Attempt, signal: AbortSignal): Promise<void> {
     if (attempt.validUntil === Infinity) return await this.#changes.wait(attempt, signal)
-    using scope = new Scope(signal)
+    using scope = new AbortScope(signal)
     await Promise.race([
       this.#changes.wait(attempt, scope.signal),
       sleepUntil(this.#store.clock, attempt.validUntil, scope.signal),

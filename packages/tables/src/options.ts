@@ -1,6 +1,7 @@
 /** Database and per-call options. */
 import type { Condition } from '@coracle/etcd-client'
-import { checkInteger, checkLimit, checkName, checkOptions, checkType } from './base/checks.ts'
+import { checkType } from '@coracle/etcd-client/carrier'
+import { checkInteger, checkLimit, checkName, checkOptions } from './base/checks.ts'
 import { MIN_SIZES } from './commit/limits.ts'
 import type { Settings } from './commit/store.ts'
 import type { QueueDefinition } from './queues/definition.ts'

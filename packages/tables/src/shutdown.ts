@@ -1,8 +1,8 @@
 /** Graceful database shutdown. */
-import { onAbort } from '@coracle/etcd-client/carrier'
+import { AbortScope, onAbort, whenAborted } from '@coracle/etcd-client/carrier'
 import { checkLimit } from './base/checks.ts'
 import { TablesError } from './base/errors.ts'
-import { Scope, Tasks, whenAborted } from './base/waiting.ts'
+import { Tasks } from './base/waiting.ts'
 import type { Scheduler } from './commit/scheduler.ts'
 import type { Store } from './commit/store.ts'
 import type { CloseOptions } from './options.ts'
@@ -15,7 +15,7 @@ const CLEAN_UP_MS = 1_000
 export class Shutdown {
   readonly #store: Store
   readonly #scheduler: Scheduler
-  readonly #closing: Scope
+  readonly #closing: AbortScope
   /** Aborts when shutdown completes, times out or is cancelled. */
   readonly #over = new AbortController()
   readonly #workers = new Tasks()
@@ -26,7 +26,7 @@ export class Shutdown {
   constructor(store: Store, scheduler: Scheduler) {
     this.#store = store
     this.#scheduler = scheduler
-    this.#closing = new Scope(store.closed)
+    this.#closing = new AbortScope(store.closed)
   }
 
   /** Signal that stops workers, live queries and index backfills. */
@@ -41,7 +41,7 @@ export class Shutdown {
 
   /** Waits for a worker to stop, or resolves early if shutdown times out. */
   async follow(worker: Promise<void>): Promise<void> {
-    using over = new Scope(this.#over.signal)
+    using over = new AbortScope(this.#over.signal)
     this.#workers.add(worker)
     await Promise.race([worker, whenAborted(over.signal)])
   }
@@ -88,7 +88,7 @@ export class Shutdown {
     this.#over.abort()
     this.#isAccepting = false
     halt(closedError())
-    using cleaning = new Scope()
+    using cleaning = new AbortScope()
     const cleaned = Promise.all([tasks.settled(), this.#scheduler.close()])
     await Promise.race([cleaned, clock.sleep(CLEAN_UP_MS, cleaning.signal)])
   }

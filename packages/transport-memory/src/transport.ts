@@ -1,18 +1,21 @@
 /** A node's transport on an in-memory network. */
 import {
+  AbortScope,
   type Environment,
   type InstallSnapshot,
   type Message,
+  nextTurn,
   type NodeId,
   type OpenSnapshot,
   type Peer,
   RaftError,
   type Transport,
   type TransportHandlers,
+  unlessAborted,
 } from '@coracle/raft-core'
 import { checkMethods } from '@coracle/raft-core/checks'
 import type { Faults } from './faults.ts'
-import { readUntilAborted, untilAborted } from './snapshot.ts'
+import { readUntilAborted } from './snapshot.ts'
 
 /** A snapshot transfer in progress. */
 export interface Stream {
@@ -79,7 +82,7 @@ export class MemoryTransport implements Transport {
       signal.throwIfAborted()
       await this.#stream(message, signal, (line) => async (held) => {
         if (source !== null) throw new TypeError('a snapshot can be opened only once')
-        const { offset, chunks } = await untilAborted(open(held), line)
+        const { offset, chunks } = await unlessAborted(open(held), line)
         source = chunks[Symbol.asyncIterator]()
         return { offset, chunks: readUntilAborted(source, line) }
       })
@@ -158,10 +161,10 @@ export class MemoryTransport implements Transport {
     const release = (): void => this.#release(to, stream.broken)
     // Release synchronously on abort, so that the caller can start a new transfer immediately.
     signal.addEventListener('abort', release, { once: true })
-    const line = AbortSignal.any([signal, stream.broken.signal])
+    const line = new AbortScope(signal, stream.broken.signal).signal
     try {
-      await untilAborted(this.#nextTurn(), line)
-      await untilAborted(receiver.#receiveSnapshot(altered, openOn(line)), line)
+      await unlessAborted(nextTurn(this.#network.environment), line)
+      await unlessAborted(receiver.#receiveSnapshot(altered, openOn(line)), line)
     } finally {
       signal.removeEventListener('abort', release)
       release()
@@ -179,9 +182,5 @@ export class MemoryTransport implements Transport {
     if (this.#handlers === null)
       throw new RaftError('UNAVAILABLE', `node ${this.#id} is not running`)
     await this.#handlers.onSnapshot(message, open)
-  }
-
-  #nextTurn(): Promise<void> {
-    return new Promise((resolve) => this.#network.environment.schedule(resolve))
   }
 }

@@ -73,6 +73,7 @@ export function keepCurrent<Data>(
       dueAt = result.error?.isTemporary ? now + RETRY_MS : Math.max(now + everyMs, pausedUntil)
       show(result)
     }
+    // oxlint-disable-next-line no-restricted-properties -- both signals last for one request
     read(timeoutMs ? AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) : signal).then(
       (result) => finish({ data: result }),
       (reason: unknown) => {

@@ -1,6 +1,7 @@
 /** `coracle elect`. */
 import { once } from 'node:events'
 import { coordination, observeLeader } from '@coracle/coordination'
+import { AbortScope } from '@coracle/raft-core'
 import { UsageError } from '../base/arguments/usage.ts'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { toExitCode } from './child.ts'
@@ -46,13 +47,14 @@ async function campaign(
 ): Promise<number> {
   const stop = stopSignal()
   const lost = new AbortController()
+  using scope = new AbortScope(stop, lost.signal)
   const { lead } = coordination(context.etcd, {
     prefix,
     ttl: TTL,
     onError: ({ message }) => warn(message),
   })
   let hasLed = false
-  await lead(name, { value, signal: AbortSignal.any([stop, lost.signal]) }, async (grant) => {
+  await lead(name, { value, signal: scope.signal }, async (grant) => {
     hasLed = true
     await printKey(context, grant.key)
     if (!grant.signal.aborted) await once(grant.signal, 'abort')

@@ -5,7 +5,8 @@
 import { codecOf, fromBigInt } from '@coracle/etcd-protocol'
 import type { Event, ReplayRequest } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
-import { type Clock, nextTurn, systemClock } from '../base/clock.ts'
+import { nextTurn } from '@coracle/raft-core'
+import { type Clock, systemClock } from '../base/clock.ts'
 import type { Batch } from '../follow/copy.ts'
 
 /** Record timestamps, in Unix milliseconds. */

@@ -1,6 +1,6 @@
 /** The source of all time in this package, which a simulation can replace. */
-import { addAbortListener, EventEmitter, once } from 'node:events'
-import { capDelay } from '@coracle/raft-core'
+import { EventEmitter, once } from 'node:events'
+import { AbortScope, capDelay } from '@coracle/raft-core'
 import type { Task } from './tasks.ts'
 
 export interface Clock {
@@ -24,12 +24,8 @@ export const systemClock: Clock = {
   },
 }
 
-export function nextTurn(clock: Clock): Promise<void> {
-  return new Promise((resolve) => clock.schedule(resolve))
-}
-
 /** Resolves after a delay. Rejects with an `AbortError` if the signal aborts first. */
-export async function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
+export async function sleepOrThrow(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
   const timer = new EventEmitter()
   const cancel = clock.after(ms, () => timer.emit('due'))
   await once(timer, 'due', { signal }).finally(cancel)
@@ -43,10 +39,7 @@ export async function within(
   task: Task<void>,
 ): Promise<boolean> {
   signal.throwIfAborted()
-  const end = new AbortController()
-  // Forward the abort manually. `AbortSignal.any` leaks memory when it is called repeatedly with a
-  // long-lived signal.
-  using _ = addAbortListener(signal, () => end.abort(signal.reason))
+  using end = new AbortScope(signal)
   const cancel = clock.after(Math.max(ms, 0), () => end.abort())
   try {
     await task(end.signal)

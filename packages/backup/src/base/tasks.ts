@@ -1,6 +1,7 @@
 /** Concurrency helpers. */
 import { once, setMaxListeners } from 'node:events'
 import { ClientError } from '@coracle/etcd-client'
+import { AbortScope } from '@coracle/raft-core'
 import pMap from 'p-map'
 
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>
@@ -17,8 +18,8 @@ export async function alongside<Result>(
   signal: AbortSignal,
   main: Task<Result>,
 ): Promise<Result> {
-  const end = new AbortController()
-  const ended = AbortSignal.any([signal, end.signal])
+  const end = new AbortScope(signal)
+  const ended = end.signal
   setMaxListeners(0, ended)
   const running = others.map((task) => task(ended).catch((error: unknown) => end.abort(error)))
   try {

@@ -1,5 +1,6 @@
 /** The replication source cluster. */
-import { ClientError, type EtcdClient } from '@coracle/etcd-client'
+import type { EtcdClient } from '@coracle/etcd-client'
+import { hasCode } from '@coracle/etcd-client/carrier'
 import { BACKUP_KEYS, toSafeInteger } from '@coracle/etcd-protocol'
 import type { Clock } from '../base/clock.ts'
 
@@ -24,10 +25,6 @@ export async function fetchRevision({ client }: Source, signal?: AbortSignal): P
   const request = { key: Buffer.from(BACKUP_KEYS.status), count_only: true }
   const { header } = await client.raw.call('etcdserverpb.KV/Range', request, { signal })
   return toSafeInteger(header?.revision)
-}
-
-export function hasCode(error: unknown, ...codes: readonly number[]): error is ClientError {
-  return error instanceof ClientError && codes.includes(error.code)
 }
 
 /** Creates a `catch` handler that maps the given error codes to null. */

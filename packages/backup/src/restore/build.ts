@@ -48,13 +48,13 @@ export async function build(
   async function* changes(): AsyncGenerator<readonly KvChange[]> {
     const count = reader.progress('restoring', full.sizeBytes + file.sizeBytes)
     for await (const batch of full.contents.changes()) {
-      reader.signal.throwIfAborted()
+      reader.callerSignal?.throwIfAborted()
       count(batch.reduce((sum, { kv }) => sum + CHANGE_BYTES + kv.key.length + kv.value.length, 0))
       yield batch
     }
     let position = 0
     for (const { bytes, ...range } of segments) {
-      reader.signal.throwIfAborted()
+      reader.callerSignal?.throwIfAborted()
       yield toChanges({ ...range, body: await readFully(file.source, position, bytes) })
       position += bytes
       count(bytes)

@@ -2,7 +2,7 @@
 import type { Origin } from '../archive/archive.ts'
 import { isShared, readHeartbeat, remainingMs } from '../archive/heartbeat.ts'
 import { lastActiveTime, type Timeline } from '../archive/timelines.ts'
-import { sleep } from '../base/clock.ts'
+import { sleepOrThrow } from '../base/clock.ts'
 import type { Reader } from './files.ts'
 
 const POLL_MS = 500
@@ -30,7 +30,7 @@ export async function resolveConcurrent(
     if (polls === 0) continue
     const count = progress('checking that the previous cluster has stopped', polls)
     for (let poll = 0; poll < polls && findConcurrent(current).length === 1; poll++) {
-      await sleep(clock, POLL_MS, signal)
+      await sleepOrThrow(clock, POLL_MS, signal)
       current[at] = { ...timeline, heartbeat: await readHeartbeat(archive, timeline.name, signal) }
       count(1)
     }

@@ -18,7 +18,10 @@ const FLUSH_TOLERANCE_MS = 1_000
 export interface Reader {
   readonly archive: Archive
   readonly scratch: string
+  /** Also aborts when the reader closes. */
   readonly signal: AbortSignal
+  /** The caller's signal, for work that continues after the reader has closed. */
+  readonly callerSignal?: AbortSignal | undefined
   readonly progress: NonNullable<SourceOptions['progress']>
 }
 

@@ -1,9 +1,10 @@
 /** Opens the cluster state at a restore point. */
 import { etcdSnapshotPieces } from '@coracle/etcd-api'
 import type { KvContents } from '@coracle/kv-state-machine'
+import { nextTurn } from '@coracle/raft-core'
 import { checkInteger, checkObject } from '@coracle/raft-core/checks'
 import { scanTimeline, type Timeline } from '../archive/timelines.ts'
-import { type Clock, nextTurn } from '../base/clock.ts'
+import type { Clock } from '../base/clock.ts'
 import { BackupError, type Moment } from '../base/error.ts'
 import { build, type RebuiltState } from './build.ts'
 import { chooseTimeline } from './choose-timeline.ts'

@@ -1,5 +1,6 @@
 /** Opens an archive for reading. */
 import { setMaxListeners } from 'node:events'
+import { AbortScope } from '@coracle/raft-core'
 import { openArchive, resolveScratch } from '../archive/open.ts'
 import { type Listing, scanArchive } from '../archive/timelines.ts'
 import { BackupError } from '../base/error.ts'
@@ -14,8 +15,9 @@ export async function withReader<Result>(
   options: SourceOptions & { readonly recentOnly?: boolean },
   use: (reader: Reader, listing: Listing) => Promise<Result>,
 ): Promise<Result> {
-  const { from, recentOnly = false, progress = () => () => {} } = options
-  const signal = AbortSignal.any(options.signal ? [options.signal] : [])
+  const { from, signal: callerSignal, recentOnly = false, progress = () => () => {} } = options
+  using scope = new AbortScope(callerSignal)
+  const { signal } = scope
   setMaxListeners(0, signal)
   signal.throwIfAborted()
   using archive = await openArchive(from, options)
@@ -25,7 +27,8 @@ export async function withReader<Result>(
     const hint = other === undefined ? '' : `, only other files, such as ${other}`
     throw new BackupError('NOT_FOUND', `${archive.address} has no backups${hint}`)
   }
-  return await use({ archive, scratch: resolveScratch(options), signal, progress }, listing)
+  const scratch = resolveScratch(options)
+  return await use({ archive, scratch, signal, callerSignal, progress }, listing)
 }
 
 export function describeForeign({ foreign }: Listing): readonly string[] {

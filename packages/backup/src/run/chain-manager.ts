@@ -4,7 +4,7 @@
  */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
-import { sleep } from '../base/clock.ts'
+import { sleepOrThrow } from '../base/clock.ts'
 import { describe, isUnreadable } from '../base/error.ts'
 import type { Task } from '../base/tasks.ts'
 import type { StartPoint } from './start-point.ts'
@@ -87,7 +87,7 @@ export class ChainManager {
       // report that download as stalled.
       const task = this.chain?.isSizeKnown ? problems.watch(VERIFYING, verify) : verify
       await problems.retry(VERIFYING, signal, task)
-      await sleep(this.#context.clock, this.#context.verifyIntervalMs, signal)
+      await sleepOrThrow(this.#context.clock, this.#context.verifyIntervalMs, signal)
     }
   }
 

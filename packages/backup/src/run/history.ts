@@ -6,9 +6,9 @@
  */
 import { createHash } from 'node:crypto'
 import { Code, type EtcdClient, type Pair } from '@coracle/etcd-client'
+import { hasCode } from '@coracle/etcd-client/carrier'
 import { BACKUP_KEYS, toSafeInteger, toUnsigned, UNKNOWN_CLUSTER_ID } from '@coracle/etcd-protocol'
 import type { Header, WriteSample } from '../archive/archive.ts'
-import { hasCode } from '../follow/source.ts'
 
 /**
  * The result of comparing a cluster with its backup:

@@ -4,7 +4,7 @@
  */
 import { EventEmitter, once } from 'node:events'
 import type { ArchiveFile } from '../archive/names.ts'
-import { sleep } from '../base/clock.ts'
+import { sleepOrThrow } from '../base/clock.ts'
 import { alongside, type Task } from '../base/tasks.ts'
 import type { ChainManager } from './chain-manager.ts'
 import type { Journal } from './journal.ts'
@@ -61,7 +61,7 @@ export class Housekeeping {
       async (ended) => {
         for (;;) {
           await this.#problems.retry(what, ended, task)
-          await sleep(this.#context.clock, this.#context.verifyIntervalMs, ended)
+          await sleepOrThrow(this.#context.clock, this.#context.verifyIntervalMs, ended)
         }
       }
     const loops = [

@@ -1,5 +1,5 @@
 /** Failure tracking and retry backoff for the backup agent. */
-import { sleep } from '../base/clock.ts'
+import { sleepOrThrow } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
 import type { Task } from '../base/tasks.ts'
 import { CompactedError } from '../follow/revisions.ts'
@@ -50,7 +50,7 @@ export class ProblemTracker {
         this.#report(what, `${what} failed: ${describe(error)}`)
       }
       const { clock, intervalMs } = this.#settings
-      await sleep(clock, backoffMs(failures, intervals * intervalMs), signal)
+      await sleepOrThrow(clock, backoffMs(failures, intervals * intervalMs), signal)
     }
   }
 

@@ -4,7 +4,7 @@
  */
 import { EventEmitter, once } from 'node:events'
 import { type ArchiveFile, parseTime } from '../archive/names.ts'
-import { type Clock, sleep, within } from '../base/clock.ts'
+import { type Clock, sleepOrThrow, within } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
 import { alongside, type Task, untilAborted } from '../base/tasks.ts'
 import type { Batch } from '../follow/copy.ts'
@@ -247,7 +247,11 @@ export class Session {
     this.#refreshLaggingStatus()
     const bytes = batch.revisions?.reduce((sum, revision) => sum + revision.bytes, 0) ?? Infinity
     if (bytes < BACKLOG_BYTES)
-      await sleep(this.#clock, Math.min(BATCH_DELAY_MS, this.#context.intervalMs / 10), signal)
+      await sleepOrThrow(
+        this.#clock,
+        Math.min(BATCH_DELAY_MS, this.#context.intervalMs / 10),
+        signal,
+      )
   }
 
   /**
@@ -274,7 +278,7 @@ export class Session {
       this.#journal.confirm(begun, now() + 2 * pauseMs + STALL_MS)
       this.#journal.expectTimer(this.#clock.now() + pauseMs + PAUSE_MS)
       this.#problems.clear(FOLLOWING)
-      await sleep(this.#clock, pauseMs, signal)
+      await sleepOrThrow(this.#clock, pauseMs, signal)
       this.#journal.expectTimer(Infinity)
     }
   }
@@ -288,7 +292,11 @@ export class Session {
         () => this.#saveUsers(signal),
         MAX_SNAPSHOT_BACKOFF,
       )
-      await sleep(this.#clock, Math.max(intervalMs / 2, SNAPSHOT_PAUSE_FACTOR * busyMs), signal)
+      await sleepOrThrow(
+        this.#clock,
+        Math.max(intervalMs / 2, SNAPSHOT_PAUSE_FACTOR * busyMs),
+        signal,
+      )
     }
   }
 

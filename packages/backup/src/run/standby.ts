@@ -1,7 +1,7 @@
 /** Health checks and failover performed by standby agents. */
 import { coordination } from '@coracle/coordination'
 import { BACKUP_KEYS, type BackupStatus } from '@coracle/etcd-protocol'
-import { sleep } from '../base/clock.ts'
+import { sleepOrThrow } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
 import { untilAborted } from '../base/tasks.ts'
 import type { AgentContext } from './options.ts'
@@ -47,7 +47,7 @@ export class Standby {
   async run(isActive: () => boolean, signal: AbortSignal): Promise<never> {
     try {
       for (;;) {
-        await sleep(this.#context.clock, this.#context.verifyIntervalMs / 2, signal)
+        await sleepOrThrow(this.#context.clock, this.#context.verifyIntervalMs / 2, signal)
         if (isActive()) await this.#withdrawWarning()
         else await this.#check(signal).catch((error: unknown) => this.#logFailure(error, signal))
       }

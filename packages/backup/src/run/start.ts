@@ -4,7 +4,7 @@ import type { CallOptions, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { checkMethods } from '@coracle/raft-core/checks'
 import { openArchive } from '../archive/open.ts'
-import { type Clock, sleep, within } from '../base/clock.ts'
+import { type Clock, sleepOrThrow, within } from '../base/clock.ts'
 import { BackupError, describe } from '../base/error.ts'
 import { alongside, untilAborted } from '../base/tasks.ts'
 import { findStartPoint } from './start-point.ts'
@@ -135,7 +135,7 @@ async function ensureActiveAgent(
     while (state.role === 'standby') {
       const { status, modRevision } = await fetchStatus(client, { serializable: true, signal })
       if (modRevision > state.statusRevision && status?.problem === null) return
-      await sleep(clock, POLL_MS, signal)
+      await sleepOrThrow(clock, POLL_MS, signal)
     }
   }
   const failure = await within(clock, ELECTION_MS, state.deadline, wait).then(
@@ -173,7 +173,9 @@ async function keepRunning(context: AgentContext, state: State): Promise<BackupE
       log({ level: 'warn', type: 'backup-failing', message })
     }
     if (clock.now() - begun > longestPauseMs) failures = 0
-    await Promise.allSettled([sleep(clock, backoffMs(failures, longestPauseMs), state.closing)])
+    await Promise.allSettled([
+      sleepOrThrow(clock, backoffMs(failures, longestPauseMs), state.closing),
+    ])
   }
   return null
 }
@@ -247,7 +249,7 @@ async function publishFailure(key: StatusKey, error: unknown, signal: AbortSigna
 
 async function waitAtMost(clock: Clock, ms: number, end: Promise<unknown>): Promise<void> {
   const done = new AbortController()
-  await Promise.race([end, sleep(clock, ms, done.signal)]).finally(() => done.abort())
+  await Promise.race([end, sleepOrThrow(clock, ms, done.signal)]).finally(() => done.abort())
 }
 
 function isFinal(error: unknown): error is BackupError {

@@ -3,7 +3,7 @@ import type { Grant } from '@coracle/coordination'
 import type { CallOptions, Condition, EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS, type BackupStatus, parseBackupStatus } from '@coracle/etcd-protocol'
 import type { WriteSample } from '../archive/archive.ts'
-import { sleep } from '../base/clock.ts'
+import { sleepOrThrow } from '../base/clock.ts'
 import { HistoryError, toWriteSample } from './history.ts'
 import type { AgentContext } from './options.ts'
 
@@ -35,7 +35,7 @@ export async function untilSaved(
 ): Promise<void> {
   const { revision } = await client.put(REQUEST_KEY, '', { signal })
   for (;;) {
-    const end = await Promise.race([stopped, sleep(clock, POLL_MS)])
+    const end = await Promise.race([stopped, sleepOrThrow(clock, POLL_MS)])
     const { status } = await fetchStatus(client, { signal })
     if (status !== null && status.revision >= revision) return
     if (end !== undefined)

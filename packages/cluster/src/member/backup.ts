@@ -1,4 +1,10 @@
-import { assert, type RaftNode, type ReadOptions, type StoredSnapshot } from '@coracle/raft-core'
+import {
+  AbortScope,
+  assert,
+  type RaftNode,
+  type ReadOptions,
+  type StoredSnapshot,
+} from '@coracle/raft-core'
 import { encodeBackup } from '../data/backup-format.ts'
 import { LazyStream } from './lazy-stream.ts'
 import type { MemberContext } from './context.ts'
@@ -18,7 +24,8 @@ export function streamBackup(
   options: ReadOptions,
 ): AsyncIterable<Uint8Array> {
   return new LazyStream(async function* (ended) {
-    const signal = options.signal ? AbortSignal.any([ended, options.signal]) : ended
+    using scope = new AbortScope(ended, options.signal)
+    const { signal } = scope
     await node.read({ ...options, signal })
     await node.snapshot({ signal })
     yield* encodeNewest(snapshots, context, signal)

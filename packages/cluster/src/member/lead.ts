@@ -1,4 +1,4 @@
-import { RaftError, type RaftNode, type Term, type Waiting } from '@coracle/raft-core'
+import { AbortScope, RaftError, type RaftNode, type Term, type Waiting } from '@coracle/raft-core'
 import { checkFunction } from '@coracle/raft-core/checks'
 import { type MemberContext, succeeds } from './context.ts'
 
@@ -22,8 +22,8 @@ export function leadOperation(
 ): (work: (leadership: Leadership) => unknown, waiting?: Waiting) => Promise<void> {
   return async (work, waiting = {}) => {
     checkFunction('work', work)
-    const ends = [context.lifetime.signal, closing, ...(waiting.signal ? [waiting.signal] : [])]
-    await lead(node, context, work, AbortSignal.any(ends))
+    using scope = new AbortScope(context.lifetime.signal, closing, waiting.signal)
+    await lead(node, context, work, scope.signal)
   }
 }
 
@@ -40,9 +40,7 @@ async function lead(
   for (;;) {
     const term = await awaitTerm(node, signal)
     if (term === null) return
-    const ended = new AbortController()
-    const end = (): void => ended.abort(signal.reason)
-    signal.addEventListener('abort', end)
+    const ended = new AbortScope(signal)
     const watching = endWithTerm(node, term, ended)
     try {
       // Read barrier: the callback must see all entries committed by earlier leaders (§8).
@@ -59,7 +57,6 @@ async function lead(
     } catch (error) {
       if (!hasEnded(node, term, ended.signal)) throw error
     } finally {
-      signal.removeEventListener('abort', end)
       ended.abort(new RaftError('STOPPED', 'the lead callback has finished'))
       await watching
     }

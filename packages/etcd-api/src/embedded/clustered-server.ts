@@ -9,11 +9,11 @@ import {
   type Environment,
   RaftError,
   type RaftNode,
+  sleep,
   type StartOptions,
   systemEnvironment,
 } from '@coracle/raft-core'
 import { checkFunction } from '@coracle/raft-core/checks'
-import { sleep } from '../services/call/sleep.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
 import { embeddedAccess } from '../server/http/access-control.ts'

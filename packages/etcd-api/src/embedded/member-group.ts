@@ -1,9 +1,8 @@
 /** Manages an embedded cluster's members, disks and network. */
-import { bootstrapMembership, type Environment } from '@coracle/raft-core'
+import { bootstrapMembership, type Environment, sleep } from '@coracle/raft-core'
 import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
 import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
 import type { ForwardedAnswer, ForwardedCall } from '../services/options/forwarding.ts'
-import { sleep } from '../services/call/sleep.ts'
 import { clusterId, type EtcdId, memberId, nodeIdOf } from '../protocol/ids.ts'
 import {
   toClientUrls,

@@ -48,6 +48,32 @@ export class Clock {
     })
   }
 
+  /** Resolves after the delay. Rejects with the abort reason as soon as the signal aborts. */
+  async sleepOrThrow(delayMs: number, signal: AbortSignal): Promise<void> {
+    await this.sleep(delayMs, signal)
+    signal.throwIfAborted()
+  }
+
+  /**
+   * Retries an idempotent action, with a fixed delay, while it fails with a retryable error. Rejects
+   * with the abort reason instead of retrying if the signal aborts.
+   */
+  async retry<Result>(
+    action: () => Promise<Result>,
+    isRetryable: (error: unknown) => boolean,
+    delayMs: number,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    for (;;) {
+      try {
+        return await action()
+      } catch (error) {
+        if (!isRetryable(error)) throw error
+      }
+      await this.sleepOrThrow(delayMs, signal)
+    }
+  }
+
   /** Runs the callback in a later event-loop iteration. */
   schedule(turn: () => void): void {
     this.#environment.schedule(turn)

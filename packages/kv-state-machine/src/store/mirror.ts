@@ -1,5 +1,5 @@
 /** Keeps a Map in sync with a key range. Lists the range again if the history was compacted. */
-import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { type Environment, nextTurn, RaftError, type Waiting } from '@coracle/raft-core'
 import { checkInteger, checkOptional } from '@coracle/raft-core/checks'
 import { isBatchEnd } from '../tasks/task.ts'
 import type {
@@ -17,7 +17,7 @@ import type { Dependents } from './dependents.ts'
 import { KvError } from './kv-error.ts'
 import { nameOf, toDeletedPair } from './pair.ts'
 import { checkOptions } from './requests.ts'
-import { after, nextIteration } from './timers.ts'
+import { after } from './timers.ts'
 
 /** This member has applied the compaction, so its own state is recent enough, even without a quorum. */
 const LOCAL = { maxLagMs: Number.POSITIVE_INFINITY }
@@ -130,7 +130,7 @@ class Mirror implements KvMirror {
         // A snapshot or another compaction can also interrupt the list.
         const isKnown = error instanceof KvError || error instanceof RaftError
         if (!isKnown || (error.code !== 'COMPACTED' && error.code !== 'UNAVAILABLE')) throw error
-        await nextIteration(environment)
+        await nextTurn(environment)
       }
   }
 
@@ -143,12 +143,12 @@ class Mirror implements KvMirror {
     for (const pair of pairs) {
       const name = nameOf(pair)
       if (this.pairs.get(name)?.modRevision !== pair.modRevision) events.push({ type: 'put', pair })
-      if (isBatchEnd(listed.add(name).size)) await nextIteration(environment)
+      if (isBatchEnd(listed.add(name).size)) await nextTurn(environment)
     }
     for (const [name, { key }] of this.pairs) {
       if (listed.has(name)) continue
       const count = events.push({ type: 'delete', pair: toDeletedPair(key, revision) })
-      if (isBatchEnd(count)) await nextIteration(environment)
+      if (isBatchEnd(count)) await nextTurn(environment)
     }
     return { events, revision }
   }
@@ -160,7 +160,7 @@ class Mirror implements KvMirror {
   ): Promise<readonly KvChange[]> {
     const names: string[] = []
     for (const { pair } of events)
-      if (isBatchEnd(names.push(nameOf(pair)))) await nextIteration(this.#context.environment)
+      if (isBatchEnd(names.push(nameOf(pair)))) await nextTurn(this.#context.environment)
     const changes: KvChange[] = []
     events.forEach(({ type, pair }, at) => {
       const name = names[at] as string

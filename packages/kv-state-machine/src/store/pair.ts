@@ -1,10 +1,9 @@
-import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { type Environment, nextTurn, RaftError, type Waiting } from '@coracle/raft-core'
 import { BytePool, MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { KeyValue } from '../commands/types.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
 import { isBatchEnd } from '../tasks/task.ts'
 import type { KvPair } from './contract.ts'
-import { nextIteration } from './timers.ts'
 
 /** Preserve a leading byte order mark. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
@@ -57,8 +56,7 @@ export async function fetchPairs(
 ): Promise<KvPair[]> {
   const pairs: KvPair[] = []
   if (!isPlanned(kvs)) {
-    for (const kv of kvs)
-      if (isBatchEnd(pairs.push(toListedPair(kv)))) await nextIteration(environment)
+    for (const kv of kvs) if (isBatchEnd(pairs.push(toListedPair(kv)))) await nextTurn(environment)
     return pairs
   }
   let unpin = (): void => {}
@@ -68,7 +66,7 @@ export async function fetchPairs(
       signal?.throwIfAborted()
       await batch.fetch()
       for (const kv of batch.pairs()) pairs.push(toListedPair(kv))
-      await nextIteration(environment)
+      await nextTurn(environment)
     }
     return pairs
   } catch (cause) {

@@ -1,5 +1,5 @@
 /** Watch streams as async iterators, with backpressure. */
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, nextTurn } from '@coracle/raft-core'
 import type { KeyInterval } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { isBatchEnd } from '../tasks/task.ts'
@@ -7,7 +7,6 @@ import type { WatchBatch, WatchEvent } from '../watch/watch.ts'
 import type { KvEvent, KvWatchBatch } from './contract.ts'
 import { KvError } from './kv-error.ts'
 import { toPair } from './pair.ts'
-import { nextIteration } from './timers.ts'
 
 /**
  * A watch pauses when it has buffered this many bytes, and catches up from history later. The
@@ -66,7 +65,7 @@ export class Watches {
     for await (const { events } of this.#receive(request, consumer))
       for (const { type, kv } of events) {
         // One revision can have so many events that delivering them would delay heartbeats.
-        if (isBatchEnd(++count)) await nextIteration(this.#environment)
+        if (isBatchEnd(++count)) await nextTurn(this.#environment)
         if (!this.#shouldContinue(consumer)) return
         yield { type, pair: toPair(kv) }
       }
@@ -77,8 +76,7 @@ export class Watches {
     for await (const batch of this.#receive(request, consumer)) {
       const events: KvEvent[] = []
       for (const { type, kv } of batch.events)
-        if (isBatchEnd(events.push({ type, pair: toPair(kv) })))
-          await nextIteration(this.#environment)
+        if (isBatchEnd(events.push({ type, pair: toPair(kv) }))) await nextTurn(this.#environment)
       if (!this.#shouldContinue(consumer)) return
       yield { events, revision: batch.revision }
     }

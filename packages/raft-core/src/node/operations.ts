@@ -4,11 +4,11 @@ import { changeOptions, type LiveOptions, type NodeOptions } from '../options.ts
 import type { MembershipRefusal } from '../protocol/membership-change.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { Membership, MembershipChange, NodeId, Peer, Term } from '../types.ts'
+import { unlessAborted } from '../waiting.ts'
 import { type NodeContext, addMember, replaceMember, type Replacement } from './add-member.ts'
 import { changeIfQuorumRemains } from './quorum-check.ts'
 import type { MembershipChangeOptions, Waiting } from './requests.ts'
 import { fitTransport } from './size-limits.ts'
-import { unlessAborted } from './snapshots/snapshot-stream.ts'
 import type { Ticker } from './ticker.ts'
 import type { Scheduler } from './scheduler.ts'
 

@@ -6,6 +6,7 @@ import { systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
+import { AbortScope } from '../waiting.ts'
 import { emitWarning } from '../warnings.ts'
 import { type Caller, type CallerHandlers, CallerVerifier } from './caller-verifier.ts'
 import type { NetworkTransport } from './network-transport.ts'
@@ -212,8 +213,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     options: { readonly signal: AbortSignal },
   ): Promise<void> {
     options.signal.throwIfAborted()
-    const signal = AbortSignal.any([options.signal, this.#stopped.signal])
-    signal.throwIfAborted()
+    this.#stopped.signal.throwIfAborted()
     const { to: peer } = message
     const link = this.#links.get(peer)
     if (this.#handlers === null) throw new RaftError('UNAVAILABLE', 'the transport is not started')
@@ -224,11 +224,13 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
         `a snapshot transfer to node ${peer} is already in progress`,
       )
     this.#sending.add(peer)
+    const scope = new AbortScope(options.signal, this.#stopped.signal)
     try {
       const { reconnector, hasBulk = false } = link
       const addresses = reconnector.addresses()
-      await this.#wire.sendSnapshot({ message, addresses, hasBulk, open, signal })
+      await this.#wire.sendSnapshot({ message, addresses, hasBulk, open, signal: scope.signal })
     } finally {
+      scope.abort()
       this.#sending.delete(peer)
     }
   }

@@ -5,9 +5,9 @@ import type { Transport, TransportHandlers } from '../../src/contracts/transport
 import type { Environment } from '../../src/environment.ts'
 import type { InstallSnapshot, Message } from '../../src/messages.ts'
 import { type StartedNode, startNode, type StartOptions } from '../../src/node/node.ts'
-import { unlessAborted } from '../../src/node/snapshots/snapshot-stream.ts'
 import type { RaftEvent } from '../../src/trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, Position, SnapshotMeta } from '../../src/types.ts'
+import { unlessAborted } from '../../src/waiting.ts'
 import { Disk } from './disk.ts'
 import { read, text, timeoutNow, voters } from './messages.ts'
 

@@ -1,5 +1,6 @@
 import type { Health, Leadership, RunningMember } from '@coracle/cluster'
 import {
+  AbortScope,
   bindContext,
   RaftError,
   type ReadOptions,
@@ -188,9 +189,9 @@ export class Runtime {
   }
 
   /** Runs `work` while this replica is the leader. The work is aborted when shutdown begins. */
-  lead(work: (leadership: Leadership) => unknown, { signal }: Waiting): Promise<void> {
-    const ends = [this.#closing.signal, ...(signal ? [signal] : [])]
-    return this.#member.lead(work, { signal: AbortSignal.any(ends) })
+  async lead(work: (leadership: Leadership) => unknown, { signal }: Waiting): Promise<void> {
+    using scope = new AbortScope(this.#closing.signal, signal)
+    await this.#member.lead(work, { signal: scope.signal })
   }
 
   status(): LocalStatus {

@@ -1,4 +1,5 @@
 /** Runtime argument validation. */
+import { checkType } from '@coracle/etcd-client/carrier'
 
 /** Rejects unknown options, such as a misspelt `unique`, instead of silently ignoring them. */
 export function checkOptions(name: string, options: unknown, known?: readonly string[]): void {
@@ -9,14 +10,6 @@ export function checkOptions(name: string, options: unknown, known?: readonly st
       throw new TypeError(
         `unknown property ${each} in ${name}; valid properties are ${known.join(', ')}`,
       )
-}
-
-export function checkType(
-  name: string,
-  value: unknown,
-  type: 'string' | 'number' | 'boolean' | 'function',
-): void {
-  if (typeof value !== type) throw new TypeError(`${name} must be a ${type}, not ${typeof value}`)
 }
 
 export function checkInteger(name: string, value: number, min: number): void {

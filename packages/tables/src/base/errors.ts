@@ -1,5 +1,6 @@
 /** Error types, and helpers that classify client errors. */
-import { ClientError, Code, recognizeCopies } from '@coracle/etcd-client'
+import { Code, recognizeCopies } from '@coracle/etcd-client'
+import { hasCode, hasMessage, isOutage } from '@coracle/etcd-client/carrier'
 
 /**
  * Error codes. Every code except `OUTCOME_UNKNOWN` guarantees that the transaction did not and will
@@ -84,34 +85,9 @@ export function tooLarge(reason: string, cause?: unknown): TablesError {
   })
 }
 
-export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
-  return error instanceof ClientError && codes.includes(error.code)
-}
-
 /**
- * Whether a client error's message matches the pattern. The status code is not always enough,
- * because etcd uses one code for several different errors.
- */
-export function hasMessage(error: unknown, pattern: RegExp): boolean {
-  return error instanceof ClientError && pattern.test(error.message)
-}
-
-/** Whether the error means the storage quota is exceeded, so puts and lease grants are rejected. */
-export function isFull(error: unknown): boolean {
-  return hasMessage(error, /database space exceeded$/)
-}
-
-/** Whether the error means the cluster is unavailable. */
-export function isOutage(error: unknown): boolean {
-  return (
-    hasCode(error, Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.UNKNOWN, Code.INTERNAL) ||
-    hasMessage(error, /(?:too many requests|cancell?ed)$/)
-  )
-}
-
-/**
- * Whether the error is retryable. This includes OUT_OF_RANGE, which the server returns for a read
- * at a compacted or future revision.
+ * Whether a new attempt of the transaction may succeed. In addition to outages, this includes
+ * OUT_OF_RANGE, which the server returns for a read at a compacted or future revision.
  */
 export function isTransient(error: unknown): boolean {
   return (

@@ -1,5 +1,5 @@
-/** Promise, retry and cancellation helpers. */
-import { type Clock, onAbort } from '@coracle/etcd-client/carrier'
+/** Promise and retry helpers. */
+import type { Clock } from '@coracle/etcd-client/carrier'
 import { isTransient } from './errors.ts'
 
 /**
@@ -24,20 +24,12 @@ export function deferred<Value = void>(): Deferred<Value> {
 }
 
 /** Retries an idempotent operation on transient errors until the signal aborts. */
-export async function retryTransient<Result>(
+export function retryTransient<Result>(
   clock: Clock,
   action: () => Promise<Result>,
   signal: AbortSignal,
 ): Promise<Result> {
-  for (;;) {
-    try {
-      return await action()
-    } catch (error) {
-      if (!isTransient(error)) throw error
-    }
-    await clock.sleep(RETRY_MS, signal)
-    signal.throwIfAborted()
-  }
+  return clock.retry(action, isTransient, RETRY_MS, signal)
 }
 
 /** Sleeps until a wall-clock time or until the signal aborts. Tolerates clock adjustments. */
@@ -46,43 +38,10 @@ export async function sleepUntil(clock: Clock, date: number, signal: AbortSignal
     await clock.sleep(Math.min(Math.ceil(date - clock.date()), CLOCK_POLL_MS), signal)
 }
 
-/** Races a promise against an abort signal. */
-export function unlessAborted<Value>(
-  promise: Promise<Value>,
-  signal?: AbortSignal,
-): Promise<Value> {
-  const { promise: first, resolve, reject } = deferred<Value>()
-  promise.then(resolve, reject)
-  return first.finally(onAbort(signal, () => reject(signal?.reason)))
-}
-
 /** Like `Promise.all`, but waits for every promise to settle before rejecting. */
 export async function settleAll(work: readonly Promise<unknown>[]): Promise<void> {
   for (const each of await Promise.allSettled(work))
     if (each.status === 'rejected') throw each.reason
-}
-
-/** Resolves when the signal aborts. */
-export function whenAborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => onAbort(signal, resolve))
-}
-
-/**
- * An AbortController that aborts when any of the given signals aborts, or when it is disposed. Used
- * instead of `AbortSignal.any`, which leaks memory on Node 20.
- */
-export class Scope extends AbortController implements Disposable {
-  readonly #releases: readonly (() => void)[]
-
-  constructor(...sources: readonly (AbortSignal | undefined)[]) {
-    super()
-    this.#releases = sources.map((source) => onAbort(source, () => this.abort(source?.reason)))
-  }
-
-  [Symbol.dispose](): void {
-    for (const release of this.#releases) release()
-    this.abort()
-  }
 }
 
 /**

@@ -6,16 +6,16 @@
  * restored from a backup with different revisions. Instead, a new watch is opened and the data is
  * read again to check for changes.
  */
-import { detached, onAbort } from '@coracle/etcd-client/carrier'
+import { AbortScope, detached, onAbort } from '@coracle/etcd-client/carrier'
 import { isTransient } from '../base/errors.ts'
-import { type Deferred, deferred, RETRY_MS, Scope } from '../base/waiting.ts'
+import { type Deferred, deferred, RETRY_MS } from '../base/waiting.ts'
 import type { Attempt } from './attempt.ts'
 import { RangeIndex } from './range-index.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
 interface Feed {
-  readonly scope: Scope
+  readonly scope: AbortScope
   readonly listeners: Set<Listener>
   /** The time at which the server confirmed the watch, or Infinity until then. */
   since: number
@@ -111,7 +111,7 @@ export class ChangeWatcher {
   #open(space: string): Feed {
     const { closed, tasks } = this.#store
     const feed = {
-      scope: new Scope(closed),
+      scope: new AbortScope(closed),
       listeners: new Set<Listener>(),
       since: Infinity,
       revision: 0,

@@ -10,8 +10,7 @@ import {
   type WatchBatch,
   type WatchOptions,
 } from '@coracle/etcd-client'
-import type { Clock, TracedOptions } from '@coracle/etcd-client/carrier'
-import { isOutage } from '../base/errors.ts'
+import { type Clock, isOutage, type TracedOptions } from '@coracle/etcd-client/carrier'
 
 /**
  * Call options that disable the client's automatic retries. Retrying a commit during an outage

@@ -1,6 +1,7 @@
 /** Commits batches to the cluster, one at a time. */
+import { isFull } from '@coracle/etcd-client/carrier'
 import { assert } from '../base/assert.ts'
-import { isFull, isTablesError } from '../base/errors.ts'
+import { isTablesError } from '../base/errors.ts'
 import type { Batch } from './batch.ts'
 import type { Call } from './call.ts'
 import { commitDeletions, onlyDeletes, restoreMarkers } from './full-database.ts'

@@ -5,9 +5,10 @@
  * The lock is advisory: commits are still checked for conflicts.
  */
 import { type Coordination, coordination, LockLostError } from '@coracle/coordination'
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import { TablesLayout } from '@coracle/etcd-protocol'
 import { isTransient } from '../base/errors.ts'
-import { deferred, Scope } from '../base/waiting.ts'
+import { deferred } from '../base/waiting.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { Store } from './store.ts'
 
@@ -36,7 +37,7 @@ const TTL = 3
 const BYPASS_MS = 250
 
 interface LockHold {
-  readonly scope: Scope
+  readonly scope: AbortScope
   commits: number
   isContended: boolean
 }
@@ -97,10 +98,10 @@ export class ContentionLock {
     this.#score = 0
     if (this.#hold !== null) return
     const granted = deferred()
-    using waiting = new Scope(this.#store.closed)
+    using waiting = new AbortScope(this.#store.closed)
     const held = this.#lock(TablesLayout.TURN_LOCK, { signal: waiting.signal }, async () => {
       if (waiting.signal.aborted) return
-      using scope = new Scope(this.#store.closed)
+      using scope = new AbortScope(this.#store.closed)
       const hold = (this.#hold = { scope, commits: 0, isContended: false })
       granted.resolve()
       await this.#store.clock.sleep(MAX_LOCK_MS, scope.signal)

@@ -3,8 +3,7 @@
  * defaults are assumed unless the `limits` option is set.
  */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
-import type { Clock } from '@coracle/etcd-client/carrier'
-import { hasCode, isOutage } from '../base/errors.ts'
+import { type Clock, hasCode, isOutage } from '@coracle/etcd-client/carrier'
 import { FAIL_FAST } from './cluster-link.ts'
 
 export interface Sizes {

@@ -2,8 +2,9 @@
  * Stores reservations in the cluster so that other processes can see them. A reservation is an
  * advisory lock on the key ranges that a slow transaction read.
  */
+import { AbortScope, whenAborted } from '@coracle/etcd-client/carrier'
 import { isTransient } from '../base/errors.ts'
-import { deferred, Scope, whenAborted } from '../base/waiting.ts'
+import { deferred } from '../base/waiting.ts'
 import { compareKeys, contains, type Range, successor } from '../format/keys.ts'
 import type { Attempt } from './attempt.ts'
 import type { Snapshot, Stored } from './snapshot.ts'
@@ -15,7 +16,7 @@ const TTL = 3
 export class PublishedReservation {
   /** Resolves when the request to store the reservation succeeds or fails. */
   readonly isVisible: Promise<void>
-  readonly #scope: Scope
+  readonly #scope: AbortScope
   #revision = Infinity
 
   constructor(store: Store, { reads, scans }: Attempt) {
@@ -25,7 +26,7 @@ export class PublishedReservation {
       ...scans.map(({ range }) => range),
     ]
     this.isVisible = promise
-    this.#scope = new Scope(store.closed)
+    this.#scope = new AbortScope(store.closed)
     store.tasks.add(this.#keep(store, ranges, resolve).finally(resolve))
   }
 

@@ -6,8 +6,9 @@ import {
   type Operation,
   type Pair,
 } from '@coracle/etcd-client'
+import { hasCode, isFull } from '@coracle/etcd-client/carrier'
 import { assert } from '../base/assert.ts'
-import { hasCode, isFull, unknownOutcome } from '../base/errors.ts'
+import { unknownOutcome } from '../base/errors.ts'
 import { retryTransient } from '../base/waiting.ts'
 import type { Batch } from './batch.ts'
 import { FAIL_FAST, CLEAN_UP } from './cluster-link.ts'

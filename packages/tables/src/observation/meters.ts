@@ -1,5 +1,5 @@
 /** The metrics registry for a database. */
-import { Scope } from '../base/waiting.ts'
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import type { Store } from '../commit/store.ts'
 import { Reader } from '../inspection/reader.ts'
 import type { Definitions } from '../options.ts'
@@ -44,7 +44,7 @@ export class Meters {
 
   async format(): Promise<string> {
     const store = this.#store
-    using scope = new Scope(store.closed)
+    using scope = new AbortScope(store.closed)
     const stopTimer = store.clock.after(TIMEOUT_MS, () => scope.abort())
     // Read from a single member, so that metrics work without a quorum.
     const options = { signal: scope.signal, metadata: { hasleader: 'false' } }

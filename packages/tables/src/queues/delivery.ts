@@ -1,8 +1,7 @@
 /** Runs one job attempt and records its outcome. */
-import { captureContext } from '@coracle/etcd-client/carrier'
-import { checkOptions, checkType } from '../base/checks.ts'
+import { AbortScope, captureContext, checkType, unlessAborted } from '@coracle/etcd-client/carrier'
+import { checkOptions } from '../base/checks.ts'
 import { isTablesError, TablesError } from '../base/errors.ts'
-import { Scope, unlessAborted } from '../base/waiting.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Store } from '../commit/store.ts'
 import type { Context } from '../tables/context.ts'
@@ -97,7 +96,7 @@ async function runHandler<Tables>(
   interrupted: AbortSignal,
 ): Promise<Completion> {
   using timeout = new Timeout(store, timeoutMs)
-  using scope = timeoutMs === Infinity ? null : new Scope(interrupted, timeout.signal)
+  using scope = timeoutMs === Infinity ? null : new AbortScope(interrupted, timeout.signal)
   const signal = scope?.signal ?? interrupted
   const { id, payload, attempts } = claimed.job
   let isFinished = false

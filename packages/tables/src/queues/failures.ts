@@ -1,6 +1,7 @@
 /** Retry policy and error recording for failed jobs. */
 import { recognizeCopies } from '@coracle/etcd-client'
-import { checkOptions, checkType } from '../base/checks.ts'
+import { checkType } from '@coracle/etcd-client/carrier'
+import { checkOptions } from '../base/checks.ts'
 import { formatError } from '../base/errors.ts'
 import type { Job } from './definition.ts'
 

@@ -4,7 +4,7 @@
  * atomically.
  */
 import type { CallOptions, Lease } from '@coracle/etcd-client'
-import { Scope } from '../base/waiting.ts'
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import type { Store } from '../commit/store.ts'
 import { encodeKey } from '../format/keys.ts'
 
@@ -85,7 +85,7 @@ export class IdleWorkerQueue {
     const stale = pairs.filter(({ lease }) => lease === 0n || lease === this.#lease.id)
     if (stale.length > 0)
       await link.txn({ success: stale.map(({ key }) => ({ delete: key })) }, { signal })
-    using scope = new Scope(signal)
+    using scope = new AbortScope(signal)
     const options = { startRevision: revision + 1, only: 'delete', retry: false } as const
     const follow = async (): Promise<number | null> => {
       const keys = { from: furthest.key, to: position }

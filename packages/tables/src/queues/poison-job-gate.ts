@@ -3,7 +3,7 @@
  * of the interrupted jobs was responsible. Each process therefore retries them one at a time, so
  * that another crash does not also fail the healthy jobs.
  */
-import { Scope } from '../base/waiting.ts'
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import type { Store } from '../commit/store.ts'
 
 /**
@@ -29,7 +29,7 @@ export class PoisonJobGate {
    * release function. The lock must be free.
    */
   begin(): () => void {
-    const scope = new Scope(this.#store.closed)
+    const scope = new AbortScope(this.#store.closed)
     const end = (): void => scope[Symbol.dispose]()
     this.#ended = this.#store.clock.sleep(MAX_HOLD_MS, scope.signal).finally(() => {
       this.#ended = null

@@ -1,5 +1,6 @@
 /** Implements the queue API that transaction and query callbacks use. */
-import { checkOptions, checkType } from '../base/checks.ts'
+import { checkType } from '@coracle/etcd-client/carrier'
+import { checkOptions } from '../base/checks.ts'
 import type { Found } from '../commit/attempt.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { contains, encodeKey, type Key, prefixRange, type Range } from '../format/keys.ts'

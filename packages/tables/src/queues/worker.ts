@@ -3,10 +3,17 @@
  * outages.
  */
 import { Code, type Lease } from '@coracle/etcd-client'
-import { onAbort } from '@coracle/etcd-client/carrier'
-import { checkType } from '../base/checks.ts'
-import { hasCode, isFull, isTablesError, isTransient } from '../base/errors.ts'
-import { RETRY_MS, Scope, settleAll, Tasks, unlessAborted, whenAborted } from '../base/waiting.ts'
+import {
+  AbortScope,
+  checkType,
+  hasCode,
+  isFull,
+  onAbort,
+  unlessAborted,
+  whenAborted,
+} from '@coracle/etcd-client/carrier'
+import { isTablesError, isTransient } from '../base/errors.ts'
+import { RETRY_MS, settleAll, Tasks } from '../base/waiting.ts'
 import type { ChangeWatcher } from '../commit/change-watcher.ts'
 import { CLEAN_UP } from '../commit/cluster-link.ts'
 import type { Scheduler } from '../commit/scheduler.ts'
@@ -41,7 +48,7 @@ export interface WorkerDeps<Tables> {
 interface WorkerSession {
   readonly lease: Lease
   /** An abort controller that aborts when the worker stops or the lease is lost. */
-  readonly scope: Scope
+  readonly scope: AbortScope
   readonly handlers: Tasks
   readonly claimer: JobClaimer
   readonly idleQueue: IdleWorkerQueue
@@ -133,7 +140,7 @@ export class Worker<Tables> {
   async #runWith(lease: Lease): Promise<void> {
     const session = {
       lease,
-      scope: new Scope(this.#stop.signal, lease.ended),
+      scope: new AbortScope(this.#stop.signal, lease.ended),
       handlers: new Tasks(),
       claimer: this.#newClaimer(lease),
       idleQueue: new IdleWorkerQueue(this.#store, this.#jobs.layout.idleWorkers, lease),
@@ -152,7 +159,7 @@ export class Worker<Tables> {
   }
 
   async #end({ lease, scope, handlers, idleQueue }: WorkerSession): Promise<void> {
-    using open = new Scope(this.#store.closed)
+    using open = new AbortScope(this.#store.closed)
     const closed = whenAborted(open.signal)
     scope[Symbol.dispose]()
     // Deregister as an idle worker now, so that another worker can take new jobs while this
@@ -170,7 +177,7 @@ export class Worker<Tables> {
 
   async #step(session: WorkerSession): Promise<void> {
     const { scope } = session
-    using waiting = new Scope(scope.signal)
+    using waiting = new AbortScope(scope.signal)
     this.#wake = () => waiting.abort()
     try {
       await this.#startOrWait(session, waiting.signal)

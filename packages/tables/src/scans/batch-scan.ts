@@ -3,8 +3,8 @@
  * checkpoint. The writes for each row therefore commit exactly once, even if the scan resumes after
  * a crash.
  */
-import { checkOptions, checkType } from '../base/checks.ts'
-import { isFull } from '../base/errors.ts'
+import { checkType, isFull } from '@coracle/etcd-client/carrier'
+import { checkOptions } from '../base/checks.ts'
 import type { CallbackRunner, Handles } from '../callback-runner.ts'
 import { onlyDeletes } from '../commit/full-database.ts'
 import type { Store } from '../commit/store.ts'

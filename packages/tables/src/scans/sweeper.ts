@@ -9,15 +9,9 @@
  * can keep up with many writers.
  */
 import { Code } from '@coracle/etcd-client'
-import {
-  formatError,
-  hasCode,
-  isFull,
-  isTooLarge,
-  isTransient,
-  TablesError,
-} from '../base/errors.ts'
-import { retryTransient, Scope, settleAll, unlessAborted } from '../base/waiting.ts'
+import { AbortScope, hasCode, isFull, unlessAborted } from '@coracle/etcd-client/carrier'
+import { formatError, isTooLarge, isTransient, TablesError } from '../base/errors.ts'
+import { retryTransient, settleAll } from '../base/waiting.ts'
 import { Attempt, type Found } from '../commit/attempt.ts'
 import { WriteBuffer } from '../commit/write-buffer.ts'
 import { FAIL_FAST } from '../commit/cluster-link.ts'
@@ -91,7 +85,7 @@ export class Sweeper {
    * is null), runs only once.
    */
   async #serve(held: AbortSignal | null, signal: AbortSignal): Promise<void> {
-    using scope = new Scope(signal, held ?? undefined)
+    using scope = new AbortScope(signal, held ?? undefined)
     while (!scope.signal.aborted) {
       await unlessAborted(this.#sweep(signal, scope.signal), signal)
       await this.#store.clock.sleep(SWEEP_MS, scope.signal)

@@ -5,16 +5,9 @@
  * calls `dropIndex`. Every call therefore checks the catalog. If an index that it needs is missing,
  * the call waits until the index is rebuilt.
  */
-import { detached } from '@coracle/etcd-client/carrier'
-import {
-  formatError,
-  isFull,
-  isTablesError,
-  isTransient,
-  notReady,
-  TablesError,
-} from '../base/errors.ts'
-import { retryTransient, settleAll, unlessAborted } from '../base/waiting.ts'
+import { detached, isFull, unlessAborted } from '@coracle/etcd-client/carrier'
+import { formatError, isTablesError, isTransient, notReady, TablesError } from '../base/errors.ts'
+import { retryTransient, settleAll } from '../base/waiting.ts'
 import type { Attempt, AttemptCallback } from '../commit/attempt.ts'
 import { WriteBuffer } from '../commit/write-buffer.ts'
 import type { Scheduler } from '../commit/scheduler.ts'

@@ -1,5 +1,6 @@
 /** Table definitions and the public table API. */
-import { checkOptions, checkType } from '../base/checks.ts'
+import { checkType } from '@coracle/etcd-client/carrier'
+import { checkOptions } from '../base/checks.ts'
 import type { Key, Scalar } from '../format/keys.ts'
 import { checkIndex, type IndexDeclaration } from './index-options.ts'
 import type {

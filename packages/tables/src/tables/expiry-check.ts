@@ -3,7 +3,8 @@
  * that one invalid row does not stop other rows from expiring. It also covers indexes built by
  * release 0.4, which had no such check.
  */
-import { formatError, isFull, isTransient, TablesError } from '../base/errors.ts'
+import { isFull } from '@coracle/etcd-client/carrier'
+import { formatError, isTransient, TablesError } from '../base/errors.ts'
 import { retryTransient } from '../base/waiting.ts'
 import type { Attempt, Found } from '../commit/attempt.ts'
 import { WriteBuffer } from '../commit/write-buffer.ts'

@@ -1,5 +1,6 @@
 /** Validates index declarations and converts them to the catalog format. */
-import { checkName, checkOptions, checkType } from '../base/checks.ts'
+import { checkType } from '@coracle/etcd-client/carrier'
+import { checkName, checkOptions } from '../base/checks.ts'
 import { type DeclaredIndex, EXPIRY } from '../format/catalog.ts'
 import type { StoredField } from '../format/fields.ts'
 

@@ -1,5 +1,6 @@
 /** Shared implementation of `list`, `page` and `count` for tables and indexes. */
-import { checkInteger, checkLimit, checkType } from '../base/checks.ts'
+import { checkType } from '@coracle/etcd-client/carrier'
+import { checkInteger, checkLimit } from '../base/checks.ts'
 import { type Attempt, ENDS, type Found, type Writes } from '../commit/attempt.ts'
 import type { ScanOptions } from '../commit/snapshot.ts'
 import type { Store } from '../commit/store.ts'

@@ -6,8 +6,8 @@
  * A nested transaction's writes become visible to the parent when the nested callback returns.
  * Concurrent nested transactions are isolated from each other and retried on conflict.
  */
+import { AbortScope, unlessAborted } from '@coracle/etcd-client/carrier'
 import { isTablesError, TablesError } from '../base/errors.ts'
-import { Scope, unlessAborted } from '../base/waiting.ts'
 import type { Attempt } from '../commit/attempt.ts'
 import type { Deadline } from '../commit/call.ts'
 import { Context, type Kind } from './context.ts'
@@ -47,7 +47,7 @@ export function runNested(
   { signal, timeoutMs, isExplicit }: Deadline & { readonly isExplicit: boolean },
 ): Promise<unknown> {
   return parent.track(async () => {
-    using scope = timeoutMs === Infinity ? null : new Scope(signal)
+    using scope = timeoutMs === Infinity ? null : new AbortScope(signal)
     const stopTimer = scope && startTimer(parent, timeoutMs, scope)
     const stop = scope?.signal ?? signal
     const once = (): Promise<unknown> => runOnce(new Context(kind, parent), run, stop)
@@ -99,7 +99,7 @@ async function runOnce(context: Context, run: Run, signal?: AbortSignal): Promis
   return outcome.value
 }
 
-function startTimer({ store }: Context, timeoutMs: number, scope: Scope): () => void {
+function startTimer({ store }: Context, timeoutMs: number, scope: AbortScope): () => void {
   const message = `the nested call timed out after ${timeoutMs} ms; nothing was written`
   return store.clock.after(timeoutMs, () => scope.abort(new TablesError('TIMEOUT', message)))
 }

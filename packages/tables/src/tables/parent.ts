@@ -5,8 +5,8 @@
  * async context, which is unreliable. For example, a shared rate limiter can run a task in the
  * context of an unrelated request. Strict mode therefore disables the inference.
  */
+import { checkType } from '@coracle/etcd-client/carrier'
 import { type EntryPoint, findCaller } from '../base/call-site.ts'
-import { checkType } from '../base/checks.ts'
 import type { Store } from '../commit/store.ts'
 import { type Context, findContext, type Kind, TableSet } from './context.ts'
 

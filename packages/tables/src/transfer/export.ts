@@ -3,8 +3,9 @@
  * memory.
  */
 import { Code } from '@coracle/etcd-client'
-import { hasCode, TablesError } from '../base/errors.ts'
-import { retryTransient, unlessAborted } from '../base/waiting.ts'
+import { hasCode, unlessAborted } from '@coracle/etcd-client/carrier'
+import { TablesError } from '../base/errors.ts'
+import { retryTransient } from '../base/waiting.ts'
 import { Source } from '../commit/source.ts'
 import type { Store } from '../commit/store.ts'
 import type { Stored } from '../commit/stored.ts'

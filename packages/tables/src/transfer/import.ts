@@ -3,9 +3,9 @@
  * failure.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { checkInteger, checkOptions, checkType } from '../base/checks.ts'
-import { formatError, isFull, isTablesError } from '../base/errors.ts'
-import { unlessAborted } from '../base/waiting.ts'
+import { checkType, isFull, unlessAborted } from '@coracle/etcd-client/carrier'
+import { checkInteger, checkOptions } from '../base/checks.ts'
+import { formatError, isTablesError } from '../base/errors.ts'
 import type { CallbackRunner } from '../callback-runner.ts'
 import type { WriteBuffer } from '../commit/write-buffer.ts'
 import { findExpiry } from '../format/catalog.ts'

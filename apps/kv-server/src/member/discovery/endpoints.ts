@@ -63,7 +63,7 @@ export async function openEndpoints(
             return await request(client, { signal })
           } catch (error) {
             if (!(error instanceof ClientError)) throw error
-            if (isPermanentError(error))
+            if (isRejectedRequest(error))
               throw new OperatorError(`failed to join discovery cluster (${error.message})`, {
                 cause: error,
               })
@@ -74,7 +74,7 @@ export async function openEndpoints(
               { endpoint: address, error: error.message, 'backoff-ms': backoffMs },
               'retry connecting to discovery service',
             )
-            await pause(backoffMs, signal)
+            await sleepOrThrow(backoffMs, signal)
           }
         }
     },
@@ -116,13 +116,13 @@ async function readTls(service: DiscoveryService): Promise<ClientTls> {
   }
 }
 
-/** Whether the error is non-retryable, such as an authentication or permission failure. */
-function isPermanentError({ code, message }: ClientError): boolean {
+/** Whether the credentials or arguments were rejected, so that no endpoint would accept them. */
+function isRejectedRequest({ code, message }: ClientError): boolean {
   if (code === Code.PERMISSION_DENIED) return true
   return code === Code.INVALID_ARGUMENT && message !== authOldRevision.message
 }
 
 /** Sleeps for `ms` milliseconds. Rejects with the signal's reason if aborted. */
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+export async function sleepOrThrow(ms: number, signal: AbortSignal): Promise<void> {
   await setTimeout(ms, undefined, { signal }).catch(() => signal.throwIfAborted())
 }

@@ -6,7 +6,7 @@ import { posix } from 'node:path'
 import { OperatorError } from '../../base/operator-error.ts'
 import type { DiscoveryService } from '../config/discovery.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
-import { type Endpoints, type EndpointsOptions, openEndpoints, pause } from './endpoints.ts'
+import { type Endpoints, type EndpointsOptions, openEndpoints, sleepOrThrow } from './endpoints.ts'
 
 /** Uses the same key layout as etcd, for compatibility. */
 const PREFIX = '/_etcd/registry'
@@ -40,7 +40,7 @@ export async function discoverByRegistry(
     // Reset the backoff when a member registers, because other members are likely to register soon.
     if (entries.length !== known) pauseMs = FIRST_PAUSE_MS
     known = entries.length
-    await pause(pauseMs, signal)
+    await sleepOrThrow(pauseMs, signal)
   }
 }
 

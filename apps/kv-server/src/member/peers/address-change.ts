@@ -1,10 +1,10 @@
 /** Detects changed peer URLs on restart, and waits for the membership update. */
-import type { Environment, RaftNode } from '@coracle/raft-core'
+import { type Environment, type RaftNode, sleep } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import { type Identity, recordPeerUrls } from '../data-dir/identity.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'
 import { joinPeerUrls } from './addresses.ts'
-import { sleep, type StartupContext, whenStopped } from './context.ts'
+import { type StartupContext, whenStopped } from './context.ts'
 
 const POLL_MS = 100
 

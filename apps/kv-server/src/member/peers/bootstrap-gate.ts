@@ -6,11 +6,18 @@
  * queries its peers to find out whether it has started before. A peer may be down at startup, so
  * each peer's Raft messages are buffered until that peer has been queried.
  */
-import type { Message, NodeId, Peer, RaftNode, Transport } from '@coracle/raft-core'
+import {
+  type Message,
+  type NodeId,
+  type Peer,
+  type RaftNode,
+  sleep,
+  type Transport,
+} from '@coracle/raft-core'
 import { explain } from '../../base/log/explain.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { findBootstrapConflict, JoinError, WAITING_FOR_CONFLICT } from './bootstrap-rules.ts'
-import { sleep, type StartupContext, whenStopped } from './context.ts'
+import { type StartupContext, whenStopped } from './context.ts'
 import { isPasswordOrigin } from './origin.ts'
 import { PATIENT, PeerViews } from './peer-views.ts'
 import type { ClusterView } from './protocol.ts'

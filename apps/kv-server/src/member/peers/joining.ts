@@ -2,11 +2,12 @@
  * Checks on first start whether this member may bootstrap a new cluster or join an existing one.
  */
 import { memberIdOf } from '@coracle/etcd-api'
+import { sleep } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import type { InitialMember } from '../config/initial-cluster.ts'
 import { joinPeerUrls } from './addresses.ts'
 import { findBootstrapConflict, JoinError, WAITING_FOR_CONFLICT } from './bootstrap-rules.ts'
-import { sleep, type StartupContext } from './context.ts'
+import type { StartupContext } from './context.ts'
 import { IMPATIENT, PATIENT, PeerViews } from './peer-views.ts'
 import { type ClusterView, hasStarted, type RemoteMember } from './protocol.ts'
 

@@ -5,11 +5,11 @@
  * root password also starts from a snapshot.
  */
 import { createHash } from 'node:crypto'
-import type { RaftNode } from '@coracle/raft-core'
+import { type RaftNode, sleep } from '@coracle/raft-core'
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import { joinPeerUrls, splitPeerUrls } from './addresses.ts'
-import { sleep, type StartupContext, whenStopped } from './context.ts'
+import { type StartupContext, whenStopped } from './context.ts'
 import { IMPATIENT } from './peer-views.ts'
 import type { ClusterView } from './protocol.ts'
 

@@ -1,4 +1,10 @@
-import { RaftError, type RaftNode, type ReadOptions, type Waiting } from '@coracle/raft-core'
+import {
+  AbortScope,
+  RaftError,
+  type RaftNode,
+  type ReadOptions,
+  type Waiting,
+} from '@coracle/raft-core'
 import type { Health } from '../../health.ts'
 import { type MemberContext, succeeds } from '../../member/context.ts'
 import { LazyStream } from '../../member/lazy-stream.ts'
@@ -99,7 +105,8 @@ async function* readBackup(
   ended: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
   const { consistency = 'linearizable' } = options
-  const signal = options.signal ? AbortSignal.any([ended, options.signal]) : ended
+  using scope = new AbortScope(ended, options.signal)
+  const { signal } = scope
   const stream = await requests.run('operations', {}, () =>
     worker.call('backup', clone('consistency', consistency)),
   )

@@ -1,4 +1,10 @@
-import { checkWaiting, type NodeOptions, RaftError, type Waiting } from '@coracle/raft-core'
+import {
+  checkWaiting,
+  type NodeOptions,
+  RaftError,
+  unlessAborted,
+  type Waiting,
+} from '@coracle/raft-core'
 
 const LIMITS = {
   proposals: 'maxPendingProposals',
@@ -45,14 +51,6 @@ export class Requests {
     })
     this.#pending[kind] += 1
     this.#bytes += bytes
-    return await (signal === undefined ? response : unlessAborted(response, signal))
+    return await unlessAborted(response, signal)
   }
-}
-
-function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason)
-    signal.addEventListener('abort', abort)
-    work.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject)
-  })
 }

@@ -2,9 +2,8 @@
  * The JSON gateway: etcd's API as JSON over HTTP, compatible with grpc-gateway. It calls the methods
  * directly, without gRPC.
  */
-import { type Environment, runAfter } from '@coracle/raft-core'
+import { type Environment, nextTurn, runAfter } from '@coracle/raft-core'
 import type { Rpc } from '../../services/context/method.ts'
-import { yieldToEventLoop } from '../../services/call/sleep.ts'
 import { timeout, unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
 import {
@@ -86,7 +85,7 @@ async function sendChunks(
   for await (const piece of pieces) {
     if (call.cancelled) return
     if (!response.write(piece)) await drained(call)
-    await yieldToEventLoop(environment)
+    await nextTurn(environment)
   }
   response.end()
 }

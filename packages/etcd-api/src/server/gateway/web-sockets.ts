@@ -4,10 +4,9 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
-import type { Environment } from '@coracle/raft-core'
+import { type Environment, nextTurn } from '@coracle/raft-core'
 import { WebSocketServer } from 'ws'
 import type { Rpc } from '../../services/context/method.ts'
-import { yieldToEventLoop } from '../../services/call/sleep.ts'
 import { unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'
 import { errorBody, notFound } from './http-errors.ts'
@@ -123,7 +122,7 @@ async function sendChunks(
   for await (const piece of call.encodePieces(response)) {
     if (call.cancelled) return
     if (!call.writeChunk(piece)) await untilDrained()
-    await yieldToEventLoop(environment)
+    await nextTurn(environment)
   }
   call.endChunks()
 }

@@ -8,9 +8,9 @@ import {
   type NodeId,
   type NodeStatus,
   RaftError,
+  sleep,
 } from '@coracle/raft-core'
 import type { ServiceContext } from '../context/context.ts'
-import { sleep } from '../call/sleep.ts'
 import * as errors from '../../protocol/errors.ts'
 import { memberId, nodeIdOf } from '../../protocol/ids.ts'
 import { isMarkedForPromotion, markForPromotion } from './auto-promotion.ts'

@@ -1,13 +1,12 @@
 /** Calls that only the leader can execute; followers forward them. */
 import { type Codec, codecsOf, type RequestOf, type ResponseOf } from '@coracle/etcd-protocol'
 import type { Methods } from '@coracle/etcd-protocol/wire'
-import { RaftError } from '@coracle/raft-core'
+import { RaftError, sleep } from '@coracle/raft-core'
 import * as errors from '../../protocol/errors.ts'
 import { EtcdError } from '../../protocol/errors.ts'
 import type { ServiceContext } from './context.ts'
 import type { ForwardedAnswer } from '../options/forwarding.ts'
 import { type Method, unary } from './method.ts'
-import { sleep } from '../call/sleep.ts'
 
 /**
  * Executes a request on the leader. It must not propose anything after `isWanted` returns false,

@@ -8,12 +8,12 @@ import {
   type TxnRequest,
 } from '@coracle/kv-state-machine'
 import { putCost } from '@coracle/kv-state-machine/maintenance'
+import { nextTurn } from '@coracle/raft-core'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { checkWritable } from '../context/following.ts'
 import { type Method, serverStream, unary } from '../context/method.ts'
 import { outcome, succeeded } from '../call/outcome.ts'
-import { yieldToEventLoop } from '../call/sleep.ts'
 import { type Quota, quota, txnCost } from '../context/quota.ts'
 import { withPairs } from './deferred-pairs.ts'
 import {
@@ -92,7 +92,7 @@ function rangeStream(context: ServiceContext, store: CooperativeKvStateMachine) 
     const chunks = rangeChunks(context.header(result.revision), result, limits.maxRequestBytes)
     for await (const chunk of chunks) {
       yield chunk
-      await yieldToEventLoop(environment)
+      await nextTurn(environment)
     }
   }
 }

@@ -11,13 +11,12 @@ import type {
   StatusResponse,
 } from '@coracle/etcd-protocol/wire'
 import type { CooperativeKvStateMachine } from '@coracle/kv-state-machine'
-import { RaftError } from '@coracle/raft-core'
+import { nextTurn, RaftError } from '@coracle/raft-core'
 import type { Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { describeMigration } from '../context/following.ts'
 import { type Method, serverStream, unary } from '../context/method.ts'
 import { succeeded } from '../call/outcome.ts'
-import { yieldToEventLoop } from '../call/sleep.ts'
 import type { MaintenanceTimes } from '../metrics/maintenance-metrics.ts'
 import * as errors from '../../protocol/errors.ts'
 import { memberIdOf, nodeIdOf } from '../../protocol/ids.ts'
@@ -122,7 +121,7 @@ function defragment(context: ServiceContext, times: MaintenanceTimes): () => Pro
   const { stateMachine, environment, defragment: defragmentDisk } = context.options
   let running: Promise<object> | null = null
   const run = async (): Promise<object> => {
-    while (stateMachine.tidySome()) await yieldToEventLoop(environment)
+    while (stateMachine.tidySome()) await nextTurn(environment)
     await defragmentDisk()
     // As in etcd, the response has no header.
     return {}
@@ -145,7 +144,7 @@ async function* snapshot(
   const { environment } = context.options
   const stop = times.snapshot()
   try {
-    for await (const piece of etcdSnapshotPieces(store, () => yieldToEventLoop(environment)))
+    for await (const piece of etcdSnapshotPieces(store, () => nextTurn(environment)))
       yield {
         remaining_bytes: piece.remainingBytes,
         blob: piece.bytes,

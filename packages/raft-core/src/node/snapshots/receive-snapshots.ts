@@ -3,17 +3,11 @@ import type { InstallSnapshot } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
+import { unlessAborted } from '../../waiting.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
-import {
-  type Counter,
-  isSame,
-  NOTHING_HELD,
-  unlessAborted,
-  verified,
-  watchFailure,
-} from './snapshot-stream.ts'
+import { type Counter, isSame, NOTHING_HELD, verified, watchFailure } from './snapshot-stream.ts'
 
 /**
  * The maximum number of pending snapshot transfers. Transfers accumulate if a disk write hangs and

@@ -8,6 +8,7 @@ import { crc32 } from '../../codec/crc32.ts'
 import { joined } from '../../joined.ts'
 import type { HeldSnapshot } from '../../contracts/transport.ts'
 import type { Position } from '../../types.ts'
+import { unlessAborted } from '../../waiting.ts'
 
 const CHECKSUM_BYTES = 4
 /**
@@ -202,23 +203,6 @@ export async function* untilAborted(
     signal.throwIfAborted()
     yield chunk
   }
-}
-
-/**
- * Waits for `work`, or rejects if the signal aborts first. Using `Promise.race` with a shared abort
- * promise would leak memory, because that promise would keep every result alive.
- */
-export function unlessAborted<Value>(
-  work: Promise<Value>,
-  signal: AbortSignal | undefined,
-): Promise<Value> {
-  if (!signal) return work
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason)
-    if (signal.aborted) abort()
-    else signal.addEventListener('abort', abort)
-    work.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject)
-  })
 }
 
 export function isSame(a: Position, b: Position): boolean {

@@ -4,11 +4,11 @@ import {
   fetchLeaseIds,
   fetchRevision,
   Follower,
-  hasCode,
   nullIf,
-  sleep,
+  sleepOrThrow,
 } from '@coracle/backup/follow'
 import { Code } from '@coracle/etcd-client'
+import { hasCode } from '@coracle/etcd-client/carrier'
 import { MigrationError, START_AGAIN } from '../operator/error.ts'
 import { findOldestRevision } from './cluster.ts'
 import { fetchBothRevisions, fetchFollowingState } from './migration-status.ts'
@@ -65,7 +65,7 @@ export class TargetFollower extends Follower {
   async reconcileForever(signal: AbortSignal): Promise<never> {
     for (;;) {
       await this.reconcile(signal)
-      await sleep(Math.max(MIN_RECONCILE_INTERVAL_MS, this.surveyPauseMs), signal)
+      await sleepOrThrow(Math.max(MIN_RECONCILE_INTERVAL_MS, this.surveyPauseMs), signal)
     }
   }
 

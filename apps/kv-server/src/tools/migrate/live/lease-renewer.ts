@@ -2,7 +2,7 @@
  * Keeps copied leases alive on an etcd target during a migration. Clients send keep-alives only to
  * the source cluster, so the copies would otherwise expire.
  */
-import { sleep } from '@coracle/backup/follow'
+import { sleepOrThrow } from '@coracle/backup/follow'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
 import { fromBigInt, toSafeInteger } from '@coracle/etcd-protocol'
 import { splitIntoChunks } from './tasks.ts'
@@ -27,7 +27,7 @@ export class LeaseRenewer {
   async run(signal: AbortSignal): Promise<never> {
     await this.renewAll(signal)
     for (;;) {
-      await sleep(CHECK_INTERVAL_MS, signal)
+      await sleepOrThrow(CHECK_INTERVAL_MS, signal)
       const now = performance.now()
       const ids: bigint[] = []
       for (const [id, due] of this.#due) if (due <= now) ids.push(id)

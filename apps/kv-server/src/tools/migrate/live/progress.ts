@@ -1,5 +1,5 @@
 /** Reports replication lag, as a status line on a terminal or as periodic log lines otherwise. */
-import { fetchRevision, sleep } from '@coracle/backup/follow'
+import { fetchRevision, sleepOrThrow } from '@coracle/backup/follow'
 import { statusLine } from '../../../base/terminal/status-line.ts'
 import { say } from '../operator/say.ts'
 import type { Cluster } from './cluster.ts'
@@ -33,7 +33,7 @@ export class Progress implements Disposable {
       const text = `revision ${follower.revision}, ${lag} revisions behind`
       if (isTTY) this.#line.show(text)
       else say(text)
-      await sleep(isTTY ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS, signal)
+      await sleepOrThrow(isTTY ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS, signal)
     }
   }
 

@@ -2,7 +2,7 @@
  * Cutover: makes the source read-only, waits for the target to catch up, and makes the target
  * writable.
  */
-import { alongside, fetchRevision, sleep } from '@coracle/backup/follow'
+import { alongside, fetchRevision, sleepOrThrow } from '@coracle/backup/follow'
 import { explain } from '../../../base/log/explain.ts'
 import { MigrationError } from '../operator/error.ts'
 import type { TargetFollower } from './follower.ts'
@@ -99,7 +99,7 @@ export async function switchOver(
 }
 
 async function deadline(signal: AbortSignal): Promise<never> {
-  await sleep(LONGEST_PAUSE_MS, signal)
+  await sleepOrThrow(LONGEST_PAUSE_MS, signal)
   throw new MigrationError(`the new cluster is more than ${LONGEST_PAUSE_MS / 1_000} s behind`)
 }
 

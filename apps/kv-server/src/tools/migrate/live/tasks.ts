@@ -1,6 +1,7 @@
 /** Retry and batching helpers for migrations. */
-import { hasCode, sleep, type Task } from '@coracle/backup/follow'
+import { sleepOrThrow, type Task } from '@coracle/backup/follow'
 import { ClientError, Code } from '@coracle/etcd-client'
+import { hasCode } from '@coracle/etcd-client/carrier'
 import { authOldRevision, noSpace } from '@coracle/etcd-protocol/errors'
 
 const RETRY_MS = 500
@@ -15,16 +16,16 @@ export function withRetries<Result>(
       try {
         return await task(signal)
       } catch (error) {
-        if (signal.aborted || !(error instanceof ClientError) || isPermanentError(error))
-          throw error
+        if (signal.aborted || !(error instanceof ClientError) || needsOperator(error)) throw error
         report(error.message)
       }
-      await sleep(RETRY_MS, signal)
+      await sleepOrThrow(RETRY_MS, signal)
     }
   }
 }
 
-function isPermanentError(error: ClientError): boolean {
+/** Whether the migration cannot continue without operator action. All other errors are retried. */
+function needsOperator(error: ClientError): boolean {
   if (error.message === authOldRevision.message) return false
   if (error.message === noSpace.message || error.message.includes('larger than max')) return true
   return hasCode(error, Code.INVALID_ARGUMENT, Code.PERMISSION_DENIED, Code.UNIMPLEMENTED)
