@@ -10,8 +10,8 @@ import { runSeed } from './run-seed.ts'
 const SEED_TIMEOUT_MS = 300_000
 
 /**
- * Node keeps a signal from `AbortSignal.any` alive until it aborts, and with it the whole simulation
- * of a crashed process. A thread would eventually run out of memory.
+ * A crashed server is never closed, so the real timers of its HTTP and gRPC servers keep its whole
+ * simulation alive. A thread would eventually run out of memory.
  */
 const SEEDS_PER_THREAD = 250
 
