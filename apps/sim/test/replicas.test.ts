@@ -42,7 +42,9 @@ test('the replica simulation is deterministic for a given seed', async () => {
 
 test('the cluster can be recovered after a code change prevents all replicas from starting', async () => {
   let wasTaken = false
-  for (let seed = 1; seed <= 300 && !wasTaken; seed += 1) {
+  // The first seed reaches the scenario. If a code change alters its run, the search continues,
+  // which is slow: start at the seed that it finds.
+  for (let seed = 51; seed <= 350 && !wasTaken; seed += 1) {
     const { violation, coverage } = await simulateMistakes({ seed, traceLines: 0 })
     expect(violation).toBeNull()
     wasTaken = 'scenario: recovery from a startup failure' in coverage

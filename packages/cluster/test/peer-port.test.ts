@@ -15,7 +15,9 @@ const JOIN = { type: 'join', cluster: 'coracle', peer: { id: 'b', address: '127.
 
 async function startAlone(options: ClusterOptions) {
   const [address = ''] = await freeAddresses(1)
-  return { address, member: await startInRealTime({ address, founders: [address], ...options }) }
+  // Bootstrap takes several election timeouts, and a single voter cannot lose an election.
+  const alone = { address, founders: [address], electionTicks: 2 }
+  return { address, member: await startInRealTime({ ...alone, ...options }) }
 }
 
 /** Sends a raw request and returns everything received until the connection closes. */

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { type EmbeddedServer, startServer } from '@coracle/etcd-api'
 import { ClientError, Code, type EtcdClient } from '@coracle/etcd-client'
+import { ENVIRONMENT, type Environment } from '@coracle/etcd-client/carrier'
 import { startProgram } from '@coracle/tooling-processes/program'
 import { FROM_SOURCES, until } from '@coracle/tooling-test-support'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -47,12 +48,24 @@ function withStubs(replaced: Partial<EtcdClient>): Coordination {
 }
 
 /**
+ * Like `withStubs`, but the instance's retry delays and grace periods expire immediately. Request
+ * timeouts and lease renewals belong to the client, and are unaffected.
+ */
+function withoutDelays(replaced: Partial<EtcdClient>): Coordination {
+  const real: Environment = Reflect.get(etcd, ENVIRONMENT)
+  const every: Environment['every'] = (_, beat) => real.every(1, beat)
+  const environment = { now: () => real.now(), schedule: real.schedule.bind(real), every }
+  const stubs = { ...replaced, [ENVIRONMENT]: environment }
+  return withStubs(stubs)
+}
+
+/**
  * Creates a coordination instance that loses every second transaction response. The transactions
  * are still applied.
  */
 function droppingResponses(): Coordination {
   let count = 0
-  return withStubs({
+  return withoutDelays({
     txn: (txn) =>
       etcd
         .txn(txn)
@@ -80,7 +93,7 @@ function take(): Promise<() => Promise<void>> {
 /** Creates a coordination instance whose `get` and lease `revoke` requests never get a response. */
 function unableToRelease(): Coordination {
   const pending = new Promise<never>(() => {})
-  return withStubs({
+  return withoutDelays({
     get: (_, options) => setTimeout(1e9, null, options),
     lease: async (ttl) => {
       const lease = await etcd.lease(ttl)
@@ -312,7 +325,7 @@ describe('lead', () => {
   test('retries the campaign after a transient error', async () => {
     const stop = new AbortController()
     const lease = vi.fn<EtcdClient['lease']>(etcd.lease).mockRejectedValueOnce(LOST_RESPONSE)
-    await withStubs({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
+    await withoutDelays({ lease }).lead('a', { signal: stop.signal }, ({ signal }) => {
       stop.abort()
       return setTimeout(1e9, null, { signal })
     })
@@ -434,7 +447,7 @@ describe('schedule', () => {
 
   test("shutdown does not hang if a run's completion cannot be saved", async () => {
     const stop = new AbortController()
-    const { schedule } = withStubs({
+    const { schedule } = withoutDelays({
       txn: (txn, options) =>
         stop.signal.aborted ? setTimeout(1e9, null as never, options) : etcd.txn(txn, options),
     })
@@ -497,10 +510,11 @@ describe('schedule', () => {
     const options = await overdue('at-least-once')
     const ticks: number[] = []
     let candidate: Promise<void> | undefined
-    const leader = locks.schedule('a', options, async ({ tick }) => {
+    const { schedule } = withoutDelays({})
+    const leader = schedule('a', options, async ({ tick }) => {
       if (ticks.push(+tick) > 1) return
       await etcd.raw.call('etcdserverpb.Maintenance/Alarm', { action: 1, memberID: 7, alarm: 1 })
-      candidate = locks.schedule('a', options, (run) => ticks.push(+run.tick))
+      candidate = schedule('a', options, (run) => ticks.push(+run.tick))
     })
     await Promise.race([leader, until('both wait', async () => reported[1] ?? null)])
     await etcd.alarms.disarm({ memberId: 7n, type: 'NOSPACE' })

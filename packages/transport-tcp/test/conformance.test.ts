@@ -6,10 +6,13 @@ import { test } from 'vitest'
 import { tcpTransport } from '../src/index.ts'
 import { vacantAddress, vacantPath } from './nodes.ts'
 
+/** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
+const WAITING = /keepalive timeout|maxConnections is low|connection (stalls|stops delivering)/
+
 networkTransportConformance({
   reportsDown: true,
   verifiesCallers: true,
-  test,
+  test: (name, run) => (WAITING.test(name) ? test.concurrent : test)(name, run),
   open: tcpTransport,
   vacantAddress,
   vacantPath,

@@ -4,6 +4,7 @@
  */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
 import type { Condition, EtcdClient, Txn } from '@coracle/etcd-client'
+import { virtualTime, virtualWorld } from '@coracle/test-clock'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { database, table } from '../../src/index.ts'
 import { seededRandom } from '@coracle/raft-core/conformance'
@@ -286,7 +287,7 @@ test('all reads in a transaction use the same revision', async () => {
 })
 
 test('a transaction does not return stale data from a partitioned member', async () => {
-  await using three = await startCluster({ members: 3 })
+  await using three = await startCluster({ members: 3, environment: virtualTime() })
   const leader = await three.leader()
   const follower = three.members.find((member) => member !== leader)!
   async function readPartitioned(sabotage: Sabotage): Promise<string | null> {
@@ -312,14 +313,16 @@ test('a transaction does not return stale data from a partitioned member', async
 })
 
 test('random batched transactions remain strictly serializable when responses are lost', async () => {
+  await using one = await startCluster({ members: 1, environment: virtualTime() })
+  const pause = () => virtualWorld().clock.sleep(1)
   const below = seededRandom(1)
   const history = new History(`db${databases++}/`)
-  await using a = history.open(unreliable(cluster.client, below))
-  await using b = history.open(unreliable(cluster.client, below))
+  await using a = history.open(unreliable(one.client, below))
+  await using b = history.open(unreliable(one.client, below))
   await a.run(FILL)
   await Promise.all(
     [a, a, a, a, a, b, b].map(async (each) => {
-      for (let count = 0; count < 25; count++) await each.run(randomSteps(below))
+      for (let count = 0; count < 25; count++) await each.run(randomSteps(below), pause)
     }),
   )
   await a.run(AUDIT)
