@@ -367,6 +367,8 @@ function checkParts<Result>(parts: StartOptions<Result>): void {
   })
 }
 
+const NO_OPTIONS: ProposeOptions = {}
+
 /**
  * Wraps a run loop in the public API, which validates arguments and never exposes internal state.
  */
@@ -376,15 +378,16 @@ function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): Sta
   const handOver = parts.handOver ?? !parts.environment
   const close = (): Promise<void> => loop.close({ handOver })
 
-  /**
-   * Checks the options and the node state, then calls `send`. It is not declared `async`, to save
-   * one promise allocation per proposal.
-   */
+  function checkRequest(options: Waiting): void {
+    checkWaiting(options)
+    if (!loop.isOpen) throw lifetime.refusal()
+    if (options.signal?.aborted === true) throw options.signal.reason
+  }
+
+  /** Checks the request, then calls `send`. It is not declared `async`, to save a promise. */
   function request<Value>(options: Waiting, send: () => Promise<Value>): Promise<Value> {
     try {
-      checkWaiting(options)
-      if (!loop.isOpen) throw lifetime.refusal()
-      if (options.signal?.aborted === true) throw options.signal.reason
+      checkRequest(options)
       return send()
     } catch (error) {
       return Promise.reject(error)
@@ -393,13 +396,18 @@ function nodeOf<Result>(loop: RunLoop<Result>, parts: StartOptions<Result>): Sta
 
   return {
     id: parts.id,
-    propose: (command, options = {}) =>
-      request(options, () => {
+    // This method does not use `request`, to save a closure per proposal.
+    propose(command, options = NO_OPTIONS) {
+      try {
+        checkRequest(options)
         checkBytes('command', command)
         if (options.isWanted !== undefined) checkFunction('isWanted', options.isWanted)
         const needsCopy = copyCommands && options.isImmutable !== true
         return loop.propose(needsCopy ? new Uint8Array(command) : command, options)
-      }),
+      } catch (error) {
+        return Promise.reject(error)
+      }
+    },
     read: (options = {}) => request(options, () => loop.read(options)),
     forgetLeader: (options = {}) => request(options, () => operations.forgetLeader()),
     reconfigure: (changes, options = {}) =>

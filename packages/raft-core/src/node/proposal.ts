@@ -1,5 +1,5 @@
 import { assert, RaftError } from '../errors.ts'
-import type { NodeId, Term } from '../types.ts'
+import type { LogIndex, NodeId, Term } from '../types.ts'
 import type { Applied } from './requests.ts'
 
 type Stage = 'queued' | 'forwarded' | 'placed'
@@ -22,6 +22,8 @@ export interface Proposal<Result> {
    * Initially 0.
    */
   term: Term
+  /** The index at which the proposal was last appended to the log. Initially 0. */
+  index: LogIndex
   /** Whether the caller's promise has settled. Later results are ignored. */
   settled: boolean
   /** Optional callback that returns false if the caller cancelled the proposal. */

@@ -3,6 +3,7 @@ import { assert, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { LogIndex, NodeId, Position, Term } from '../types.ts'
 import { Pacing } from './pacing.ts'
+import { PlacedProposals } from './placed-proposals.ts'
 import {
   enterStage,
   fail,
@@ -57,11 +58,8 @@ export class Proposals<Result> {
   readonly #forwarded = new Map<number, Batch<Result>>()
   #forwardedBytes = 0
   #queuedBytes = 0
-  /**
-   * Proposals that were appended to the log, keyed by index. A new leader may still overwrite their
-   * entries.
-   */
-  readonly #appendedByIndex = new Map<LogIndex, Proposal<Result>>()
+  /** Proposals that were appended to the log. A new leader may still overwrite their entries. */
+  readonly #placed = new PlacedProposals<Result>()
   /** Total size of the commands that were appended but are kept in memory for retries. */
   #appendedBytes = 0
   /** Proposals that were lost in a leader change. `appliedTerm` requeues or rejects them. */
@@ -99,7 +97,7 @@ export class Proposals<Result> {
   }
 
   #maySendIn(term: Term): boolean {
-    return term === this.#sentTerm || this.#forwarded.size + this.#appendedByIndex.size === 0
+    return term === this.#sentTerm || this.#forwarded.size + this.#placed.size === 0
   }
 
   /** Unacknowledged batches by id, oldest first. */
@@ -117,7 +115,7 @@ export class Proposals<Result> {
   }
 
   get #count(): number {
-    return this.#queue.length + this.#forwardedCount + this.#appendedByIndex.size
+    return this.#queue.length + this.#forwardedCount + this.#placed.size
   }
 
   propose(
@@ -137,6 +135,7 @@ export class Proposals<Result> {
         deadline,
         stage: 'queued',
         term: 0,
+        index: 0,
         settled: false,
         isWanted: isWanted && bindContext(isWanted),
         isUrgent,
@@ -247,28 +246,31 @@ export class Proposals<Result> {
       if (this.#appendedBytes + length <= this.#options.maxPendingProposalBytes)
         this.#appendedBytes += length
       else proposal.command = NO_COMMAND
-      this.#replace(index, proposal)
+      proposal.index = index
+      this.#addPlaced(proposal)
       index += 1
     }
   }
 
   /**
-   * Records that the proposal was appended at `index`. If an older proposal had the same index, it
-   * fails with `OUTCOME_UNKNOWN`: its entry was overwritten here, but may still exist on another
-   * node and commit later.
+   * If an older proposal had the same index, it fails with `OUTCOME_UNKNOWN`: its entry was
+   * overwritten here, but may still exist on another node and commit later.
    */
-  #replace(index: LogIndex, proposal: Proposal<Result>): void {
-    const earlier = this.#appendedByIndex.get(index)
-    if (earlier !== undefined) {
-      this.#removeAppended(index, earlier)
-      failAsUnknown(earlier, `another entry replaced the proposal at index ${index}`)
-    }
-    this.#appendedByIndex.set(index, proposal)
+  #addPlaced(proposal: Proposal<Result>): void {
+    const earlier = this.#placed.add(proposal)
+    if (earlier === undefined) return
+    this.#release(earlier)
+    failAsUnknown(earlier, `another entry replaced the proposal at index ${earlier.index}`)
   }
 
-  #removeAppended(index: LogIndex, proposal: Proposal<Result>): void {
+  #takePlaced(matches: (proposal: Proposal<Result>) => boolean): readonly Proposal<Result>[] {
+    const taken = this.#placed.takeAll(matches)
+    for (const proposal of taken) this.#release(proposal)
+    return taken
+  }
+
+  #release(proposal: Proposal<Result>): void {
     leaveStage(proposal, 'placed')
-    this.#appendedByIndex.delete(index)
     this.#appendedBytes -= proposal.command.length
   }
 
@@ -330,9 +332,9 @@ export class Proposals<Result> {
    * proposal, so it is marked as lost instead.
    */
   applied(index: LogIndex, term: Term, result: Result | undefined): void {
-    const proposal = this.#appendedByIndex.get(index)
+    const proposal = this.#placed.take(index)
     if (proposal === undefined) return
-    this.#removeAppended(index, proposal)
+    this.#release(proposal)
     this.#pacing.completed(proposal.command.length)
     if (proposal.term === term) fulfill(proposal, { index, term, result: result as Result })
     else this.#overwritten.push(proposal)
@@ -355,11 +357,8 @@ export class Proposals<Result> {
   }
 
   #endTermsBefore(term: Term): void {
-    for (const [index, proposal] of this.#appendedByIndex) {
-      if (proposal.term >= term) continue
-      this.#removeAppended(index, proposal)
-      this.#overwritten.push(proposal)
-    }
+    for (const lost of this.#takePlaced((proposal) => proposal.term < term))
+      this.#overwritten.push(lost)
     for (const [id, batch] of this.#forwarded) {
       if (batch.term >= term) continue
       this.takeForwarded(id)
@@ -370,7 +369,7 @@ export class Proposals<Result> {
   }
 
   get hasPlaced(): boolean {
-    return this.#appendedByIndex.size > 0
+    return this.#placed.size > 0
   }
 
   /**
@@ -388,11 +387,8 @@ export class Proposals<Result> {
    * results for those entries, for example after installing a snapshot.
    */
   skipped(index: LogIndex): void {
-    for (const [at, proposal] of this.#appendedByIndex) {
-      if (at > index) continue
-      this.#removeAppended(at, proposal)
+    for (const proposal of this.#takePlaced((placed) => placed.index <= index))
       failAsUnknown(proposal, `a snapshot replaced the log up to index ${index}`)
-    }
   }
 
   /** Called on every tick. Rejects expired proposals, which are stored oldest first. */
@@ -420,17 +416,18 @@ export class Proposals<Result> {
       for (const proposal of proposals)
         failAsUnknown(proposal, 'the leader did not reply to the proposal in time', leader)
     }
-    for (const [index, proposal] of this.#appendedByIndex) {
-      if (!isDue(proposal)) break
-      this.#removeAppended(index, proposal)
-      failAsUnknown(proposal, `index ${index} was not committed within the request timeout`, leader)
-    }
+    for (const proposal of this.#takePlaced(isDue))
+      failAsUnknown(
+        proposal,
+        `index ${proposal.index} was not committed within the request timeout`,
+        leader,
+      )
   }
 
   #checkQuotas(): void {
     assert(this.#queue.length > 0 || this.#queuedBytes === 0, 'the queue quota drains')
     assert(
-      this.#appendedByIndex.size > 0 || this.#appendedBytes === 0,
+      this.#placed.size > 0 || this.#appendedBytes === 0,
       'the quota of appended commands drains',
     )
     assert(
@@ -441,14 +438,12 @@ export class Proposals<Result> {
 
   stop(reason: RaftError): void {
     const forwarded = [...this.#forwarded.values()].flatMap((batch) => batch.proposals)
-    const all = [...this.#queue, ...forwarded, ...this.#appendedByIndex.values()]
+    const all = [...this.#queue, ...forwarded, ...this.#takePlaced(() => true)]
     this.#queue = []
     this.#forwarded.clear()
-    this.#appendedByIndex.clear()
     this.#forwardedCount = 0
     this.#forwardedBytes = 0
     this.#queuedBytes = 0
-    this.#appendedBytes = 0
     for (const proposal of all) fail(proposal, reason)
   }
 }
