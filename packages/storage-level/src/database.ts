@@ -4,6 +4,9 @@ import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { Engine } from './engine.ts'
 import { keyName, type KeyRange } from './keys.ts'
 
+/** A larger value gets its own buffer, so that the shared buffer stays small. */
+const MAX_REUSED_BYTES = 1 << 20
+
 /** Callback that serializes a value. */
 export type Fill = (writer: Writer) => void
 
@@ -22,6 +25,8 @@ export class Database {
   readonly location: string
   readonly #engine: Engine
   readonly #sync: boolean
+  /** Shared by all values, because V8 starts a full collection after a few large allocations. */
+  readonly #writer = new Writer()
   #failure: StorageError | null = null
 
   constructor(location: string, engine: Engine, options: { readonly sync: boolean }) {
@@ -75,7 +80,7 @@ export class Database {
     if (this.#failure !== null) throw this.#failure
     const batch = this.#engine.batch()
     fill({
-      put: (key, write, capacityBytes) => batch.put(key, seal(key, write, capacityBytes)),
+      put: (key, write, capacityBytes) => batch.put(key, this.#seal(key, write, capacityBytes)),
       delete: (key) => batch.del(key),
     })
     try {
@@ -108,6 +113,16 @@ export class Database {
     return corruptionError(this.location, what, cause)
   }
 
+  /** Encodes a value with its checksum. The result is valid until the next call. */
+  #seal(key: Uint8Array, fill: Fill, capacityBytes: number = 0): Uint8Array {
+    const writer = capacityBytes > MAX_REUSED_BYTES ? new Writer(4 + capacityBytes) : this.#writer
+    writer.reset()
+    writer.u32(0)
+    fill(writer)
+    writer.patchU32(0, crc32(writer.since(4), crc32(key)))
+    return writer.since(0)
+  }
+
   /** Verifies the checksum of a value and decodes it. */
   #open<T>(key: Uint8Array, value: Uint8Array, decode: (reader: Reader) => T): T {
     try {
@@ -136,12 +151,4 @@ export class Database {
       })
     }
   }
-}
-
-function seal(key: Uint8Array, fill: Fill, capacityBytes: number = 60): Uint8Array {
-  const writer = new Writer(4 + capacityBytes)
-  writer.u32(0)
-  fill(writer)
-  writer.patchU32(0, crc32(writer.since(4), crc32(key)))
-  return writer.finish()
 }

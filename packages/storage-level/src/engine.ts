@@ -26,6 +26,7 @@ export interface EngineIterator {
 }
 
 export interface EngineBatch {
+  /** Copies the value, so the caller may reuse its buffer. */
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   write(options: { readonly sync: boolean }): Promise<void>

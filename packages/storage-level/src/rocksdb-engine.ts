@@ -110,7 +110,10 @@ export class RocksDbEngine implements Engine {
       if (sync) await this.#database.syncWal()
     }
     return {
-      put: (key, value) => changes.push((to) => to.putSync(toBuffer(key), toBuffer(value))),
+      put(key, value) {
+        const copy = Buffer.from(value)
+        changes.push((to) => to.putSync(toBuffer(key), copy))
+      },
       del: (key) => changes.push((to) => to.removeSync(toBuffer(key))),
       write: ({ sync }) => {
         // Serialize writes and stop after a failure. Corruption detection assumes that only the

@@ -158,7 +158,7 @@ class SnapshotWriter {
   bytes = 0
   readonly #database: Database
   #chunkCount = 0
-  #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
+  readonly #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
   #filled = 0
 
   constructor(database: Database, generation: number) {
@@ -190,7 +190,6 @@ class SnapshotWriter {
   async #write(): Promise<void> {
     const key = chunkKey(this.generation, this.#chunkCount++)
     const piece = this.#chunk.subarray(0, this.#filled)
-    this.#chunk = new Uint8Array(CHUNK_BYTES)
     this.#filled = 0
     await this.#database.write((batch) =>
       batch.put(key, (writer) => writer.raw(piece), piece.byteLength),

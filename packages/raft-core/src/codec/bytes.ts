@@ -230,6 +230,15 @@ export class Writer {
     return this.#bytes.subarray(0, this.#length)
   }
 
+  /**
+   * Starts again in the same buffer. Later writes overwrite the views that were returned before.
+   *
+   * @internal
+   */
+  reset(): void {
+    this.#length = 0
+  }
+
   #ascii(value: string): void {
     const at = this.#reserve(value.length)
     for (let i = 0; i < value.length; i++) this.#bytes[at + i] = value.charCodeAt(i)
