@@ -10,6 +10,8 @@ export class BytePool {
   readonly maxSharedBytes: number
   readonly #blockBytes: number
   #block = new Uint8Array(0)
+  /** Reading `#block.buffer` would cost more than the rest of an allocation. */
+  #buffer = this.#block.buffer
   #used = 0
 
   constructor(blockBytes = 8_192) {
@@ -22,10 +24,11 @@ export class BytePool {
     if (length > this.maxSharedBytes) return new Uint8Array(length)
     if (this.#used + length > this.#block.length) {
       this.#block = new Uint8Array(this.#blockBytes)
+      this.#buffer = this.#block.buffer
       this.#used = 0
     }
     const at = this.#used
     this.#used = at + length
-    return new Uint8Array(this.#block.buffer, at, length)
+    return new Uint8Array(this.#buffer, at, length)
   }
 }
