@@ -41,6 +41,14 @@ function flushAll(): void {
   waiting.length = 0
 }
 
+/**
+ * Outside a microtask, `process.nextTick` would run before pending microtasks. A watch event would
+ * then be written separately from the response to the put that caused it.
+ */
+function flushSoon(): void {
+  process.nextTick(flushAll)
+}
+
 export class WriteBuffer {
   readonly #socket: Duplex
   #scratch = Buffer.allocUnsafeSlow(FIRST_BYTES)
@@ -221,7 +229,7 @@ export class WriteBuffer {
   #reserve(bytes: number): void {
     if (!this.#isWaiting) {
       this.#isWaiting = true
-      if (waiting.push(this) === 1) process.nextTick(flushAll)
+      if (waiting.push(this) === 1) queueMicrotask(flushSoon)
     }
     const needed = this.#used + bytes
     if (needed <= this.#scratch.length) return
