@@ -2,6 +2,7 @@ import { type Environment, nextTurn, RaftError, type Waiting } from '@coracle/ra
 import { BytePool, MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { KeyValue } from '../commands/types.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'
+import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { isBatchEnd } from '../tasks/task.ts'
 import type { KvPair } from './contract.ts'
 
@@ -37,15 +38,14 @@ export function nameOf({ key }: KvPair): string {
   return tryDecode(key) ?? Array.from(key, toUnit).join('')
 }
 
-/** Converts a result. Returns no promise for a single pair, which keeps a `get` cheap. */
+/** Converts a result. Returns no promise for a small result, which keeps a `get` cheap. */
 export function toPairs(
   kvs: Pairs,
   environment: Environment,
   waiting: Waiting,
 ): KvPair[] | Promise<KvPair[]> {
-  return Array.isArray(kvs) && kvs.length <= 1
-    ? kvs.map(toPair)
-    : fetchPairs(kvs, environment, waiting)
+  if (!Array.isArray(kvs) || kvs.length >= BATCH_SIZE) return fetchPairs(kvs, environment, waiting)
+  return kvs.map(kvs.length > 1 ? toListedPair : toPair)
 }
 
 /** Reads a large result in batches, so that it does not delay the node's heartbeats. */
@@ -90,34 +90,44 @@ function getKeyText(this: Pair): string {
   return decoder.decode(this.key)
 }
 
-/** Returns the pair behind a proxy, such as Vue's `reactive`, which has no private fields. */
-const UNWRAP = Symbol('unwrap')
+function getText(this: Pair): string {
+  return decoder.decode(this[STORED]?.bytes ?? this.value)
+}
+
+/** Holds a pooled value. It is not a private field, which a proxy such as Vue's could not read. */
+const STORED = Symbol('stored')
+
+/**
+ * A value that is copied to its own buffer when it is first read. Callers never see a pooled array.
+ * They may read or transfer `value.buffer`, which would expose or detach the values of other pairs.
+ *
+ * Under load, V8 would allocate an object literal in the old generation, so this is a class.
+ */
+class StoredValue {
+  bytes: Uint8Array
+  isPooled = true
+
+  constructor(value: Uint8Array) {
+    this.bytes = pool.take(value.length)
+    this.bytes.set(value)
+  }
+}
+
+const POOLED_VALUE: PropertyDescriptor & ThisType<{ readonly [STORED]: StoredValue }> = {
+  enumerable: true,
+  configurable: true,
+  get() {
+    const stored = this[STORED]
+    if (stored.isPooled) stored.bytes = new Uint8Array(stored.bytes)
+    stored.isPooled = false
+    return stored.bytes
+  },
+  set(bytes: Uint8Array) {
+    Object.assign(this[STORED], { bytes, isPooled: false })
+  },
+}
 
 class Pair implements KvPair {
-  static readonly #GET_TEXT = function (this: Pair): string {
-    return decoder.decode((#pooled in this && this.#pooled) || this.value)
-  }
-
-  /**
-   * Callers never see a pooled array. They may read or transfer `value.buffer`, which would expose
-   * or detach the values of other pairs.
-   */
-  static readonly #POOLED_VALUE: PropertyDescriptor & ThisType<Pair> = {
-    enumerable: true,
-    configurable: true,
-    get() {
-      const pair = this[UNWRAP]()
-      if (pair.#pooled !== null) pair.#own = new Uint8Array(pair.#pooled)
-      pair.#pooled = null
-      return pair.#own
-    },
-    set(value: Uint8Array) {
-      const pair = this[UNWRAP]()
-      pair.#own = value
-      pair.#pooled = null
-    },
-  }
-
   declare readonly keyText: string
   declare readonly text: string
   declare readonly key: Uint8Array
@@ -126,17 +136,13 @@ class Pair implements KvPair {
   declare readonly modRevision: number
   declare readonly version: number
   declare readonly lease: bigint
-  declare readonly [UNWRAP]: () => Pair
-  #pooled: Uint8Array | null = null
-  #own: Uint8Array | null = null
+  declare readonly [STORED]?: StoredValue
 
   constructor(kv: KeyValue, isPooled: boolean) {
     this.key = new Uint8Array(kv.key)
     if (isPooled) {
-      this.#pooled = pool.take(kv.value.length)
-      this.#pooled.set(kv.value)
-      Object.defineProperty(this, 'value', Pair.#POOLED_VALUE)
-      Object.defineProperty(this, UNWRAP, { value: () => this, configurable: true })
+      Object.defineProperty(this, 'value', POOLED_VALUE)
+      Object.defineProperty(this, STORED, { value: new StoredValue(kv.value), configurable: true })
     } else this.value = new Uint8Array(kv.value)
     this.createRevision = kv.createRevision
     this.modRevision = kv.modRevision
@@ -144,8 +150,7 @@ class Pair implements KvPair {
     this.lease = kv.lease
     // The getters are own enumerable properties, so that `{ ...pair }` includes them.
     defineGetter.call(this, 'keyText', getKeyText)
-    // oxlint-disable-next-line typescript/unbound-method -- a getter is called on its object
-    defineGetter.call(this, 'text', Pair.#GET_TEXT)
+    defineGetter.call(this, 'text', getText)
   }
 
   toJSON(): object {

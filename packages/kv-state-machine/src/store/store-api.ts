@@ -63,7 +63,10 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
     checkOptions(options, 'limit', 'after', 'order', 'revision', 'consistency')
     const request = toRange(keys, options)
     await node.read(options)
-    const result = await cooperative.range(request)
+    // Convert the result in the same microtask. Otherwise, the results of all concurrent ranges
+    // would exist at once, and survive garbage collections.
+    const reading = cooperative.range(request)
+    const result = reading instanceof Promise ? await reading : reading
     if (result.type === 'failure') throw new KvError(result.code)
     const pairs = await toPairs(result.kvs, environment, options)
     return { pairs, more: result.more, revision: request.revision || result.revision }
@@ -88,7 +91,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
       checkOptions(options, 'revision', 'consistency')
       const request = toRange(typeof key === 'string' ? key : encodeKey(key), options)
       await node.read(options)
-      // Unlike `range`, await only actual promises, to save two microtasks per get.
+      // Await only actual promises, to save two microtasks per get.
       const reading = cooperative.range(request)
       const result = reading instanceof Promise ? await reading : reading
       if (result.type === 'failure') throw new KvError(result.code)
