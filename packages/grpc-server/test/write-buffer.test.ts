@@ -18,6 +18,18 @@ function bufferOn(): { readonly buffer: WriteBuffer; readonly writes: readonly n
 
 const endOfTurn = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve))
 
+test('frames of a macrotask and of its microtasks share one write', async () => {
+  const { buffer, writes } = bufferOn()
+  await new Promise((done) =>
+    setImmediate(() => {
+      buffer.rstStream(1, 0)
+      queueMicrotask(() => buffer.rstStream(3, 0))
+      setImmediate(done)
+    }),
+  )
+  expect(writes).toEqual([2 * 13])
+})
+
 describe('a PING ACK', () => {
   beforeEach(() => vi.useFakeTimers({ toFake: ['setTimeout'] }))
   afterEach(() => vi.useRealTimers())
