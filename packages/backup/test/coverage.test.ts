@@ -302,6 +302,7 @@ test('sets mayBeStale if the agent was paused for four seconds between two polls
   const shiftClock = shiftableClock()
   const { client, to: from } = await newBackedUp()
   await untilIdle(client, () => listFiles(from))
+  const polls = new EventEmitter()
   const expectTimer = Object.getOwnPropertyDescriptor(Journal.prototype, 'expectTimer')?.value
   const at = await new Promise<Date>((paused) =>
     vi.spyOn(Journal.prototype, 'expectTimer').mockImplementation(function (
@@ -318,11 +319,16 @@ test('sets mayBeStale if the agent was paused for four seconds between two polls
       onTestFinished(() => monotonic.mockRestore())
       paused(client.put('during the pause', '').then(() => middle))
       // Keep the poll from confirming that the agent has caught up.
-      vi.spyOn(client.leases, 'list').mockReturnValue(new Promise(() => {}))
+      vi.spyOn(client.leases, 'list').mockImplementation(async () => {
+        await once(polls, 'allowed')
+        return []
+      })
     }),
   )
   await saved(client)
   await using state = await openBackup({ from, at })
+  vi.mocked(client.leases.list).mockRestore()
+  polls.emit('allowed')
   expect(state.mayBeStale).toBe(true)
 })
 
@@ -330,6 +336,8 @@ test('restore and verify report that the newest timeline has lost all its files'
   const { to: from, agent } = await newBackedUp()
   await agent.close()
   const restored = await newRestored({ from })
+  // Do not wait for the previous agent's lease to expire.
+  for (const lease of await restored.leases.list()) await restored.leases.revoke(lease)
   const nextAgent = await newAgent(restored, { to: from })
   await saved(restored)
   await nextAgent.close()
