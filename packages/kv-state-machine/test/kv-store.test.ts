@@ -44,6 +44,15 @@ describe('reads and writes', () => {
     expect(b).toStrictEqual(await kv.get('b'))
   })
 
+  test('the value of a deeply frozen pair in a range has its own buffer', async () => {
+    const { kv } = await startCluster()
+    for (const key of 'ab') await kv.put(key, key.repeat(100))
+    const pair = (await kv.range({ prefix: '' })).pairs[0]!
+    for (const key of Object.getOwnPropertySymbols(pair)) Object.freeze(Reflect.get(pair, key))
+    expect(Object.freeze(pair).value.buffer.byteLength).toBe(100)
+    expect(pair.text).toBe('a'.repeat(100))
+  })
+
   test('a put is not affected by later changes to its arguments', async () => {
     const { kv } = await startCluster()
     const [key, value] = [Uint8Array.of(0x61), Uint8Array.of(0x62)]

@@ -111,6 +111,11 @@ class StoredValue {
     this.bytes = pool.take(value.length)
     this.bytes.set(value)
   }
+
+  /** Vue does not wrap objects with a custom tag. Its `readonly` proxy would discard the copy. */
+  get [Symbol.toStringTag](): string {
+    return 'StoredValue'
+  }
 }
 
 const POOLED_VALUE: PropertyDescriptor & ThisType<{ readonly [STORED]: StoredValue }> = {
@@ -118,9 +123,11 @@ const POOLED_VALUE: PropertyDescriptor & ThisType<{ readonly [STORED]: StoredVal
   configurable: true,
   get() {
     const stored = this[STORED]
-    if (stored.isPooled) stored.bytes = new Uint8Array(stored.bytes)
-    stored.isPooled = false
-    return stored.bytes
+    if (!stored.isPooled) return stored.bytes
+    const bytes = new Uint8Array(stored.bytes)
+    // A deeply frozen pair cannot keep the copy, so it returns a new copy on every read.
+    if (Reflect.set(stored, 'bytes', bytes)) stored.isPooled = false
+    return bytes
   },
   set(bytes: Uint8Array) {
     Object.assign(this[STORED], { bytes, isPooled: false })
