@@ -2,6 +2,7 @@
  * An entry in a lock's wait queue. Keys use the same layout as etcd's Go client, `name/<lease id>`.
  * The key with the lowest create revision holds the lock.
  */
+import { setMaxListeners } from 'node:events'
 import { Code } from '@coracle/etcd-client'
 import { AbortScope } from '@coracle/etcd-client/carrier'
 import { type Grant, LockLostError } from './grant.ts'
@@ -35,6 +36,8 @@ export class QueueEntry {
     this.#lock = lock
     this.#lease = lease
     this.#key = `${lock.name}/${lease.id.toString(16)}`
+    // The holder may pass this signal to any number of concurrent calls.
+    setMaxListeners(0, this.ended)
     const lose = (): void => this.#lose('its lease expired or was revoked', lease.ended.reason)
     if (lease.ended.aborted) lose()
     else lease.ended.addEventListener('abort', lose)

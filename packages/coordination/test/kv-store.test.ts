@@ -3,7 +3,7 @@ import { bootstrapMembership } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { until, virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { coordination, type KeyCondition } from '../src/index.ts'
 
 const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
@@ -78,4 +78,14 @@ test('tryLock and leader see the holder, and a waiter rejects when its store clo
     await stores[1].close()
     expect(await waiting).toMatchObject({ code: 'STOPPED' })
   })
+})
+
+test('the signal of a grant has no listener limit', async () => {
+  const { stores } = await startStores()
+  const { lock } = coordination(stores[0])
+  using emitWarning = vi.spyOn(process, 'emitWarning')
+  await lock('a', ({ signal }) => {
+    for (let count = 0; count < 20; count++) signal.addEventListener('abort', () => {})
+  })
+  expect(emitWarning).not.toHaveBeenCalled()
 })
