@@ -250,6 +250,23 @@ test('restores to a time at which a paused agent missed revisions that it saved 
   expect(state.revision).toBeLessThan(later)
 })
 
+test('restores to a time from the file of the new agent if the file of a paused agent comes first', async () => {
+  const setTime = useFakeDate()
+  const { client, to: from, agent } = await newBackedUp()
+  const first = await findFile(from, await saved(client, 'a'))
+  await saved(client, 'b')
+  const revision = await saved(client, 'c')
+  setTime('10:00:02')
+  const later = await saved(client, 'd')
+  await agent.close()
+  await writeOverlap(from, { first, count: 2 })
+  await writeOverlap(from, { first, count: 1, time: at('10:00:03').getTime() })
+  await rm(join(from, first))
+  const state = await describeState({ from, at: at('10:00:01') })
+  expect(state.revision).toBeGreaterThanOrEqual(revision)
+  expect(state.revision).toBeLessThan(later)
+})
+
 test('ignores a stale lease revocation if the lease ID was reused', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }
   const leaseAuth = new LeaseAuthState({} as AuthState, [])

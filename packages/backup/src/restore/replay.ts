@@ -106,6 +106,10 @@ export class Replay {
       } catch (error) {
         this.#recordFileError(file, catchFileError(error))
       }
+      if (this.#end === 'target' && this.#isSavedEarlier(file, files.slice(at))) {
+        this.#end = null
+        this.isApproximate = false
+      }
       if (this.#end !== null) break
     }
     if (!this.isComplete) await this.#reportMissingFiles(reader)
@@ -134,6 +138,17 @@ export class Replay {
       this.#changes.push(file)
     }
     return this.#changes.sort((a, b) => a.after - b.after).filter(({ after }) => after <= limit)
+  }
+
+  /**
+   * Whether another agent saved the next revision before the target time, so that the later date in
+   * `file`, which a paused agent wrote, does not end the replay.
+   */
+  #isSavedEarlier(file: ArchiveFile, others: readonly ArchiveFile[]): boolean {
+    const hasNext = ({ after, revision }: ArchiveFile): boolean =>
+      after <= this.revision && this.revision < revision
+    const isLate = ({ time }: ArchiveFile): boolean => time > this.#target.time
+    return isLate(file) && hasNext(file) && others.some((each) => hasNext(each) && !isLate(each))
   }
 
   #applyFile(file: ArchiveFile, changes: Changes, nextAfter: number): void {
