@@ -2,12 +2,19 @@
  * Compares the README's stack with etcd. Calls to the store are made in the leader's process, while
  * those of etcd's Go client cross a socket.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { goClient } from './etcd/generator.ts'
 import { findEtcd, startCluster } from './etcd/servers.ts'
-import { measureInTurns, MEMBER, startTrio, type Trio } from './trio.ts'
+import { interleave, roundCount } from './interleave.ts'
+import { MEMBER, startTrio, type Trio } from './trio.ts'
 import { figure, type Row } from './report.ts'
 import { dataSetOf } from './store-data.ts'
 import { relativeTo } from './statistics.ts'
+
+/** Long enough to include snapshots and compactions. */
+const SECONDS = 3
+/** Keeps a system's background writes out of the next system's turn. */
+const PAUSE_MS = 1_500
 
 const LOADS = [
   { inFlight: 1, valueBytes: 100 },
@@ -22,7 +29,12 @@ export async function* benchStore(progress: (what: string) => void): AsyncGenera
   await using etcd = await startEtcd(progress)
   const trios = { TCP: tcp, gRPC: grpc, ...(etcd && { etcd }) }
   for (const load of LOADS) {
-    const rates = await measureInTurns(trios, { ...load, pace: 'together' })
+    const turn = async (trio: Trio): Promise<number> => {
+      await sleep(PAUSE_MS)
+      return await trio.rate({ ...load, pace: 'together', seconds: SECONDS })
+    }
+    await interleave(trios, 1, turn)
+    const rates = await interleave(trios, roundCount(3), turn)
     const what = `put of ${figure(load.valueBytes)} bytes, ${load.inFlight} in flight`
     yield { what, unit: '/s', ...relativeTo('etcd', rates) }
   }
@@ -36,15 +48,15 @@ async function startEtcd(progress: (what: string) => void): Promise<Trio | null>
   const cluster = await startCluster(product, 3)
   return {
     async rate({ inFlight, valueBytes = 0 }) {
-      const { calls, seconds } = await generator.run({
+      const result = await generator.run({
         operation: 'put',
         addresses: [cluster.leader],
         connections: 1,
         clients: inFlight,
-        seconds: 1,
+        seconds: SECONDS,
         ...dataSetOf(valueBytes),
       })
-      return calls / seconds
+      return result.calls / result.seconds
     },
     async [Symbol.asyncDispose]() {
       await cluster[Symbol.asyncDispose]()

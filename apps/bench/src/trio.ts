@@ -22,11 +22,13 @@ export interface Load {
   readonly pace: 'together' | 'apart'
   /** Only for key-value stores. */
   readonly valueBytes?: number
+  /** Default 1. */
+  readonly seconds?: number
 }
 
 /** A three-process cluster, controlled over stdin and stdout as described in replica/member.ts. */
 export interface Trio extends AsyncDisposable {
-  /** Measures the leader's throughput for one second. */
+  /** Measures the leader's throughput. */
   rate(load: Load): Promise<number>
 }
 
@@ -61,8 +63,8 @@ export async function startTrio(program: string, args: readonly string[]): Promi
     throw error
   })
   return {
-    async rate({ inFlight, pace, valueBytes }) {
-      const request = [inFlight, 1, pace, valueBytes ?? []].flat().join(' ')
+    async rate({ inFlight, pace, valueBytes, seconds = 1 }) {
+      const request = [inFlight, seconds, pace, valueBytes ?? []].flat().join(' ')
       for (const { child } of members) child.stdin.write(`${request}\n`)
       const rate = Math.max(...(await nextLines()).map(Number))
       if (rate === 0) throw new Error(`${args.join(' ')} has lost its leader: is the machine busy?`)
