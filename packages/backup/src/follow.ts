@@ -4,8 +4,7 @@
  * @internal
  * @packageDocumentation
  */
-import { sleepOrThrow as sleepOn, systemClock } from './base/clock.ts'
-
+export { sleepOnSystemClock as sleepOrThrow } from './base/clock.ts'
 export { alongside, inParallel, type Task } from './base/tasks.ts'
 export type { Batch, Copy } from './follow/copy.ts'
 export { Follower } from './follow/follower.ts'
@@ -13,7 +12,4 @@ export { fetchLeaseIds, fetchTtls, toGrants, without } from './follow/leases.ts'
 export { CompactedError, countBytes, type Revision } from './follow/revisions.ts'
 export { ANY_KEY, fetchRevision, nullIf, type Source } from './follow/source.ts'
 export { fetchUsers } from './follow/users.ts'
-
-export function sleepOrThrow(ms: number, signal: AbortSignal): Promise<void> {
-  return sleepOn(systemClock, ms, signal)
-}
+export { hasCode, sleep } from './deprecated.ts'

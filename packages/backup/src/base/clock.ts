@@ -31,6 +31,10 @@ export async function sleepOrThrow(clock: Clock, ms: number, signal?: AbortSigna
   await once(timer, 'due', { signal }).finally(cancel)
 }
 
+export function sleepOnSystemClock(ms: number, signal: AbortSignal): Promise<void> {
+  return sleepOrThrow(systemClock, ms, signal)
+}
+
 /** Runs a task with a timeout. Returns true if it completed, or false if it timed out. */
 export async function within(
   clock: Clock,
