@@ -235,37 +235,25 @@ test('restores user and lease changes when change files overlap', async () => {
   expect([state.auth.userNames(), listTtls(state)]).toEqual([['ada'], [700, 800]])
 })
 
-test('restores to a time at which a paused agent missed revisions that it saved again later', async () => {
-  const setTime = useFakeDate()
-  const { client, to: from, agent } = await newBackedUp()
-  const first = await findFile(from, await saved(client, 'a'))
-  await saved(client, 'b')
-  const revision = await saved(client, 'c')
-  setTime('10:00:02')
-  const later = await saved(client, 'd')
-  await agent.close()
-  await writeOverlap(from, { first, count: 1, time: at('10:00:03').getTime() })
-  const state = await describeState({ from, at: at('10:00:01') })
-  expect(state.revision).toBeGreaterThanOrEqual(revision)
-  expect(state.revision).toBeLessThan(later)
-})
-
-test('restores to a time from the file of the new agent if the file of a paused agent comes first', async () => {
-  const setTime = useFakeDate()
-  const { client, to: from, agent } = await newBackedUp()
-  const first = await findFile(from, await saved(client, 'a'))
-  await saved(client, 'b')
-  const revision = await saved(client, 'c')
-  setTime('10:00:02')
-  const later = await saved(client, 'd')
-  await agent.close()
-  await writeOverlap(from, { first, count: 2 })
-  await writeOverlap(from, { first, count: 1, time: at('10:00:03').getTime() })
-  await rm(join(from, first))
-  const state = await describeState({ from, at: at('10:00:01') })
-  expect(state.revision).toBeGreaterThanOrEqual(revision)
-  expect(state.revision).toBeLessThan(later)
-})
+test.for(['after', 'before'])(
+  "restores to a time if the late file of a paused agent sorts %s the new agent's file",
+  async (order) => {
+    const setTime = useFakeDate()
+    const { client, to: from, agent } = await newBackedUp()
+    const first = await findFile(from, await saved(client, 'a'))
+    await saved(client, 'b')
+    const revision = await saved(client, 'c')
+    setTime('10:00:02')
+    const later = await saved(client, 'd')
+    await agent.close()
+    if (order === 'before') await writeOverlap(from, { first, count: 2 })
+    await writeOverlap(from, { first, count: 1, time: at('10:00:03').getTime() })
+    if (order === 'before') await rm(join(from, first))
+    const state = await describeState({ from, at: at('10:00:01') })
+    expect(state.revision).toBeGreaterThanOrEqual(revision)
+    expect(state.revision).toBeLessThan(later)
+  },
+)
 
 test('ignores a stale lease revocation if the lease ID was reused', () => {
   const record: ChangeRecord = { since: 0, time: 0, granted: [], events: [], ended: [] }

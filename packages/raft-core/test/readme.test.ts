@@ -33,13 +33,14 @@ test('README.md lists every error code', async () => {
   for (const code of codes) expect(readme).toContain(`\`${code}\``)
 })
 
-test('architecture.md lists every protocol file, and names only files that exist', async () => {
-  const page = await textOf('../../apps/docs/internals/architecture.md')
-  const namesOf = (modules: object) => Object.keys(modules).map((path) => path.split('/').at(-1))
-  const protocol = namesOf(import.meta.glob('../src/protocol/*.ts'))
-  expect(protocol.length).toBeGreaterThan(30)
-  for (const file of protocol) expect(page).toContain(`\`${file}\``)
-  const files = namesOf(import.meta.glob('../src/{protocol,node,transport}/**/*.ts'))
+test('the docs list every file in the protocol, node and transport directories', async () => {
+  const page =
+    (await textOf('../../apps/docs/internals/architecture.md')) + (await textOf('src/README.md'))
+  const files = Object.keys(import.meta.glob('../src/{protocol,node,transport}/**/*.ts')).map(
+    (path) => path.split('/').at(-1),
+  )
+  expect(files.length).toBeGreaterThan(40)
+  for (const file of files) expect(page).toContain(`\`${file}\``)
   // Ignore file names inside links. They refer to other packages, and the documentation link test
   // checks them.
   const unlinked = page.replaceAll(/\[`[^`]+`\]\([^)]+\)/g, '')

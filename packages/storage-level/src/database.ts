@@ -25,7 +25,7 @@ export class Database {
   readonly location: string
   readonly #engine: Engine
   readonly #sync: boolean
-  /** Shared by all values, because V8 starts a full collection after a few large allocations. */
+  /** Shared by all values, because large allocations trigger major garbage collections. */
   readonly #writer = new Writer()
   #failure: StorageError | null = null
 

@@ -10,7 +10,7 @@ export class BytePool {
   readonly maxSharedBytes: number
   readonly #blockBytes: number
   #block = new Uint8Array(0)
-  /** Reading `#block.buffer` would cost more than the rest of an allocation. */
+  /** Cached, because reading `#block.buffer` is a call into the runtime. */
   #buffer = this.#block.buffer
   #used = 0
 

@@ -100,8 +100,6 @@ const STORED = Symbol('stored')
 /**
  * A value that is copied to its own buffer when it is first read. Callers never see a pooled array.
  * They may read or transfer `value.buffer`, which would expose or detach the values of other pairs.
- *
- * Under load, V8 would allocate an object literal in the old generation, so this is a class.
  */
 class StoredValue {
   bytes: Uint8Array

@@ -64,7 +64,7 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
     const request = toRange(keys, options)
     await node.read(options)
     // Convert the result in the same microtask. Otherwise, the results of all concurrent ranges
-    // would exist at once, and survive garbage collections.
+    // would be in memory at once.
     const reading = cooperative.range(request)
     const result = reading instanceof Promise ? await reading : reading
     if (result.type === 'failure') throw new KvError(result.code)
