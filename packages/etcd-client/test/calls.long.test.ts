@@ -181,10 +181,16 @@ function callTests(target: Target): void {
     expect(Buffer.concat(await take(etcd.snapshot())).includes('is in the snapshot')).toBe(true)
     await etcd.moveLeader(memberId)
     const [first, second] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+    // etcd 3.4 acknowledges a membership change before its Raft node has marked it as applied, and
+    // never answers another change that arrives in between (etcd-io/etcd#15528). A later write
+    // completes only after that point.
+    const settleMembership = (): Promise<unknown> => etcd.put('membership', 'changed')
     const { added } = await etcd.members.add([first!], { learner: true })
+    await settleMembership()
     expect((await etcd.members.update(added.id, [second!])).members).toContainEqual(
       expect.objectContaining({ id: added.id, peerUrls: [second] }),
     )
+    await settleMembership()
     await expect(etcd.members.promote(added.id)).rejects.toMatchObject({
       code: isGrpcProxy ? Code.UNKNOWN : Code.FAILED_PRECONDITION,
     })
