@@ -147,7 +147,7 @@ function check(survivor: Raft, { id, members, commitUncertain = false }: Recover
   if (commitIndex < lastIndex && !commitUncertain)
     refuse(
       `it is unknown whether entries ${commitIndex + 1} to ${lastIndex} were committed: ` +
-        'set commitUncertain to commit them',
+        'to commit them, reopen the storage and set commitUncertain',
     )
 }
 
