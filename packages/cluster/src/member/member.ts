@@ -89,4 +89,10 @@ export interface RunningMember<Result = unknown> extends Member<Result>, Operati
    * @internal
    */
   retire?(): Promise<void>
+  /**
+   * Deletes the log segments that are kept for reuse. Has no effect on a custom `storage`.
+   *
+   * @internal
+   */
+  defragment?(): Promise<void>
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
-import { type DiskSpace, fileStorage } from '@coracle/storage-file'
+import { type DiskSpace, type FileStorage, fileStorage } from '@coracle/storage-file'
 import { loggedDiskSpace } from '../data/disk-space.ts'
 import { MemberData } from '../data/member-data.ts'
 import type { ClusterOptions, MemberOptions, Settings } from '../options.ts'
@@ -23,15 +23,15 @@ export function openSpace(
 
 /**
  * Opens the storage, retrying while it is locked. During a restart, the previous process may still
- * hold the lock.
+ * hold the lock. `files` is null for a custom storage.
  */
 export async function openData(
   { storage, location = '' }: Pick<ClusterOptions, 'storage' | 'location'>,
   settings: Settings,
   lifetime: Lifetime,
   options: { readonly waitForSpace: DiskSpace; readonly hasOwnThread: boolean },
-): Promise<MemberData> {
-  if (storage !== undefined) return await MemberData.load(storage)
+): Promise<{ readonly data: MemberData; readonly files: FileStorage | null }> {
+  if (storage !== undefined) return { data: await MemberData.load(storage), files: null }
   const { address, environment, lockTimeoutMs } = settings
   const deadline = environment.now() + lockTimeoutMs
   const waiting = new WaitingLog({ id: location, address }, settings)
@@ -45,7 +45,7 @@ export async function openData(
     try {
       const data = await MemberData.load(files)
       lifetime.own(files)
-      return data
+      return { data, files }
     } catch (error) {
       await files.close()
       const isLocked = error instanceof StorageError && error.code === 'LOCKED'

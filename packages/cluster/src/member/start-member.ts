@@ -67,7 +67,7 @@ async function start<Result>(
   const network =
     options.network ?? (isAlone ? noNetwork() : await socketNetwork(options, settings))
   const space = openSpace(options, settings, lifetime)
-  const data = await openData(options, settings, lifetime, {
+  const { data, files } = await openData(options, settings, lifetime, {
     waitForSpace: space,
     hasOwnThread: hooks !== undefined,
   })
@@ -145,5 +145,6 @@ async function start<Result>(
     fetchHealth: (waiting = {}) => monitor.fetchHealth(waiting),
     backup: (how = {}) => streamBackup(node, snapshots, context, how),
     lead: leadOperation(node, context, closing.signal),
+    defragment: async () => await files?.defragment(),
   }
 }

@@ -34,6 +34,12 @@ export interface StartedMember extends AsyncDisposable {
    * @internal
    */
   retire?(): Promise<void>
+  /**
+   * Releases the log's unused disk space.
+   *
+   * @internal
+   */
+  defragment?(): Promise<void>
   /** Returns the member's health. `clusterId` is null until it is known. */
   health?(): { readonly clusterId: ClusterId | null }
 }
@@ -115,6 +121,7 @@ export async function startClusteredServer<Started extends StartedMember>(
   try {
     const { electionTicks, tickMs, leaderPriority } = await node.reconfigure({})
     server = await serveEtcd({
+      defragment: async () => await started.defragment?.(),
       ...others,
       ...embeddedAccess(others),
       ...parts,

@@ -87,6 +87,7 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
     },
     backup: (options = {}) => new LazyStream((ended) => readBackup(parts, options, ended)),
     lead: leadOperation(node, parts, closing.signal),
+    defragment: () => requests.run('operations', {}, () => worker.call('defragment', null)),
   }
 }
 

@@ -97,6 +97,7 @@ interface WorkerCalls extends StreamCalls {
   backup(consistency: Consistency): StreamId
   remove(call: Cancellable & { id: string }): void
   leave(call: Cancellable): void
+  defragment(none: null): void
   retire(none: null): void
   close(none: null): void
   /** `atMs` is the worker's latest heartbeat at the time of the call. */

@@ -142,6 +142,7 @@ export class MemberHost {
           .operate(approval, () => member.remove(id, waiting))
           .finally(() => this.#publishHealth()),
       leave: ({ approval }, waiting) => gate.operate(approval, () => member.leave(waiting)),
+      defragment: () => member.defragment?.(),
       retire: () => member.retire?.(),
       close: () => member.close(),
     })
