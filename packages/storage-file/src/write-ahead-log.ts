@@ -97,10 +97,15 @@ export class WriteAheadLog {
   /** The segment being appended to. Null only during initialization. */
   #active: Segment | null = null
   /**
-   * Released files available for recycling. They are not in the manifest and still contain stale
+   * Released files available for recycling. They are not part of the log, and still contain stale
    * records.
    */
   #free: LogFile[] = []
+  /**
+   * Free files that the on-disk manifest may list, because an update failed after its rename. They
+   * must not be deleted before the next successful update (invariant 3).
+   */
+  readonly #possiblyListed = new Set<LogFile>()
   #nextFile = 1
   #nextSegment = 1
   /** Sequence number of the last durable record. */
@@ -219,8 +224,12 @@ export class WriteAheadLog {
 
   /** Deletes the files kept for recycling. */
   async trim(): Promise<void> {
-    const free = await this.#inOrder(async () => this.#free.splice(0))
-    await Promise.all([this.#removals, ...free.map((file) => this.#remove(file))])
+    const unlisted = await this.#inOrder(async () => {
+      const free = this.#free
+      this.#free = free.filter((file) => this.#possiblyListed.has(file))
+      return free.filter((file) => !this.#possiblyListed.has(file))
+    })
+    await Promise.all([this.#removals, ...unlisted.map((file) => this.#remove(file))])
   }
 
   /**
@@ -353,9 +362,9 @@ export class WriteAheadLog {
     try {
       await this.#commitSegments([...this.#segments, segment])
     } catch (error) {
-      // Keep the file for a retry. The on-disk manifest may already list it, which is harmless
-      // because it is empty.
+      // Keep the file for a retry. If the manifest lists it, recovery finds an empty segment.
       this.#free.push(file)
+      this.#possiblyListed.add(file)
       throw error
     }
     return segment
@@ -385,6 +394,7 @@ export class WriteAheadLog {
     }))
     await this.#parts.manifest.update({ lastRecord: this.#lastRecord, segments: infos })
     this.#segments = segments
+    this.#possiblyListed.clear()
   }
 
   async #createFile(bytes: number): Promise<LogFile> {

@@ -1,8 +1,12 @@
 /**
  * Tests bulk segment deletion, as happens when the log is compacted after a long snapshot transfer.
  */
-import { rm } from 'node:fs/promises'
+import { renameSync } from 'node:fs'
+import { rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { eventually } from '@coracle/tooling-test-support'
 import { expect, test, vi } from 'vitest'
+import { copyLiveDirectory } from './copy-live-directory.ts'
 import { batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
 vi.mock('node:fs/promises', { spy: true })
@@ -50,4 +54,29 @@ test('defragment rejects if a file cannot be deleted', async () => {
   await storage.compact({ index: 8, term: 1 })
   vi.mocked(rm).mockRejectedValueOnce(new Error('read-only file system'))
   await expect(storage.defragment()).rejects.toThrow('read-only file system')
+})
+
+test('defragment keeps a file that a failed manifest update may have listed', async () => {
+  const onError = vi.fn()
+  await using storage = smallStorage(directory.data, { onError })
+  await storage.load()
+  // The new manifest is in place, but the directory cannot be opened to sync it.
+  vi.mocked(rename).mockImplementationOnce(async (from, to) => {
+    renameSync(from, to)
+    throw Object.assign(new Error('too many open files'), { code: 'EMFILE' })
+  })
+  await storage.append(batchOf(1, 2, 1, 3_000))
+  await eventually(() => expect(onError).toHaveBeenCalled())
+  await storage.defragment()
+  const afterCrash = join(directory.root, 'crashed')
+  copyLiveDirectory(directory.data, afterCrash)
+  await using reopened = smallStorage(afterCrash)
+  expect(await reopened.load()).toMatchObject({ lastIndex: 1 })
+
+  // A successful update ends the uncertainty, so the file is deleted once it is compacted.
+  for (let index = 2; index <= 4; index++) await storage.append(batchOf(index, index + 1, 1, 3_000))
+  await storage.compact({ index: 4, term: 1 })
+  expect(await filesIn(directory.data)).toContain('log-2')
+  await storage.defragment()
+  expect(await filesIn(directory.data)).not.toContain('log-2')
 })
