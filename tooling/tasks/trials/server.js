@@ -99,6 +99,9 @@ async function tryServer(way, { folder: home, env }, packed) {
   const run = (program, args, more) =>
     promisify(execFile)(program, args, { cwd: folder, env: { ...env, ...more } })
   const [program, ...args] = await way.install({ run, folder, ...packed })
+  // Launchers such as npx install on first use, and build if given a git URL. That takes as long as
+  // the machine needs, so it must not count towards the startup timeout.
+  await run(program, [...args, '--version'])
   const ports = await freePorts(6)
   const [clients, peers] = [ports.slice(0, 3), ports.slice(3)]
   const flags = [
