@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 638eb85e81d6150e193c946d1a16e78ce6127325cc41f3a030f3e9495b620511
+# 1d02c11e803872b44349f7bc7de55a5475000f2885738dba9d00b11629a32e1e
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 data:
   ETCD_INITIAL_CLUSTER: "coracle-0=http://coracle-0.coracle-members.default.svc:2380,coracle-1=http://coracle-1.coracle-members.default.svc:2380,coracle-2=http://coracle-2.coracle-members.default.svc:2380"
@@ -46,7 +46,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -64,7 +64,7 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   clusterIP: None
@@ -86,10 +86,10 @@ metadata:
   labels:
     app.kubernetes.io/name: coracle
     app.kubernetes.io/instance: coracle
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "346675624b3d4aa18b34af91da952244b5a9163ce4a52b34e9158ded7f4c8523"
+    checksum/rollout: "aa3084266ab0b031155e109a425b746c8311cc36c6f8094225561f5998b3a370"
     # Read by the checks of the next upgrade.
     coracle/chart: "coracle"
     coracle/replicas: "3"
@@ -108,7 +108,7 @@ spec:
       labels:
         app.kubernetes.io/name: coracle
         app.kubernetes.io/instance: coracle
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       automountServiceAccountToken: false
@@ -123,7 +123,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: coracle
-          image: "coracle:0.5.0"
+          image: "coracle:0.6.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
