@@ -222,7 +222,7 @@ export class WriteAheadLog {
     this.#inBackground(this.#inOrder(() => this.#releaseBefore(kept)))
   }
 
-  /** Deletes the files kept for recycling. */
+  /** Deletes the files kept for recycling, unless the on-disk manifest may list them. */
   async trim(): Promise<void> {
     const unlisted = await this.#inOrder(async () => {
       const free = this.#free

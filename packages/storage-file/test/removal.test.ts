@@ -73,7 +73,7 @@ test('defragment keeps a file that a failed manifest update may have listed', as
   await using reopened = smallStorage(afterCrash)
   expect(await reopened.load()).toMatchObject({ lastIndex: 1 })
 
-  // A successful update ends the uncertainty, so the file is deleted once it is compacted.
+  // After a successful manifest update, the file can be deleted once it is compacted.
   for (let index = 2; index <= 4; index++) await storage.append(batchOf(index, index + 1, 1, 3_000))
   await storage.compact({ index: 4, term: 1 })
   expect(await filesIn(directory.data)).toContain('log-2')

@@ -7,6 +7,7 @@ import { delimiter, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 
+const INSTALL_TIMEOUT_MS = 300_000
 const START_TIMEOUT_MS = 60_000
 
 /**
@@ -97,10 +98,14 @@ export const SERVER_TRIALS = WAYS.map((way) => ({
 async function tryServer(way, { folder: home, env }, packed) {
   const folder = await mkdtemp(join(home, 'way-'))
   const run = (program, args, more) =>
-    promisify(execFile)(program, args, { cwd: folder, env: { ...env, ...more } })
+    promisify(execFile)(program, args, {
+      cwd: folder,
+      env: { ...env, ...more },
+      timeout: INSTALL_TIMEOUT_MS,
+    })
   const [program, ...args] = await way.install({ run, folder, ...packed })
-  // Launchers such as npx install on first use, and build if given a git URL. That takes as long as
-  // the machine needs, so it must not count towards the startup timeout.
+  // Launchers such as npx install on first use, and build if given a git URL. Run the launcher once,
+  // so that the startup timeout does not include the installation.
   await run(program, [...args, '--version'])
   const ports = await freePorts(6)
   const [clients, peers] = [ports.slice(0, 3), ports.slice(3)]
