@@ -840,7 +840,11 @@ importers:
         specifier: workspace:*
         version: link:../../tooling/test-support
 
-  packages/bolt-file: {}
+  packages/bolt-file:
+    devDependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/cluster:
     dependencies:
@@ -1093,7 +1097,11 @@ importers:
         specifier: workspace:*
         version: link:../transport-memory
 
-  packages/linearizability: {}
+  packages/linearizability:
+    devDependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/raft-core: {}
 
@@ -1202,6 +1210,10 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:^
         version: link:../raft-core
+    devDependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/tables:
     dependencies:
@@ -1300,6 +1312,10 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:^
         version: link:../raft-core
+    devDependencies:
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
 
   packages/transport-tcp:
     dependencies:

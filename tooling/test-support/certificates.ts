@@ -1,5 +1,8 @@
 /** Generates self-signed certificates, so that tests do not need key files. */
 import { generateKeyPairSync, sign } from 'node:crypto'
+import { syncBuiltinESMExports } from 'node:module'
+import { isIPv6 } from 'node:net'
+import tls from 'node:tls'
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
 import {
   AlgorithmIdentifier,
@@ -77,3 +80,26 @@ function toName(commonNames: string | readonly string[]): Name {
     }),
   )
 }
+
+/** Makes Node reject every IPv6 address in a certificate, as release 24.18 does, until disposal. */
+export function withoutIPv6Matching(): Disposable {
+  const { checkServerIdentity } = tls
+  const replace = (check: typeof checkServerIdentity): void => {
+    tls.checkServerIdentity = check
+    syncBuiltinESMExports()
+  }
+  replace((host, certificate) =>
+    isIPv6(host) ? new Error(`${host} does not match`) : checkServerIdentity(host, certificate),
+  )
+  return { [Symbol.dispose]: () => replace(checkServerIdentity) }
+}
+
+/** Certified addresses, hosts, and whether a correct release of Node matches them. */
+export const IPV6_MATCHES: readonly (readonly [string, string, boolean])[] = [
+  ['::1', '::1', true],
+  ['::1', '0:0:0:0:0:0:0:1', true],
+  ['2001:db8::a', '2001:DB8::A', true],
+  ['fe80::1', 'fe80::1%eth0', true],
+  ['::1', '::2', false],
+  ['127.0.0.1', '::ffff:127.0.0.1', false],
+]

@@ -107,7 +107,8 @@ export function memberClient(
     request({ timeoutMs, signal, metadata, retry: false, waitForReady: !failsFast }).catch(
       throwAsGrpc,
     )
-  const read: typeof call = (given, request) => call({ failsFast: false, ...given }, request)
+  const read: typeof call = (given, request) =>
+    call({ ...given, failsFast: given?.failsFast ?? false }, request)
   return {
     address,
     put: (key, value, given) =>

@@ -14,6 +14,7 @@ import {
   checkOptional,
   checkString,
   describeUnknownOption,
+  omitUndefined,
 } from '@coracle/raft-core/checks'
 import type { DiskSpace } from '@coracle/storage-file'
 import { resolveNumbers } from '@coracle/raft-core/transport'
@@ -239,7 +240,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
     )
   // A standalone member has no peers to wait for, so use the shortest valid election timeout.
   const shortest = { electionTicks: (options.heartbeatTicks ?? 1) + 1 }
-  const node = resolveOptions(isAlone ? { ...shortest, ...options } : options)
+  const node = resolveOptions(isAlone ? { ...shortest, ...omitUndefined(options) } : options)
   const { voters, ...timeouts } = resolveNumbers(options, {
     voters: Math.max(DEFAULT_VOTERS, founders.length),
     replaceAfterMs: 30_000,
@@ -271,7 +272,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
 /** Rejects unknown options so that typos are not silently ignored. */
 export function checkOptionNames(options: object, known: readonly string[]): void {
   checkObject('options', options)
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  const unknown = Object.keys(omitUndefined(options)).find((name) => !known.includes(name))
   if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, known))
 }
 

@@ -15,7 +15,7 @@ import {
 
 export const COMMAND: Uint8Array = Uint8Array.of(1)
 
-function counter(): StateMachine<number> {
+export function counter(): StateMachine<number> {
   let count = 0
   return {
     durableIndex: 0,

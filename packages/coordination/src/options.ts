@@ -1,6 +1,6 @@
 /** Option types and runtime argument validation. */
 import type { EtcdClient } from '@coracle/etcd-client'
-import { captureContext, checkType, Clock } from '@coracle/etcd-client/carrier'
+import { captureContext, checkType, Clock, omitUndefined } from '@coracle/etcd-client/carrier'
 import { type LocalStore, type Store, toStore } from './store.ts'
 
 export interface CoordinationOptions {
@@ -96,7 +96,7 @@ export function locksOf(
 export function checkOptions(options: unknown, known: readonly string[]): void {
   if (typeof options !== 'object' || options === null)
     throw new TypeError('options must be an object')
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  const unknown = Object.keys(omitUndefined(options)).find((name) => !known.includes(name))
   if (unknown !== undefined)
     throw new TypeError(`unknown option ${unknown}: valid options are ${known.join(', ')}`)
 }

@@ -20,7 +20,7 @@ import {
 } from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
-import { checkArray, checkObject } from '@coracle/raft-core/checks'
+import { checkArray, checkObject, omitUndefined } from '@coracle/raft-core/checks'
 import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
 import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
@@ -139,9 +139,9 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
     logRedactionSecret,
     backup,
     ...member
-  } = options
+  } = omitUndefined(options)
   for (const name of UNSUPPORTED)
-    if (name in options) throw new TypeError(`an embedded server has no option ${name}`)
+    if (name in member) throw new TypeError(`an embedded server has no option ${name}`)
   checkArray('listenClients', listenClients)
   checkObject('limits', limits)
   const { maxRequestBytes = Math.min(member.maxCommandBytes ?? Infinity, MAX_REQUEST_BYTES) } =
@@ -162,7 +162,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
       limits: {
         quotaBackendBytes: QUOTA_BYTES,
         maxTxnOps: MAX_TXN_OPS,
-        ...limits,
+        ...omitUndefined(limits),
         maxRequestBytes,
       },
       auth,

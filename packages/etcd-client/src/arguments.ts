@@ -17,6 +17,15 @@ export function checkObject(name: string, value: unknown): asserts value is obje
     throw wrongType(name, 'an object', value)
 }
 
+/**
+ * Copies the options that are not undefined. Use it wherever a caller's options are spread over
+ * defaults, because an undefined value would overwrite the default.
+ */
+export function omitUndefined<Options extends object>(options: Options): Options {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(given) as Options
+}
+
 /** Throws unless the value is an object with only these properties. */
 export function checkNames(name: string, value: unknown, known: readonly string[]): void {
   checkObject(name, value)
@@ -25,6 +34,12 @@ export function checkNames(name: string, value: unknown, known: readonly string[
       throw new TypeError(
         `unknown property ${each} in ${name}; expected one of ${known.join(', ')}`,
       )
+}
+
+/** Like `checkNames`, but an undefined option counts as omitted. */
+export function checkOptionNames(name: string, options: unknown, known: readonly string[]): void {
+  checkObject(name, options)
+  checkNames(name, omitUndefined(options), known)
 }
 
 export function checkType(

@@ -1,5 +1,5 @@
 /** Creates network clients. */
-import { checkNames } from './arguments.ts'
+import { checkOptionNames } from './arguments.ts'
 import { CLIENT_OPTIONS, type ClientOptions } from './call/options.ts'
 import { clientOver, type EtcdClient } from './client.ts'
 import { NetworkTransport } from './network/network-transport.ts'
@@ -16,6 +16,6 @@ export interface EtcdClientOptions extends ClientOptions, NetworkOptions {}
  * await etcd.put('greeting', 'hello')
  */
 export function etcdClient(options: EtcdClientOptions = {}): EtcdClient {
-  checkNames('options', options, [...NETWORK_OPTIONS, ...CLIENT_OPTIONS])
+  checkOptionNames('options', options, [...NETWORK_OPTIONS, ...CLIENT_OPTIONS])
   return clientOver(new NetworkTransport(resolveNetwork(options)), options)
 }

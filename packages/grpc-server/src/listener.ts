@@ -6,6 +6,7 @@ import {
   type Server as TlsServer,
   type TLSSocket,
 } from 'node:tls'
+import { omitUndefined } from '@coracle/raft-core/checks'
 import { applyPartialChains } from '@coracle/raft-core/transport'
 import type { ListenAddress } from './listen-addresses.ts'
 import { detectTls } from './http2/preface.ts'
@@ -78,7 +79,7 @@ function secureServer(options: ListenOptions): TlsServer {
   const { limits, checkClient, onConnection, onRefused } = options
   const server = createSecureServer({
     minVersion: 'TLSv1.2',
-    ...options.tls,
+    ...omitUndefined(options.tls ?? {}),
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: limits.handshakeTimeoutMs,
   })

@@ -49,6 +49,20 @@ export function checkOptional<Options extends object>(
   }
 }
 
+/** Options in which a property is either omitted or has a value. */
+type Defined<Options> = { [Name in keyof Options]: Exclude<Options[Name], undefined> }
+
+/**
+ * Copies the options that are not undefined. Use it wherever a caller's options are spread over
+ * defaults, because an undefined value would overwrite the default.
+ *
+ * @internal
+ */
+export function omitUndefined<Options extends object>(options: Options): Defined<Options> {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(given) as Defined<Options>
+}
+
 /** Checks that an object implements the given methods. */
 export function checkMethods<Part>(
   name: string,

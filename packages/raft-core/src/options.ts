@@ -1,5 +1,5 @@
 /** Defines and validates the node options. */
-import { checkObject, describeUnknownOption } from './checks.ts'
+import { checkObject, describeUnknownOption, omitUndefined } from './checks.ts'
 
 /**
  * Protocol options. They should be the same on all nodes, but a mismatch does not affect safety.
@@ -258,7 +258,7 @@ export function resolveOptions(options: Partial<NodeOptions>): NodeOptions {
  * or cannot change at runtime.
  */
 export function changeOptions(current: NodeOptions, changes: Partial<LiveOptions>): NodeOptions {
-  const unknown = Object.keys(changes).find((name) => !(name in DEFAULTS))
+  const unknown = Object.keys(omitUndefined(changes)).find((name) => !(name in DEFAULTS))
   if (unknown !== undefined) throw new RangeError(describeUnknownOption(unknown, NODE_OPTIONS))
   const next = complete(changes, current)
   const fixed: readonly Name[] = current.reads === 'lease' ? [...FIXED, ...FIXED_BY_LEASES] : FIXED

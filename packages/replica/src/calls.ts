@@ -1,5 +1,5 @@
 /** The API for calling a state machine's commands. */
-import { checkSignal } from '@coracle/raft-core/checks'
+import { checkSignal, omitUndefined } from '@coracle/raft-core/checks'
 import { isObject } from './codec/children.ts'
 import { pack } from './codec/packed.ts'
 import type { AnyMachine } from './machine.ts'
@@ -80,7 +80,10 @@ export function callsOf<Own>(
 }
 
 function checkOptions(name: string, options: CallOptions): void {
-  if (!isObject(options) || Object.keys(options).some((key) => !OPTIONS.includes(key)))
+  if (
+    !isObject(options) ||
+    Object.keys(omitUndefined(options)).some((key) => !OPTIONS.includes(key))
+  )
     throw new TypeError(`${name} takes one argument, followed by { ${OPTIONS.join(', ')} }`)
   const { idempotencyKey: key, signal } = options
   if (key !== undefined && (typeof key !== 'string' || key === '' || key.length > MAX_KEY_LENGTH))

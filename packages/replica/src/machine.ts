@@ -1,4 +1,5 @@
 /** State machine definitions: state, commands and versions. */
+import { omitUndefined } from '@coracle/raft-core/checks'
 import { ReplicaError } from './errors.ts'
 import { isSchema, type Schema } from './schema.ts'
 
@@ -195,7 +196,7 @@ function check(machine: AnyMachine | undefined): asserts machine is AnyMachine {
   if (typeof machine?.commands !== 'object')
     throw new TypeError('a machine requires initial and commands')
   const { initial, commands, previous, migrate } = machine
-  const unknown = Object.keys(machine).find((field) => !FIELDS.has(field))
+  const unknown = Object.keys(omitUndefined(machine)).find((field) => !FIELDS.has(field))
   if (unknown !== undefined) throw new TypeError(`a machine has no field ${unknown}`)
   checkFunction('initial', initial)
   for (const [name, command] of Object.entries(commands)) {

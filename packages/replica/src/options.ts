@@ -7,7 +7,7 @@ import {
   resolveOptions,
   systemEnvironment,
 } from '@coracle/raft-core'
-import { checkFunction } from '@coracle/raft-core/checks'
+import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
 import { resolveNumbers } from '@coracle/raft-core/transport'
 import type { Stamp } from './state/entries.ts'
 
@@ -107,7 +107,7 @@ export function resolveSettings(options: ReplicaOptions): {
   readonly cluster: ClusterOptions
 } {
   // eslint-disable-next-line no-restricted-globals -- default for the injectable clock
-  const { onDivergence, wallClock = Date.now, ...others } = options
+  const { onDivergence, wallClock = Date.now, ...others } = omitUndefined(options)
   const { environment = systemEnvironment(), log = consoleLog } = options
   checkFunction('log', log)
   checkFunction('wallClock', wallClock)

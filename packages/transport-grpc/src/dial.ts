@@ -1,8 +1,8 @@
 /** Opens gRPC channels to peers. */
-import { formatAddress, placeToCall } from '@coracle/raft-core/transport'
+import { formatAddress, outboundTls, placeToCall } from '@coracle/raft-core/transport'
 import { type ChannelOptions, Client, credentials, type ChannelCredentials } from '@grpc/grpc-js'
 import { isIP } from 'node:net'
-import { checkServerIdentity, createSecureContext } from 'node:tls'
+import { createSecureContext } from 'node:tls'
 import type { Resolved, TlsMaterial } from './options.ts'
 
 /**
@@ -39,7 +39,7 @@ export function openClient(
     'path' in place ? `unix:${place.path}` : `dns:${formatAddress(place.host, place.port)}`
   const tls = place.secure ? options.tls : null
   if (tls === null) return new Client(target, credentials.createInsecure(), channel)
-  const name = tls.servername || ('path' in place ? 'localhost' : place.host)
+  const name = outboundTls(tls).servername || ('path' in place ? 'localhost' : place.host)
   return new Client(target, createCredentials(tls, name), {
     ...channel,
     'grpc.ssl_target_name_override': isIP(name) === 0 ? name : NO_SERVER_NAME,
@@ -79,8 +79,8 @@ function channelOptions(options: Resolved): ChannelOptions {
 }
 
 function createCredentials(tls: TlsMaterial, expectedName: string): ChannelCredentials {
-  const outbound = { ...tls, ...tls.whenCalling }
-  const { checkServerIdentity: check = checkServerIdentity, rejectUnauthorized = true } = outbound
+  const outbound = outboundTls(tls)
+  const { checkServerIdentity: check, rejectUnauthorized } = outbound
   return credentials.createFromSecureContext(createSecureContext(outbound), {
     checkServerIdentity: (_, certificate) => check(expectedName, certificate),
     rejectUnauthorized,

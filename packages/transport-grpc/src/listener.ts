@@ -3,6 +3,7 @@ import type { NodeId } from '@coracle/raft-core'
 import {
   type Caller,
   type CallerHandlers,
+  callerTls,
   formatPlace,
   type InboundObservers,
 } from '@coracle/raft-core/transport'
@@ -12,11 +13,11 @@ import {
   type ServerDuplexStream,
   status,
 } from '@grpc/grpc-js'
-import { checkServerIdentity, type SecureContextOptions } from 'node:tls'
+import type { SecureContextOptions } from 'node:tls'
 import { sharedOptions } from './dial.ts'
 import { agreedVersion, readBulkKeepaliveMs, readHello, welcomeMetadata } from './handshake.ts'
 import { sendKeepalives } from './keepalive.ts'
-import type { Resolved } from './options.ts'
+import type { Resolved, TlsMaterial } from './options.ts'
 import { type Bytes, SERVICE } from './service.ts'
 import { openSharedPort, type SharedPort } from './shared-port.ts'
 
@@ -119,7 +120,7 @@ export class Listener {
   #hostCheck(call: MessagesCall | SnapshotCall): Caller['checkHost'] {
     const { transportSecurityType, sslPeerCertificate: leaf } = call.getAuthContext()
     if (transportSecurityType === undefined) return null
-    const check = this.#options.tls?.checkServerIdentity ?? checkServerIdentity
+    const check = callerTls<TlsMaterial>(this.#options.tls ?? {}).checkServerIdentity
     // grpc-js omits the issuers, which `checkServerIdentity` receives on outbound connections.
     const certificate = this.#shared
       .flatMap((shared) => shared.certificates())

@@ -14,7 +14,7 @@ import type { PeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls'
  * (mutual TLS).
  */
 export interface TlsMaterial extends SecureContextOptions {
-  /** Request a certificate from connecting peers. Default true. */
+  /** Request a certificate from connecting peers. Only `false` disables this. */
   readonly requestCert?: boolean
   /**
    * Rejects peers whose certificate is not signed by `ca`, on both inbound and outbound
@@ -38,8 +38,12 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly checkCaller?: (socket: TLSSocket) => Promise<void> | Promise<boolean>
   /** Formats a TLS handshake error for logging. Defaults to Node's error message. */
   readonly explain?: (error: Error, caller: TLSSocket) => string
-  /** Overrides for outbound connections, such as a client certificate. Default: none. */
-  readonly whenCalling?: SecureContextOptions & Pick<TlsMaterial, 'rejectUnauthorized'>
+  /**
+   * Overrides for outbound connections, such as a client certificate. Without its own certificate,
+   * its `servername` and `checkServerIdentity` also apply to `verifyCallerHost`. Default: none.
+   */
+  readonly whenCalling?: SecureContextOptions &
+    Pick<TlsMaterial, 'rejectUnauthorized' | 'servername' | 'checkServerIdentity'>
 }
 
 /** Transport events for logging. A persistent failure is reported once, not on every attempt. */

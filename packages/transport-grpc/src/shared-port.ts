@@ -4,6 +4,7 @@ import {
   authorizeCaller,
   ConnectionLimit,
   formatAddress,
+  inboundTls,
   type Place,
 } from '@coracle/raft-core/transport'
 import type { Server } from '@grpc/grpc-js'
@@ -126,10 +127,8 @@ function secureListener(
     socket.destroy()
   }
   const listener = createSecureServer({
-    requestCert: true,
-    rejectUnauthorized: true,
     handshakeTimeout: options.handshakeTimeoutMs,
-    ...tls,
+    ...inboundTls(tls),
     ALPNProtocols: ['h2', 'http/1.1'],
   })
   applyPartialChains(listener, tls)

@@ -1,6 +1,6 @@
 /** Connects to a peer and performs the handshake. */
 import type { NodeId } from '@coracle/raft-core'
-import { placeToCall } from '@coracle/raft-core/transport'
+import { outboundTls, placeToCall } from '@coracle/raft-core/transport'
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectSecure } from 'node:tls'
 import { Connection } from './connection.ts'
@@ -44,11 +44,8 @@ export async function dial(
 
 function openSocket(options: Resolved, address: string): Socket {
   const { secure, ...where } = placeToCall(address, options)
-  if (!secure) return connectPlain(where)
-  const { tls } = options
-  // Set `rejectUnauthorized` explicitly, so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot disable peer
-  // verification.
-  return connectSecure({ rejectUnauthorized: true, ...tls, ...tls?.whenCalling, ...where })
+  const tls = secure ? options.tls : null
+  return tls === null ? connectPlain(where) : connectSecure({ ...outboundTls(tls), ...where })
 }
 
 function handshake(connection: Connection, options: Resolved, call: Call): Promise<Welcome> {

@@ -5,15 +5,16 @@ import {
   authorizeCaller,
   type Caller,
   type CallerHandlers,
+  callerTls,
   ConnectionLimit,
   formatAddress,
   formatPlace,
   type InboundObservers,
+  inboundTls,
   type Place,
 } from '@coracle/raft-core/transport'
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net'
 import {
-  checkServerIdentity,
   createServer as createSecureServer,
   type SecureContextOptions,
   Server as SecureServer,
@@ -104,12 +105,7 @@ export class Listener {
     const server =
       tls === null
         ? createPlainServer()
-        : createSecureServer({
-            requestCert: true,
-            rejectUnauthorized: true,
-            handshakeTimeout: handshakeTimeoutMs,
-            ...tls,
-          })
+        : createSecureServer({ handshakeTimeout: handshakeTimeoutMs, ...inboundTls(tls) })
     if (tls !== null) applyPartialChains(server, tls)
     const connectionLimit = new ConnectionLimit(this.#options)
     server.on('connection', (socket) => {
@@ -200,7 +196,7 @@ export class Listener {
 
   #hostCheck(socket: Socket): Caller['checkHost'] {
     if (!(socket instanceof TLSSocket && socket.authorized)) return null
-    const check = this.#options.tls?.checkServerIdentity ?? checkServerIdentity
+    const check = callerTls<TlsMaterial>(this.#options.tls ?? {}).checkServerIdentity
     const certificate = socket.getPeerCertificate(true)
     return (host) => check(host, certificate)
   }

@@ -1,6 +1,6 @@
 /** The TCP transport. A node sends on outbound connections and receives on inbound connections. */
 import type { Closable } from '@coracle/raft-core'
-import { type NetworkTransport, peerTransport } from '@coracle/raft-core/transport'
+import { type NetworkTransport, outboundTls, peerTransport } from '@coracle/raft-core/transport'
 import { createSecureContext } from 'node:tls'
 import { Inbound } from './inbound.ts'
 import { Link } from './link.ts'
@@ -19,6 +19,6 @@ export function tcpTransport(options: TcpTransportOptions): TcpTransport & Closa
     createInbound: (observers) => new Inbound(resolved, observers),
     createLink: ({ id, address }, reports) => new Link(id, address, resolved, reports),
     sendSnapshot: (transfer) => sendSnapshot(resolved, transfer),
-    checkTls: (tls) => createSecureContext({ ...tls, ...tls.whenCalling }),
+    checkTls: (tls) => createSecureContext(outboundTls(tls)),
   })
 }

@@ -11,6 +11,7 @@ import {
 } from 'node:http'
 import { type RequestOptions, request as secureRequest } from 'node:https'
 import type { Socket } from 'node:net'
+import { outboundTls } from '@coracle/raft-core/transport'
 import type { TlsMaterial } from '@coracle/transport-tcp'
 import type { Endpoint } from './network.ts'
 
@@ -74,12 +75,8 @@ export class HttpClient {
   ): Promise<string> {
     const tls = this.#tls
     const options = { ...to, method: 'POST', path: PATH, agent: false, timeout: this.#timeoutMs }
-    // Set `rejectUnauthorized` explicitly so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot disable
-    // peer authentication.
     const request =
-      tls === undefined
-        ? plainRequest(options)
-        : secureRequest({ ...options, rejectUnauthorized: true, ...tls, ...tls.whenCalling })
+      tls === undefined ? plainRequest(options) : secureRequest({ ...options, ...outboundTls(tls) })
     request.on('timeout', () => request.destroy(new Error('timed out')))
     // Prevent an unhandled `error` event. The awaited calls below report the error.
     request.on('error', () => {})

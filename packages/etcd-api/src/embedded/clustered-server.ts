@@ -13,7 +13,7 @@ import {
   type StartOptions,
   systemEnvironment,
 } from '@coracle/raft-core'
-import { checkFunction } from '@coracle/raft-core/checks'
+import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
 import { embeddedAccess } from '../server/http/access-control.ts'
@@ -94,9 +94,9 @@ export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
 ): Promise<ClusteredServer<Started>> {
   checkEmbedded(options)
-  const { cluster, listen = [], parts, ...others } = options
+  const { cluster, listen = [], parts, ...others } = omitUndefined(options)
   checkFunction('cluster', cluster)
-  if ('storage' in options)
+  if ('storage' in others)
     throw new TypeError('when cluster is set, pass storage to startMember instead')
   const { environment = systemEnvironment() } = options
   const metrics = parts?.metrics ?? etcdMetrics(others)

@@ -1,6 +1,6 @@
 /** Starts an in-process server, either standalone for tests and tools or as a cluster member. */
 import { bootstrapMembership, type Storage, systemEnvironment } from '@coracle/raft-core'
-import { checkMethods } from '@coracle/raft-core/checks'
+import { checkMethods, omitUndefined } from '@coracle/raft-core/checks'
 import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { clusterId, memberId, nodeIdOf } from '../protocol/ids.ts'
@@ -121,6 +121,6 @@ const MISTAKEN = {
 function checkOptions(options: StartServerOptions): void {
   checkEmbedded(options)
   for (const [name, right] of Object.entries(MISTAKEN))
-    if (name in options) throw new TypeError(`unknown option ${name}: use ${right}`)
+    if (name in omitUndefined(options)) throw new TypeError(`unknown option ${name}: use ${right}`)
   if (options.storage) checkMethods('storage', options.storage, ['load'])
 }

@@ -1,7 +1,7 @@
 /** Cluster membership API. */
 import { toUnsigned } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
-import { checkNames, flag, id64, list, text } from '../arguments.ts'
+import { checkOptionNames, flag, id64, list, text } from '../arguments.ts'
 import type { Caller } from '../call/caller.ts'
 import { CALL_OPTIONS, type CallOptions } from '../call/options.ts'
 import { withPrintableIds } from '../printable.ts'
@@ -61,7 +61,7 @@ export function members(caller: Caller): Members {
     },
     async add(peerUrls, options = {}) {
       // Reject unknown options: a misspelt `learner` would add a voter and could cause quorum loss.
-      checkNames('options', options, ['learner', 'autoPromote', ...CALL_OPTIONS])
+      checkOptionNames('options', options, ['learner', 'autoPromote', ...CALL_OPTIONS])
       const request = { peerURLs: urlsOf(peerUrls), isLearner: flag('learner', options.learner) }
       const method = flag('autoPromote', options.autoPromote)
         ? 'coracle.Cluster/MemberAddWithPromotion'

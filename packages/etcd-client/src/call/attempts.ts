@@ -1,6 +1,7 @@
 /** Retry and deadline handling for a single call or stream. */
 import { Code } from '@coracle/etcd-protocol'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
+import { omitUndefined } from '../arguments.ts'
 import { onAbort } from './abort.ts'
 import type { Carrier, Connection, Metadata, PendingCall, Stream } from './carrier.ts'
 import { ClientError } from './client-error.ts'
@@ -229,7 +230,8 @@ export class Attempts implements Disposable {
     attempt.credentials = this.#login?.credentials ?? null
     this.sentAt = environment.now()
     const metadata = traits.needsLeader ? { hasleader: 'true' } : {}
-    Object.assign(metadata, settings.metadata, attempt.credentials, this.#options.metadata)
+    const own = this.#options.metadata && omitUndefined(this.#options.metadata)
+    Object.assign(metadata, settings.metadata, attempt.credentials, own)
     return (attempt.sent = send(attempt.connection, metadata))
   }
 

@@ -1,5 +1,14 @@
 /** Transport-independent client options and per-call options. */
-import { callback, checkNames, checkObject, flag, positive, text, wrongType } from '../arguments.ts'
+import {
+  callback,
+  checkObject,
+  checkOptionNames,
+  flag,
+  omitUndefined,
+  positive,
+  text,
+  wrongType,
+} from '../arguments.ts'
 import { captureContext } from './async-context.ts'
 import type { Metadata } from './carrier.ts'
 import type { ClientError } from './client-error.ts'
@@ -118,7 +127,7 @@ export function resolveClient(options: ClientOptions): Settings {
     namespace: prefix === '' ? WHOLE_KEY_SPACE : namespace(Buffer.from(prefix)),
     user: user === undefined ? null : userOf(user),
     timeoutMs,
-    metadata: { ...metadata },
+    metadata: omitUndefined(metadata ?? {}),
     waitForReady,
     retry: options.retry ?? true,
     trace: (event) => inContext(() => trace(event)),
@@ -126,7 +135,7 @@ export function resolveClient(options: ClientOptions): Settings {
 }
 
 function userOf(user: User): User {
-  checkNames('user', user, ['name', 'password'])
+  checkOptionNames('user', user, ['name', 'password'])
   return { name: text('user.name', user.name), password: text('user.password', user.password) }
 }
 
@@ -152,7 +161,7 @@ export const MISTAKEN_OPTIONS: ReadonlyMap<string, string> = new Map([
 export function checkCallOptions(options: CallOptions): void {
   checkObject('options', options)
   for (const name in options)
-    if (MISTAKEN_OPTIONS.has(name))
+    if (MISTAKEN_OPTIONS.has(name) && Reflect.get(options, name) !== undefined)
       throw new TypeError(`unknown option ${name}: ${MISTAKEN_OPTIONS.get(name)}`)
   const { signal, timeoutMs, metadata, waitForReady } = options
   if (signal && typeof signal.addEventListener !== 'function')
@@ -165,7 +174,7 @@ export function checkCallOptions(options: CallOptions): void {
 
 function checkMetadata(metadata: Metadata): void {
   checkObject('metadata', metadata)
-  for (const [name, value] of Object.entries(metadata))
+  for (const [name, value] of Object.entries(omitUndefined(metadata)))
     if (!/^[\w.-]+$/.test(name) || !/^[ -~]*$/.test(text(`metadata.${name}`, value)))
       throw new TypeError(`metadata.${name} has characters that gRPC does not allow`)
 }

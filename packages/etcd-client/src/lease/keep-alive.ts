@@ -120,7 +120,7 @@ function keepAlive(
 
   function end(options?: CallOptions): Promise<void> {
     ended.abort(new ClientError(leaseNotFound))
-    return revoke(caller, id, { metadata, ...options })
+    return revoke(caller, id, { ...options, metadata: options?.metadata ?? metadata })
   }
 
   function close(): Promise<void> {

@@ -1,6 +1,6 @@
 /** Network transport options and defaults. */
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
-import { checkObject, list, positive, text } from '../arguments.ts'
+import { checkObject, list, omitUndefined, positive, text } from '../arguments.ts'
 import { type Endpoint, parseEndpoint } from './endpoint.ts'
 import { checkHostName, trustAuthorities } from './trust.ts'
 
@@ -89,5 +89,10 @@ function parseTls(tls: ClientTls): ConnectionOptions {
   const context = ca ? { ...tls, ...trustAuthorities(ca), allowPartialTrustChain } : tls
   // An explicit CA enables verification even if NODE_TLS_REJECT_UNAUTHORIZED=0 is set.
   const strict = ca ? { rejectUnauthorized: true } : {}
-  return { ...strict, ...tls, checkServerIdentity, secureContext: createSecureContext(context) }
+  return {
+    ...strict,
+    ...omitUndefined(tls),
+    checkServerIdentity,
+    secureContext: createSecureContext(context),
+  }
 }

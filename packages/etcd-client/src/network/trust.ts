@@ -50,7 +50,7 @@ export function checkHostName(
   certificate: PeerCertificate,
   ca?: Trust['ca'],
 ): Error | undefined {
-  if (isIP(host) !== 0) return checkServerIdentity(host, certificate)
+  if (isIP(host) !== 0) return checkAddress(host, certificate)
   const names = (certificate.subjectaltname ?? '').toLowerCase().split(', ')
   const name = host.toLowerCase().replace(/\.$/, '')
   const wildcard = name.replace(/^[^.]+(?=\.)/, '*')
@@ -60,6 +60,18 @@ export function checkHostName(
   if (splitPem(ca).some((block) => isRoot(new X509Certificate(block)))) return undefined
   const reason = `the certificate has no subject alternative name (SAN) for ${host}`
   return Object.assign(new Error(reason), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
+}
+
+/**
+ * Some releases of Node, such as 24.18, never match an IPv6 address (nodejs/node#64144), so OpenSSL
+ * decides on an IPv6 address that Node rejects.
+ */
+function checkAddress(host: string, certificate: PeerCertificate): Error | undefined {
+  const mismatch = checkServerIdentity(host, certificate)
+  if (mismatch === undefined || isIP(host) !== 6) return mismatch
+  // A certificate cannot contain a zone, such as the `%eth0` of a link-local address.
+  const address = host.replace(/%.*/, '')
+  return new X509Certificate(certificate.raw).checkIP(address) === undefined ? mismatch : undefined
 }
 
 function splitPem(ca: NonNullable<Trust['ca']>): readonly string[] {

@@ -14,6 +14,7 @@ import {
   checkObject,
   checkOptional,
   describeUnknownOption,
+  omitUndefined,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
@@ -67,10 +68,15 @@ export async function startKvStore(
   options: KvStoreOptions | ClusteredKvStoreOptions<KvClusterMember>,
 ): Promise<StartedKvStore | ClusteredKvStore<KvClusterMember>> {
   checkObject('options', options)
+  return await (isClustered(options) ? startOnMember(options) : startOnNode(options))
+}
+
+function isClustered(
+  options: Partial<Record<'cluster' | 'storage', unknown>>,
+): options is ClusteredKvStoreOptions<KvClusterMember> {
   // A program may spread the options of its transport, whose `cluster` is a name.
-  const isClustered =
-    'cluster' in options && (typeof options.cluster === 'function' || !('storage' in options))
-  return await (isClustered ? startOnMember(options) : startOnNode(options))
+  const { cluster, storage } = options
+  return typeof cluster === 'function' || (cluster !== undefined && storage === undefined)
 }
 
 async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
@@ -105,7 +111,9 @@ async function startOnMember<Member extends KvClusterMember>(
   options: ClusteredKvStoreOptions<Member>,
 ): Promise<ClusteredKvStore<Member>> {
   checkFunction('cluster', options.cluster)
-  const unknown = Object.keys(options).find((name) => !CLUSTERED_OPTIONS.includes(name))
+  const unknown = Object.keys(omitUndefined(options)).find(
+    (name) => !CLUSTERED_OPTIONS.includes(name),
+  )
   if (unknown !== undefined)
     throw new TypeError(
       `${describeUnknownOption(unknown, CLUSTERED_OPTIONS)} (with cluster, pass the node's options to startMember)`,

@@ -40,16 +40,26 @@ const encoder = new TextEncoder()
 /** Rejects unknown fields: a misspelled `compare` or `lease` would silently change a write. */
 function checkFields(name: string, value: object, known: readonly string[]): void {
   checkObject(name, value)
-  for (const field in value)
-    if (!known.includes(field))
-      throw new TypeError(
-        `unknown field ${JSON.stringify(field)} in ${name}: expected ${known.join(', ')}`,
-      )
+  for (const field in value) if (!known.includes(field)) throw unknownField(name, field, known)
+}
+
+/** Like `checkFields`, but an undefined option counts as omitted. */
+function checkOptionNames(name: string, options: object, known: readonly string[]): void {
+  checkObject(name, options)
+  for (const field in options)
+    if (!known.includes(field) && Reflect.get(options, field) !== undefined)
+      throw unknownField(name, field, known)
+}
+
+function unknownField(name: string, field: string, known: readonly string[]): TypeError {
+  return new TypeError(
+    `unknown field ${JSON.stringify(field)} in ${name}: expected ${known.join(', ')}`,
+  )
 }
 
 export function checkOptions(options: Waiting, ...known: readonly string[]): void {
   if (options === NO_OPTIONS) return
-  checkFields('options', options, [...known, 'signal'])
+  checkOptionNames('options', options, [...known, 'signal'])
   checkSignal('signal', options.signal)
 }
 
@@ -92,7 +102,7 @@ export function toRange(keys: KvKeys, options: KvRangeOptions): RangeInit {
   const { limit, after, revision, order = 'ascending', consistency = 'linearizable' } = options
   // Do not accept the Raft node's `atLeast` option here. It expects a log index, and a caller who
   // passed a revision by mistake would get stale reads.
-  if (consistency !== 'linearizable') checkFields('consistency', consistency, ['maxLagMs'])
+  if (consistency !== 'linearizable') checkOptionNames('consistency', consistency, ['maxLagMs'])
   if (limit !== undefined) checkInteger('limit', limit, 1)
   if (revision !== undefined) checkInteger('revision', revision, 1)
   requireOneOf('order', order, ['ascending', 'descending'])
@@ -136,7 +146,8 @@ export function toLeaseId(lease: KvLeaseId): bigint {
 export function toTxn(txn: KvTxn): TxnRequest {
   checkFields('the transaction', txn, ['compare', 'success', 'failure'])
   // Reject an explicit `compare: undefined`, which would otherwise make the writes unconditional.
-  const lists = { compare: [], success: [], failure: [], ...txn }
+  const { success = [], failure = [] } = txn
+  const lists = { compare: [], ...txn, success, failure }
   for (const [name, list] of Object.entries(lists)) {
     checkArray(name, list)
     if (list.length > MAX_TXN_ITEMS)

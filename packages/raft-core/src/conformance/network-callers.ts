@@ -94,6 +94,28 @@ function identityTests(test: NetworkTest, { tls, vacantAddress, vacantPath }: Ca
     await checkAccepted(await nodes.start('a', { tls: tls.elsewhere }), b)
   })
 
+  for (const [name, whenCalling] of [
+    ['servername', { servername: 'localhost' }],
+    ['checkServerIdentity', { checkServerIdentity: () => undefined }],
+  ] as const)
+    test(`${name} in whenCalling also verifies callers`, async (nodes) => {
+      const checkServerIdentity = (host: string): Error | undefined =>
+        host === 'localhost' ? undefined : new Error('not a member')
+      const own = { tls: extend(tls.b, { checkServerIdentity, whenCalling }) }
+      const b = await nodes.start('b', own)
+      b.setPeers({ id: 'a', address: await vacantAddress() })
+      await checkAccepted(await nodes.start('a', own), b)
+    })
+
+  test('whenCalling does not verify callers if it has a client certificate', async (nodes) => {
+    const whenCalling = { ...tls.b, checkServerIdentity: () => undefined }
+    const b = await nodes.start('b', {
+      tls: extend(tls.b, { whenCalling, verifyCallerHost: true }),
+    })
+    b.setPeers({ id: 'a', address: await vacantAddress() })
+    await checkRejected(await nodes.start('a', { tls: tls.elsewhere }), b)
+  })
+
   for (const [name, options] of [
     ['verifyCallerHost is false', { verifyCallerHost: false }],
     ['the node has a separate client certificate', { whenCalling: tls.elsewhere }],

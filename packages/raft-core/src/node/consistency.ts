@@ -20,11 +20,17 @@ export type Consistency =
 export function validateConsistency(consistency: Consistency): RangeError | null {
   if (consistency === 'linearizable') return null
   if (typeof consistency === 'object' && consistency !== null) {
-    if ('atLeast' in consistency) {
+    if (hasMinimumIndex(consistency)) {
       if (Number.isSafeInteger(consistency.atLeast) && consistency.atLeast >= 0) return null
     } else if (consistency.maxLagMs >= 0) return null
   }
   return new RangeError(
     "consistency must be 'linearizable', { maxLagMs } or { atLeast }, with a non-negative number",
   )
+}
+
+export function hasMinimumIndex(
+  consistency: Exclude<Consistency, 'linearizable'>,
+): consistency is { readonly atLeast: LogIndex } {
+  return 'atLeast' in consistency && consistency.atLeast !== undefined
 }

@@ -2,7 +2,7 @@ import { RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft, ReadOutcome } from '../protocol/raft.ts'
 import type { LogIndex, NodeId } from '../types.ts'
-import type { Consistency } from './consistency.ts'
+import { type Consistency, hasMinimumIndex } from './consistency.ts'
 
 interface Read {
   readonly deadline: number
@@ -110,7 +110,7 @@ export class Reads {
    */
   indexFor(consistency: Consistency, nowMs: number): LogIndex | null {
     if (consistency === 'linearizable') return null
-    if ('atLeast' in consistency) return consistency.atLeast
+    if (hasMinimumIndex(consistency)) return consistency.atLeast
     const sinceMs = nowMs - consistency.maxLagMs
     if (this.#currentAsOfMs >= sinceMs) return 0
     const { index, requestedAtMs } = this.#confirmed

@@ -4,7 +4,7 @@ import type { Heartbeat, Message, PreVote } from '../messages.ts'
 import { type NodeId, ORIGIN, type Peer } from '../types.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import { placeToCall } from './places.ts'
-import { type PeerTls, verifiesCallerHost } from './tls-options.ts'
+import { callerTls, type PeerTls, verifiesCallerHost } from './tls-options.ts'
 
 /**
  * The remote end of an inbound connection.
@@ -138,7 +138,7 @@ export class CallerVerifier {
       const place = placeToCall(address, this.#parts.options)
       // During a migration, a member's plaintext address need not be in its certificate yet.
       if (!place.secure) return true
-      return !checkHost(tls.servername || ('path' in place ? 'localhost' : place.host))
+      return !checkHost(callerTls(tls).servername || ('path' in place ? 'localhost' : place.host))
     } catch {
       // The address is invalid, or the application's `checkServerIdentity` threw.
       return false

@@ -26,5 +26,5 @@ export {
   type WireLink,
 } from './peer-transport.ts'
 export { type Listening, placeToCall, type Security } from './places.ts'
-export { authorizeCaller } from './tls-options.ts'
+export { authorizeCaller, callerTls, inboundTls, outboundTls } from './tls-options.ts'
 export { Calling } from '../deprecated.ts'

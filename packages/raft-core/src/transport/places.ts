@@ -1,5 +1,5 @@
 /** Validates listen addresses and peer addresses, and determines which of them use TLS. */
-import { checkOptional, warnUnknownOptions, wrongType } from '../checks.ts'
+import { checkOptional, omitUndefined, warnUnknownOptions, wrongType } from '../checks.ts'
 import { parseAddress, type Place } from './address.ts'
 
 /** An endpoint to listen on. Port 0 selects an ephemeral port, which `address()` reports. */
@@ -34,7 +34,10 @@ export function placesToListen(
 ): readonly ListeningPlace[] {
   const given = [listen].flat()
   for (const place of given) checkPlace(place)
-  const places = given.map((place) => ({ ...place, secure: isSecure(place, security) }))
+  const places = given.map((place) => ({
+    ...omitUndefined(place),
+    secure: isSecure(place, security),
+  }))
   if (places.length === 0) throw new RangeError('listen must contain at least one endpoint')
   return places
 }

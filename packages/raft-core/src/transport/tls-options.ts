@@ -1,6 +1,7 @@
 /** Rules for the TLS options that the network transports share. */
-import { checkOptional, warnUnknownOptions } from '../checks.ts'
+import { checkOptional, omitUndefined, warnUnknownOptions } from '../checks.ts'
 import { emitWarning } from '../warnings.ts'
+import { checkHostIdentity } from './host-identity.ts'
 import type { Security } from './places.ts'
 
 /** The options that hold a key and its certificate. `pfx` is an alternative to `key` and `cert`. */
@@ -24,7 +25,8 @@ export interface PeerTls extends KeyPair {
   readonly checkCaller?: unknown
   readonly checkServerIdentity?: unknown
   readonly explain?: unknown
-  readonly whenCalling?: KeyPair & { readonly rejectUnauthorized?: boolean }
+  readonly whenCalling?: KeyPair &
+    Pick<PeerTls, 'rejectUnauthorized' | 'servername' | 'checkServerIdentity'>
 }
 
 /** The options whose absence silently weakens the checks. */
@@ -58,7 +60,7 @@ export function findTlsMistake({ tls, mixed }: Security & { tls: PeerTls | null 
   if (tls === null)
     return mixed?.listen === 'tls' ? 'mixed has no effect without tls: traffic is plaintext' : null
   const hasOther = ['pfx', 'SNICallback', 'secureContext', 'pskCallback'].some(
-    (name) => name in tls,
+    (name) => Reflect.get(tls, name) !== undefined,
   )
   if (!hasOther && !(tls.key && tls.cert)) return 'tls needs key and cert, or no peer can connect'
   return null
@@ -74,10 +76,62 @@ export function mergeTls<Tls extends PeerTls>(current: Tls, renewal: Tls): Tls {
 function overlay<Options extends KeyPair>(current: Options, renewal: Options): Options {
   // Node accepts both forms of a key pair together, and could then keep using the old certificate.
   const replaced = renewal.pfx ? ['key', 'cert'] : renewal.cert ? ['pfx'] : []
-  return Object.fromEntries([
-    ...Object.entries(current).filter(([name]) => !replaced.includes(name)),
-    ...Object.entries(renewal).filter(([, value]) => value !== undefined),
-  ]) as Options
+  const kept = Object.entries(current).filter(([name]) => !replaced.includes(name))
+  return { ...Object.fromEntries(kept), ...omitUndefined(renewal) } as Options
+}
+
+/**
+ * Returns the options for Node's TLS server.
+ *
+ * @internal
+ */
+export function inboundTls<Tls extends PeerTls>(tls: Tls): Tls {
+  return {
+    ...omitUndefined(tls),
+    // Node would disable mutual TLS for every value except `true`, including null and 'true'.
+    requestCert: tls.requestCert !== false,
+    rejectUnauthorized: tls.rejectUnauthorized !== false,
+  } as Tls
+}
+
+/**
+ * TLS options with a host name check.
+ *
+ * @internal
+ */
+export type VerifyingTls<Tls extends PeerTls> = Tls & {
+  readonly rejectUnauthorized: boolean
+  readonly checkServerIdentity: NonNullable<Tls['checkServerIdentity']>
+}
+
+/**
+ * Returns the options for an outbound connection.
+ *
+ * @internal
+ */
+export function outboundTls<Tls extends PeerTls>(tls: Tls): VerifyingTls<Tls> {
+  const given = { ...omitUndefined(tls), ...omitUndefined(tls.whenCalling ?? {}) } as Tls
+  return {
+    ...given,
+    // Always set, so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot disable peer verification.
+    rejectUnauthorized: given.rejectUnauthorized !== false,
+    checkServerIdentity: given.checkServerIdentity ?? checkHostIdentity,
+  }
+}
+
+/**
+ * Returns the options that verify the host of a caller. If members use one certificate in both
+ * directions, it must pass the same check in both. `whenCalling` does not describe how to verify a
+ * separate client certificate, because outbound connections never see one.
+ *
+ * @internal
+ */
+export function callerTls<Tls extends PeerTls>(tls: Tls): VerifyingTls<Tls> {
+  return outboundTls(hasClientCertificate(tls) ? { ...tls, whenCalling: {} } : tls)
+}
+
+function hasClientCertificate({ whenCalling }: PeerTls): boolean {
+  return Boolean(whenCalling?.cert || whenCalling?.pfx)
 }
 
 /**
@@ -86,9 +140,8 @@ function overlay<Options extends KeyPair>(current: Options, renewal: Options): O
  * client certificate often names no host.
  */
 export function verifiesCallerHost(tls: PeerTls): boolean {
-  const { cert, pfx, rejectUnauthorized } = tls.whenCalling ?? {}
-  const isVerified = tls.rejectUnauthorized !== false && rejectUnauthorized !== false
-  return tls.verifyCallerHost ?? (isVerified && !cert && !pfx)
+  const isVerified = tls.rejectUnauthorized !== false && outboundTls(tls).rejectUnauthorized
+  return tls.verifyCallerHost ?? (isVerified && !hasClientCertificate(tls))
 }
 
 /**

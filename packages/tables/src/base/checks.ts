@@ -6,10 +6,15 @@ export function checkOptions(name: string, options: unknown, known?: readonly st
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw new TypeError(`${name} must be an object`)
   for (const each in options)
-    if (known?.includes(each) === false)
+    if (known?.includes(each) === false && !countsAsOmitted(Reflect.get(options, each), known))
       throw new TypeError(
         `unknown property ${each} in ${name}; valid properties are ${known.join(', ')}`,
       )
+}
+
+/** Among options that select rows, an undefined value may be a misspelt and missing bound. */
+function countsAsOmitted(value: unknown, known: readonly string[]): boolean {
+  return value === undefined && !known.includes('from')
 }
 
 export function checkInteger(name: string, value: number, min: number): void {

@@ -76,7 +76,8 @@ export class ClusterLink {
     const { etcd, closed } = this.#deps
     if (this.#inFlight++ === 0) this.#monitorResponses()
     try {
-      const response = await request(etcd, { signal: closed, traceRetry: this.#note, ...options })
+      const signal = options?.signal ?? closed
+      const response = await request(etcd, { traceRetry: this.#note, ...options, signal })
       this.#recordResponse()
       return response
     } catch (error) {

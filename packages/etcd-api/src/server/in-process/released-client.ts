@@ -38,7 +38,10 @@ export function releasedClient(
     lease: (ttl, options) => client.lease(truncated(ttl), stripRejectedOptions(options)),
     watch: (keys, options) =>
       canceledIfRejected(
-        client.watch(toReadKeys(keys), { startRevision: 0, ...stripRejectedOptions(options) }),
+        client.watch(toReadKeys(keys), {
+          ...stripRejectedOptions(options),
+          startRevision: options?.startRevision ?? 0,
+        }),
       ),
   }
 }

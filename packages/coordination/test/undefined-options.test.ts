@@ -1,0 +1,24 @@
+import { startServer } from '@coracle/etcd-api'
+import { withUndefined } from '@coracle/tooling-test-support'
+import { expect, test } from 'vitest'
+import { coordination, observeLeader } from '../src/index.ts'
+
+test('locks, elections and schedules use the default for an undefined option', async () => {
+  await using server = await startServer()
+  const unset = withUndefined()
+  const locks = coordination(server.client, unset)
+  expect(await locks.lock('a', unset, () => 1)).toBe(1)
+  expect(await locks.tryLock('a', unset, () => 2)).toMatchObject({ result: 2 })
+  expect(await locks.leader('a', unset)).toBeNull()
+  for await (const leader of observeLeader(server.client, 'a', unset)) {
+    expect(leader).toBeNull()
+    break
+  }
+  const led = new AbortController()
+  await locks.lead('a', withUndefined({ signal: led.signal }), () => led.abort())
+  const ran = new AbortController()
+  const next = (after: Date) => new Date(after.getTime() + 1)
+  const schedule = withUndefined({ next, runs: 'at-most-once', signal: ran.signal })
+  await locks.schedule('b', schedule, () => ran.abort())
+  expect([led.signal.aborted, ran.signal.aborted]).toEqual([true, true])
+})

@@ -1,0 +1,17 @@
+import { X509Certificate } from 'node:crypto'
+import {
+  certify,
+  IPV6_MATCHES,
+  withoutIPv6Matching,
+} from '@coracle/tooling-test-support/certificates'
+import { expect, test } from 'vitest'
+import { checkHostName } from '../src/network/trust.ts'
+
+test.for(IPV6_MATCHES)(
+  'a certificate for %s matches the host %s: %s',
+  ([address, host, matches]) => {
+    using _ = withoutIPv6Matching()
+    const certificate = new X509Certificate(certify(host, address).cert).toLegacyObject()
+    expect(checkHostName(host, certificate) === undefined).toBe(matches)
+  },
+)

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest'
+import { START_OPTIONS } from '../src/node/node.ts'
+import { resolveOptions } from '../src/options.ts'
+import { NETWORK_OPTIONS, resolveNetworkOptions } from '../src/transport/options.ts'
+import { voters } from './support/messages.ts'
+import { watchOutcome, World } from './support/world.ts'
+
+function unset(names: readonly string[]): object {
+  return Object.fromEntries(names.map((name) => [name, undefined]))
+}
+
+test('startNode uses the default for an undefined option, and reconfigure keeps the value', async () => {
+  await using world = new World()
+  const supplied = ['id', 'storage', 'stateMachine', 'transport', 'environment']
+  const optional = unset(START_OPTIONS.filter((name) => !supplied.includes(name)))
+  const { node } = await world.start('a', { ...optional, membership: voters('a'), keepEntries: 7 })
+  const changed = node.reconfigure(unset(START_OPTIONS))
+  await world.settle()
+  expect(await changed).toEqual(resolveOptions({ keepEntries: 7 }))
+})
+
+test('a read uses maxLagMs if atLeast is undefined', async () => {
+  await using world = await World.of(['a'])
+  const consistency = { atLeast: undefined, maxLagMs: 1_000 }
+  const read = world.at('a').node.read({ consistency })
+  watchOutcome(read)
+  await world.settle()
+  expect(await read).toBeGreaterThan(0)
+})
+
+test('a network transport uses the default for an undefined option', () => {
+  const required = { id: 'a', cluster: 'test', listen: { host: 'a', port: 1 } }
+  const listen = { ...unset(['path', 'secure']), ...required.listen }
+  expect(resolveNetworkOptions({ ...unset(NETWORK_OPTIONS), ...required, listen })).toStrictEqual({
+    ...resolveNetworkOptions(required),
+    trace: expect.any(Function),
+  })
+})
