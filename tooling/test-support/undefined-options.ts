@@ -1,7 +1,18 @@
 /** Tests that an option that is undefined behaves as if it were omitted. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
 
-const PACKAGES = new URL('../../packages/', import.meta.url)
+/** Some packages compile their tests without Node's types, so this file declares what it uses. */
+interface Files {
+  existsSync(path: string): boolean
+  readdirSync(path: string): string[]
+  readFileSync(path: string, encoding: 'utf8'): string
+}
+
+interface Host {
+  readonly process: { getBuiltinModule(name: 'node:fs'): Files }
+}
+
+const files = (globalThis as unknown as Host).process.getBuiltinModule('node:fs')
+const PACKAGES = `${Reflect.get(import.meta, 'dirname') as string}/../../packages`
 const PROPERTY = /^ +(?:readonly )?(\w+)\??:/gm
 /** The options of `node:tls` that our options inherit. The API reports do not list them. */
 const NODE_TLS_OPTIONS = [
@@ -38,12 +49,13 @@ export function withUndefined<const Options extends object>(
 }
 
 function listKnownOptions(): readonly string[] {
-  const reported = readdirSync(PACKAGES)
-    .map((name) => new URL(`${name}/api/`, PACKAGES))
-    .filter((directory) => existsSync(directory))
-    .flatMap((directory) => readdirSync(directory).map((file) => new URL(file, directory)))
-    .filter(({ pathname }) => pathname.endsWith('.api.md'))
-    .flatMap((report) => [...readFileSync(report, 'utf8').matchAll(PROPERTY)])
+  const reported = files
+    .readdirSync(PACKAGES)
+    .map((name) => `${PACKAGES}/${name}/api`)
+    .filter((directory) => files.existsSync(directory))
+    .flatMap((directory) => files.readdirSync(directory).map((file) => `${directory}/${file}`))
+    .filter((path) => path.endsWith('.api.md'))
+    .flatMap((report) => [...files.readFileSync(report, 'utf8').matchAll(PROPERTY)])
     .map(([, name = '']) => name)
   if (reported.length === 0) throw new Error('the API reports list no properties: run pnpm api')
   return [...reported, ...NODE_TLS_OPTIONS].filter((name) => !NOT_OPTIONS.has(name))

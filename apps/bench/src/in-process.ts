@@ -5,6 +5,7 @@ import {
   startNode,
   type StateMachine,
   type Storage,
+  wrapStorage,
 } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
@@ -91,19 +92,12 @@ export async function leaderOf(nodes: readonly RaftNode[]): Promise<RaftNode> {
 }
 
 function slowed(storage: Storage, writeMs: number): Storage {
-  return {
-    load: () => storage.load(),
+  return wrapStorage(storage, {
     async append(batch) {
       await new Promise((resolve) => setTimeout(resolve, writeMs))
       await storage.append(batch)
     },
-    entries: (from, to, options) => storage.entries(from, to, options),
-    compact: (position) => storage.compact(position),
-    writeSnapshot: (meta, chunks, options) => storage.writeSnapshot(meta, chunks, options),
-    dropUnfinished: () => storage.dropUnfinished(),
-    readSnapshot: () => storage.readSnapshot(),
-    [Symbol.asyncDispose]: () => storage[Symbol.asyncDispose](),
-  }
+  })
 }
 
 /** A state machine that only counts commands, to keep its overhead negligible. */

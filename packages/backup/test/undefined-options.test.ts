@@ -1,4 +1,4 @@
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { listBackups, openBackup, planPutBack, startBackup, verifyBackups } from '../src/index.ts'
 import { newDirectory, newServer } from './support.ts'

@@ -1,5 +1,5 @@
 import { startServer } from '@coracle/etcd-api'
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { coordination, observeLeader } from '../src/index.ts'
 

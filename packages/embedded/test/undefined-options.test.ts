@@ -1,4 +1,4 @@
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { recoverEmbedded, restoreEmbedded } from '../src/index.ts'
 import { newDirectory, QUIET, start } from './support.ts'

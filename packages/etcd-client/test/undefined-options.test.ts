@@ -1,5 +1,5 @@
-import { withUndefined } from '@coracle/tooling-test-support'
 import { certify } from '@coracle/tooling-test-support/certificates'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { type EtcdClient, etcdClient } from '../src/index.ts'
 import { resolveNetwork } from '../src/network/options.ts'

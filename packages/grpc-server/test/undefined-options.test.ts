@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import tls from 'node:tls'
-import { withUndefined } from '@coracle/tooling-test-support'
 import { certify } from '@coracle/tooling-test-support/certificates'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, onTestFinished, test } from 'vitest'
 import { grpcServer } from '../src/index.ts'
 import { resolveLimits } from '../src/options.ts'

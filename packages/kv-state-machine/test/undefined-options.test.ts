@@ -1,6 +1,6 @@
 import { bootstrapMembership, memoryStateFiles, startNode } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test } from 'vitest'
 import { durableKvStateMachine, kvStateMachine, startKvStore } from '../src/index.ts'

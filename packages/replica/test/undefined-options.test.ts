@@ -1,5 +1,5 @@
 import { memoryStorage } from '@coracle/storage-memory'
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { defineMachine, startReplica } from '../src/index.ts'
 import { resolveSettings } from '../src/options.ts'

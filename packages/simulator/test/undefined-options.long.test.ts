@@ -1,4 +1,4 @@
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { simulate } from '../src/index.ts'
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, onTestFinished, test } from 'vitest'
 import { levelStorage } from '../src/index.ts'
 

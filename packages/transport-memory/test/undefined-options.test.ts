@@ -1,5 +1,5 @@
-import { until, withUndefined } from '@coracle/tooling-test-support'
 import type { Message } from '@coracle/raft-core'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { memoryNetwork } from '../src/index.ts'
 
@@ -14,6 +14,5 @@ test('memoryNetwork delivers messages if its options are undefined', async () =>
   const message = { type: 'read-index', from: 'a', to: 'b', term: 1, id: 1 } as const
   a.setPeers([{ id: 'b', address: '' }])
   a.send(message)
-  await until(() => received.length > 0)
-  expect(received).toEqual([message])
+  await expect.poll(() => received, { timeout: 30_000 }).toEqual([message])
 })

@@ -1,5 +1,6 @@
-import { until, withUndefined } from '@coracle/tooling-test-support'
+import { until } from '@coracle/tooling-test-support'
 import { certify } from '@coracle/tooling-test-support/certificates'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { expect, test } from 'vitest'
 import { resolveOptions } from '../src/options.ts'
 import { beat, refusals, startNode } from './nodes.ts'
@@ -30,7 +31,9 @@ test('nodes connect with undefined TLS options, also after renewTls', async () =
 test.for([[undefined], [null], ['true']])(
   'a caller without a certificate is rejected if requestCert is %j',
   async ([requestCert]) => {
-    const b = await startNode('b', { tls: withUndefined({ ...tls, requestCert }) })
+    const b = await startNode('b', {
+      tls: withUndefined({ ...tls, requestCert: requestCert as never }),
+    })
     const a = await startNode('a', { tls: { ca: tls.ca } })
     a.transport.setPeers([{ id: 'b', address: b.address }])
     await until(() => (beat(a.transport), b.received.length + refusals(b).length > 0))

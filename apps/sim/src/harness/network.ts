@@ -1,4 +1,11 @@
-import type { Message, NodeId, Peer, Transport } from '@coracle/raft-core'
+import {
+  type Message,
+  type NodeId,
+  type Peer,
+  type Transport,
+  wrapHandlers,
+  wrapTransport,
+} from '@coracle/raft-core'
 import { type NetworkConditions, type Random, VirtualNetwork } from '@coracle/simulator/world'
 import type { RecordedWorld } from '../world.ts'
 import { Dns } from './dns.ts'
@@ -154,17 +161,19 @@ export class AddressNetwork extends VirtualNetwork {
       from: idOf(message.from),
       to: id,
     })
-    return {
+    return wrapTransport(inner, {
       start: (handlers) =>
-        inner.start({
-          onMessage: (message) =>
-            this.#dropped.has(message.from) || handlers.onMessage(incoming(message)),
-          onSnapshot: (message, open) => handlers.onSnapshot(incoming(message), open),
-          onUnreachable: (name) => handlers.onUnreachable(idOf(name)),
-          onDown: (name) => handlers.onDown?.(idOf(name)),
-          onUp: (name) =>
-            reportsConnections && name === locate(idOf(name)) && handlers.onUp?.(idOf(name)),
-        }),
+        inner.start(
+          wrapHandlers(handlers, {
+            onMessage: (message) =>
+              this.#dropped.has(message.from) || handlers.onMessage(incoming(message)),
+            onSnapshot: (message, open) => handlers.onSnapshot(incoming(message), open),
+            onUnreachable: (name) => handlers.onUnreachable(idOf(name)),
+            onDown: (name) => handlers.onDown?.(idOf(name)),
+            onUp: (name) =>
+              reportsConnections && name === locate(idOf(name)) && handlers.onUp?.(idOf(name)),
+          }),
+        ),
       setPeers(all) {
         peers = new Map(all.map((peer) => [peer.id, peer.address]))
       },
@@ -183,7 +192,7 @@ export class AddressNetwork extends VirtualNetwork {
         if (isOpen) this.leave(own)
         isOpen = false
       },
-    }
+    })
   }
 
   /** Permanently drops a node's Raft messages, including those in flight. */

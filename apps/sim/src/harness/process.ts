@@ -1,5 +1,11 @@
 import type { Network } from '@coracle/cluster'
-import type { Environment, NodeId, Transport, TransportHandlers } from '@coracle/raft-core'
+import {
+  type Environment,
+  type NodeId,
+  type Transport,
+  type TransportHandlers,
+  wrapTransport,
+} from '@coracle/raft-core'
 import { virtualEnvironment } from '@coracle/simulator/world'
 import type { Client, Handler } from './network.ts'
 import type { HostWorld } from './world.ts'
@@ -33,7 +39,9 @@ export class Process implements Client {
   transport(id: NodeId, cluster?: string): Transport {
     const transport = this.#world.network.transport(this, id, cluster)
     this.#transports.push(transport)
-    return { ...transport, start: (handlers) => transport.start((this.handlers = handlers)) }
+    return wrapTransport(transport, {
+      start: (handlers) => transport.start((this.handlers = handlers)),
+    })
   }
 
   /** Serves requests at this process's address. Returns a function that stops listening. */

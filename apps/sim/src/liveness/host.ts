@@ -10,6 +10,8 @@ import {
   startNode,
   type StateMachine,
   type Transport,
+  wrapHandlers,
+  wrapTransport,
 } from '@coracle/raft-core'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
@@ -111,30 +113,30 @@ export class Host extends SimulatedHost<RaftNode, World> {
     this.id = id
     const inner = process.transport(id)
     let offers = 0
-    return {
-      ...inner,
+    return wrapTransport(inner, {
       start: (handlers) =>
-        inner.start({
-          ...handlers,
-          onSnapshot: (message, open) => {
-            offers += 1
-            if (offers > MAX_PENDING_OFFERS)
-              this.world.violated(
-                'bounded queues',
-                `${this.address} holds ${offers} snapshot offers`,
-              )
-            const receiving = handlers.onSnapshot(message, async (held) => {
-              const { offset, chunks } = await open(held)
-              this.transfers += 1
-              return { offset, chunks: this.#receive(chunks) }
-            })
-            return receiving.finally(() => (offers -= 1))
-          },
-        }),
+        inner.start(
+          wrapHandlers(handlers, {
+            onSnapshot: (message, open) => {
+              offers += 1
+              if (offers > MAX_PENDING_OFFERS)
+                this.world.violated(
+                  'bounded queues',
+                  `${this.address} holds ${offers} snapshot offers`,
+                )
+              const receiving = handlers.onSnapshot(message, async (held) => {
+                const { offset, chunks } = await open(held)
+                this.transfers += 1
+                return { offset, chunks: this.#receive(chunks) }
+              })
+              return receiving.finally(() => (offers -= 1))
+            },
+          }),
+        ),
       send: (message) => (this.shouldDrop(message) ? undefined : inner.send(message)),
       sendSnapshot: (message, open, { signal }) =>
         inner.sendSnapshot(message, open, { signal: this.#withReset(signal) }),
-    }
+    })
   }
 
   #withReset(signal: AbortSignal): AbortSignal {

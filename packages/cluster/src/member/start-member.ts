@@ -71,7 +71,7 @@ async function start<Result>(
     waitForSpace: space,
     hasOwnThread: hooks !== undefined,
   })
-  const stateMachine = await data.loadSnapshot(options.stateMachine, signal)
+  const stateMachine = await data.loadSnapshot(options.stateMachine, signal, settings.log)
   const self = { id: await data.identify(environment), address }
 
   const presence = new Presence(self, settings, data)

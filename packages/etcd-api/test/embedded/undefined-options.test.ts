@@ -1,6 +1,6 @@
 import { bootstrapMembership, startNode } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
-import { withUndefined } from '@coracle/tooling-test-support'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, test } from 'vitest'
 import {

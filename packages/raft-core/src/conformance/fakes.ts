@@ -36,12 +36,10 @@ export function fakeStorage(): Storage {
   }
 }
 
-/** The transport methods that a node needs for sending. */
-export type Sender = Pick<Transport, 'setPeers' | 'send' | 'sendSnapshot'>
-
-/** Creates a fake sender that delivers messages by calling the recipient's handlers directly. */
-export function fakeSender(running: ReadonlyMap<NodeId, TransportHandlers>): Sender {
+/** Creates a fake transport that delivers messages by calling the recipient's handlers directly. */
+export function fakeTransport(running: ReadonlyMap<NodeId, TransportHandlers>): Transport {
   return {
+    async start() {},
     setPeers() {},
     send: (message) => queueMicrotask(() => running.get(message.to)?.onMessage(message)),
     async sendSnapshot(message, open) {
@@ -49,6 +47,7 @@ export function fakeSender(running: ReadonlyMap<NodeId, TransportHandlers>): Sen
       check(receiver !== undefined, `node ${message.to} is stopped`)
       await receiver.onSnapshot(message, open)
     },
+    async [Symbol.asyncDispose]() {},
   }
 }
 

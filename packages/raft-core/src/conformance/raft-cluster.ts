@@ -4,8 +4,9 @@ import type { Storage } from '../contracts/storage.ts'
 import type { TransportHandlers } from '../contracts/transport.ts'
 import { type RaftNode, startNode } from '../node/node.ts'
 import { bootstrapMembership, type NodeId } from '../types.ts'
+import { wrapTransport } from '../wrap.ts'
 import { check } from './check.ts'
-import { fakeMachine, fakeSender, fakeStorage } from './fakes.ts'
+import { fakeMachine, fakeTransport, fakeStorage } from './fakes.ts'
 import { type Cluster, eventually, NODE_IDS, settled } from './transport-cluster.ts'
 
 type Machine = StateMachine | DurableStateMachine
@@ -66,7 +67,7 @@ export class RaftCluster implements AsyncDisposable {
     this.#storages.set(id, storage)
     const stateMachine = await openMachine(id, this.machines.get(id))
     this.machines.set(id, stateMachine)
-    const sender = network?.member(id).transport ?? fakeSender(this.#handlers)
+    const transport = network?.member(id).transport ?? fakeTransport(this.#handlers)
     const peers = NODE_IDS.map((id) => ({ id, address: network?.address(id) ?? id }))
     const node = await startNode({
       ...OPTIONS,
@@ -74,13 +75,12 @@ export class RaftCluster implements AsyncDisposable {
       membership: bootstrapMembership(peers),
       storage,
       stateMachine,
-      transport: {
+      // The transport is already running, and outlives the node.
+      transport: wrapTransport(transport, {
+        reportsPeerStatus: false,
         start: async (handlers) => void this.#handlers.set(id, handlers),
-        setPeers: sender.setPeers.bind(sender),
-        send: sender.send.bind(sender),
-        sendSnapshot: sender.sendSnapshot.bind(sender),
         async [Symbol.asyncDispose]() {},
-      },
+      }),
     })
     this.#nodes.set(id, node)
   }

@@ -12,8 +12,7 @@ export interface BegunSnapshot {
 
 /**
  * Calls the state machine's `snapshot` method, and reports whether commands must be paused while
- * the chunks are read (`isLive`). If you wrap a state machine, use this function to snapshot the
- * inner state machine, because the node can inspect only your wrapper.
+ * the chunks are read (`isLive`). Use this function to snapshot a state machine outside a node.
  *
  * `isLive` is true if `snapshot` is a generator function, because a generator reads the state
  * lazily. It is also true if `snapshot` returns bytes, a synchronous iterable or a promise.
@@ -22,13 +21,17 @@ export function beginSnapshot(machine: {
   readonly snapshot: StateMachine['snapshot']
 }): BegunSnapshot {
   const result = machine.snapshot()
-  const isGenerator = Reflect.get(machine.snapshot, Symbol.toStringTag) === 'AsyncGeneratorFunction'
+  const isGenerator = isAsyncGeneratorFunction(machine.snapshot)
   if (!isGenerator && Symbol.asyncIterator in Object(result))
     return { chunks: result, isLive: false }
   const pending = Promise.resolve(result)
   // Prevent an unhandled rejection. The error is thrown later, when the chunks are read.
   pending.catch(() => {})
   return { chunks: copiedChunks(pending), isLive: true }
+}
+
+export function isAsyncGeneratorFunction(method: object): boolean {
+  return Reflect.get(method, Symbol.toStringTag) === 'AsyncGeneratorFunction'
 }
 
 /**

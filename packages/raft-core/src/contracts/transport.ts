@@ -10,6 +10,8 @@ import type { NodeId, Peer } from '../types.ts'
  *
  * Addressing, security, reconnection and batching are implementation-specific. The caller must
  * dispose the transport. After disposal, no messages are delivered and `send` is a no-op.
+ *
+ * To add behaviour to an existing transport, use `wrapTransport`.
  */
 export interface Transport extends AsyncDisposable {
   /** The node that this transport was created for. If set, `startNode` compares it with `id`. */
@@ -34,7 +36,7 @@ export interface Transport extends AsyncDisposable {
    * Sets the peers to connect to, which may include this node. Called whenever the list changes.
    *
    * `untrusted` are the peers that are not members, and are listed only so that this node can reply
-   * to them. A transport must not trust them because of their address. Wrappers should forward it.
+   * to them. A transport must not trust them because of their address.
    */
   setPeers(peers: readonly Peer[], untrusted?: readonly NodeId[]): void
 
@@ -88,8 +90,7 @@ export interface TransportHandlers {
   /**
    * If true, the transport may send bulk messages (`append-entries`, and `propose` unless it is `urgent`) on a separate
    * channel, so that they do not delay heartbeats, votes and replies. Order must be preserved
-   * within each channel. Raft nodes enable this flag, and handler wrappers should forward it.
-   * Default false.
+   * within each channel. Raft nodes enable this flag. Default false.
    */
   readonly acceptsReordering?: boolean
   onMessage(message: Message): void

@@ -62,6 +62,31 @@ export function checkStateOwner(stored: Stored, state: DurableSnapshotMeta | nul
     )
 }
 
+/**
+ * Returns a warning if the storage or a durable state machine lacks a field that `checkOwner` or
+ * `checkStateOwner` needs, or null. Adapters for earlier releases lack them, and must still start.
+ *
+ * @internal
+ */
+export function findMissingSafeguard(
+  { owner }: Stored,
+  state: DurableSnapshotMeta | null,
+): string | null {
+  if (owner === undefined)
+    return (
+      'the storage does not return owner from load, so the node cannot detect the storage of ' +
+      "another node: store each batch's owner, and return the latest one"
+    )
+  if (state === null || typeof state.clusterId === 'number') return null
+  if (owner === null || owner.cluster === null || state.position.index < CLUSTER_ID_INDEX)
+    return null
+  return (
+    "the state machine's snapshot has no clusterId, so the node cannot always detect the state of " +
+    'another cluster: store meta.clusterId, and return it from loadSnapshot. After an upgrade ' +
+    'from release 0.5, this is expected until the next snapshot'
+  )
+}
+
 function isForeignState(stored: Stored, state: DurableSnapshotMeta): boolean {
   const cluster = stored.owner?.cluster ?? null
   if (cluster !== null && state.clusterId !== undefined) return cluster !== state.clusterId

@@ -4,7 +4,8 @@ import type { Storage } from '../contracts/storage.ts'
 import type { Stored } from '../contracts/storage.ts'
 import { assert, RaftError } from '../errors.ts'
 import { bootstrapMembership, type LogIndex, ORIGIN, type SnapshotMeta } from '../types.ts'
-import { checkStateOwner } from './owner.ts'
+import type { Warn } from '../warnings.ts'
+import { checkStateOwner, findMissingSafeguard } from './owner.ts'
 import { withClusterId } from './snapshots/durable-state.ts'
 import { restoreSnapshot } from './snapshots/memory-state.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
@@ -36,6 +37,7 @@ interface Dependencies<Machine> {
   readonly stored: Stored
   readonly stateMachine: Machine
   readonly signal: AbortSignal
+  readonly warn: Warn
 }
 
 /** Restores the state machine at node startup. */
@@ -77,6 +79,7 @@ export function checkStoredSnapshot({ compacted, snapshot }: Stored): void {
 async function restoreMemory(parts: Dependencies<StateMachine>): Promise<RestoredState> {
   const { storage, stateMachine, signal } = parts
   checkStoredSnapshot(parts.stored)
+  warnOfMissingSafeguard(parts, null)
   const { snapshot } = parts.stored
   const durableIndex = stateMachine.durableIndex ?? 0
   if (durableIndex >= indexOf(snapshot))
@@ -95,6 +98,7 @@ async function openDurable(parts: Dependencies<DurableStateMachine>): Promise<Sn
   const { snapshot } = parts.stored
   const own = await stateMachine.loadSnapshot({ signal })
   checkStateOwner(parts.stored, own)
+  warnOfMissingSafeguard(parts, own)
   if (indexOf(snapshot) === 0) return own
   const newest = newerOf(own, snapshot)
   if (newest === snapshot) {
@@ -106,6 +110,11 @@ async function openDurable(parts: Dependencies<DurableStateMachine>): Promise<Sn
   }
   await storage.writeSnapshot(NO_SNAPSHOT, nothing())
   return newest
+}
+
+function warnOfMissingSafeguard(parts: Dependencies<unknown>, state: SnapshotMeta | null): void {
+  const missing = findMissingSafeguard(parts.stored, state)
+  if (missing !== null) parts.warn(missing)
 }
 
 /** Returns the snapshot with the higher index, or `a` if they are equal. */

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { recoverCluster } from '../../src/node/recover-cluster.ts'
+import { wrapStorage } from '../../src/wrap.ts'
 import { Disk } from '../support/disk.ts'
 import { DurableListMachine, type StateDisk } from '../support/durable-machine.ts'
 import { text, voters } from '../support/messages.ts'
@@ -75,6 +76,33 @@ test('a state without a cluster id starts with its own log', async () => {
   const stateMachine = new DurableListMachine(withoutClusterId(state))
   await world.start('a', { stateMachine }, log)
   expect(stateMachine.state).toEqual(['0', '1', '2', 'last'])
+})
+
+test.for([
+  [
+    'warns if the state has no cluster id',
+    withoutClusterId,
+    [expect.stringContaining('clusterId')],
+  ],
+  ['does not warn if the state has a cluster id', (state: StateDisk) => state, []],
+] as const)('a node %s', async ([, change, expected]) => {
+  await using world = new World()
+  const { log, state } = await runCluster(world)
+  const stateMachine = new DurableListMachine(change(state))
+  expect((await world.start('a', { stateMachine }, log)).warnings).toEqual(expected)
+})
+
+test('a node warns if its storage does not record an owner', async () => {
+  await using world = new World()
+  const inner = new TestStorage(new Disk())
+  const storage = wrapStorage(inner, {
+    async load() {
+      const { owner: _, ...stored } = await inner.load()
+      return stored
+    },
+  })
+  const { warnings } = await world.start('a', { membership: voters('a'), storage })
+  expect(warnings).toEqual([expect.stringContaining('does not return owner')])
 })
 
 test("recoverCluster rejects another cluster's state", async () => {

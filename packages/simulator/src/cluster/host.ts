@@ -13,6 +13,8 @@ import {
   type Recovery,
   startNode,
   type Storage,
+  wrapDurableStateMachine,
+  wrapStateMachine,
 } from '@coracle/raft-core'
 import { isDiskError } from '../disk/content.ts'
 import type { Disk } from '../disk/disk.ts'
@@ -22,7 +24,7 @@ import type { VirtualClock } from '../environment/virtual-clock.ts'
 import { virtualEnvironment } from '../environment/virtual-environment.ts'
 import type { Network, Endpoint } from '../network/network.ts'
 import type { Ending, Life, Observer, Request } from '../observers/observer.ts'
-import { DurableMachine, LogStorage } from '../machine/durable-machine.ts'
+import { DurableMachine, logStorage } from '../machine/durable-machine.ts'
 import { emptySnapshot, ObservedMachine } from '../machine/observed-machine.ts'
 import { copySnapshot, MachineOnFiles, StateOnFiles } from '../machine/machine-on-files.ts'
 import type { AnyWorkload, TestedMachine } from '../workload/workload.ts'
@@ -358,9 +360,11 @@ export class Host {
       ...options,
       id: this.id,
       ...(founders === null ? { contacts } : { membership: founders }),
-      storage: isDurable ? new LogStorage(storage) : storage,
+      storage: isDurable ? logStorage(storage) : storage,
       transport: network.attach(endpoint),
-      stateMachine: isDurable ? this.#durableMachine(life, storage) : life.machine,
+      stateMachine: isDurable
+        ? this.#durableMachine(life, storage)
+        : wrapStateMachine(life.machine.inner, life.machine),
       environment: life.environment,
       checkInvariants: true,
       handOver: true,
@@ -383,7 +387,8 @@ export class Host {
     disk: Storage,
   ): DurableStateMachine {
     if (inner === undefined) return new DurableMachine(observed, disk)
-    return new MachineOnFiles({ inner, observed, disk, state: this.#state })
+    const overrides = new MachineOnFiles({ inner, observed, disk, state: this.#state })
+    return wrapDurableStateMachine(inner, overrides)
   }
 
   /**

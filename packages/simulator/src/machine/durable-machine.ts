@@ -1,15 +1,11 @@
-import type {
-  AppendBatch,
-  Command,
-  DurableStateMachine,
-  Entry,
-  LogIndex,
-  Position,
-  SnapshotMeta,
-  StateMachine,
-  Storage,
-  Stored,
-  StoredSnapshot,
+import {
+  type Command,
+  type DurableStateMachine,
+  type SnapshotMeta,
+  type StateMachine,
+  type Storage,
+  type StoredSnapshot,
+  wrapStorage,
 } from '@coracle/raft-core'
 
 /** Makes an in-memory state machine durable by storing its snapshots on the node's disk. */
@@ -59,46 +55,15 @@ export class DurableMachine implements DurableStateMachine {
 }
 
 /** Log-only storage for a node with a durable state machine. */
-export class LogStorage implements Storage {
-  readonly #disk: Storage
+export function logStorage(disk: Storage): Storage {
+  return wrapStorage(disk, {
+    load: async () => ({ ...(await disk.load()), snapshot: null }),
+    writeSnapshot: rejectSnapshot,
+    dropUnfinished: rejectSnapshot,
+    readSnapshot: async () => null,
+  })
+}
 
-  constructor(disk: Storage) {
-    this.#disk = disk
-  }
-
-  async load(): Promise<Stored> {
-    return { ...(await this.#disk.load()), snapshot: null }
-  }
-
-  append(batch: AppendBatch): Promise<void> | undefined {
-    return this.#disk.append(batch)
-  }
-
-  entries(
-    from: LogIndex,
-    to: LogIndex,
-    options: { readonly maxBytes: number },
-  ): Promise<readonly Entry[]> {
-    return this.#disk.entries(from, to, options)
-  }
-
-  compact(position: Position): Promise<void> {
-    return this.#disk.compact(position)
-  }
-
-  writeSnapshot(): never {
-    throw new TypeError('the snapshots belong to the state machine')
-  }
-
-  dropUnfinished(): never {
-    throw new TypeError('the snapshots belong to the state machine')
-  }
-
-  async readSnapshot(): Promise<null> {
-    return null
-  }
-
-  [Symbol.asyncDispose](): PromiseLike<void> {
-    return this.#disk[Symbol.asyncDispose]()
-  }
+function rejectSnapshot(): never {
+  throw new TypeError('the snapshots belong to the state machine')
 }

@@ -41,18 +41,15 @@ interface Parts {
 }
 
 /**
- * Wraps a state machine that stores snapshots in its own files. The invariant checks can only see
- * the Raft storage, so this class writes an empty placeholder there for each snapshot.
+ * Overrides for a state machine that stores snapshots in its own files. The invariant checks can
+ * only see the Raft storage, so this class writes a placeholder there for each snapshot.
  */
 export class MachineOnFiles implements DurableStateMachine {
-  readonly snapshotBase?: () => Uint8Array
   readonly #parts: Parts
   #receivedIndex: LogIndex = 0
 
   constructor(parts: Parts) {
     this.#parts = parts
-    const { inner } = parts
-    if (inner.snapshotBase !== undefined) this.snapshotBase = inner.snapshotBase.bind(inner)
   }
 
   apply(commands: readonly Command[]): readonly unknown[] | Promise<readonly unknown[]> {

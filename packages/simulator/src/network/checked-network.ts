@@ -1,11 +1,12 @@
-import type {
-  InstallSnapshot,
-  Message,
-  NodeId,
-  OpenSnapshot,
-  Peer,
-  Transport,
-  TransportHandlers,
+import {
+  type InstallSnapshot,
+  type Message,
+  type NodeId,
+  type OpenSnapshot,
+  type Transport,
+  type TransportHandlers,
+  wrapHandlers,
+  wrapTransport,
 } from '@coracle/raft-core'
 import { crc32, encodeMessage } from '@coracle/raft-core/codec'
 import type { Random } from '../environment/random.ts'
@@ -53,10 +54,11 @@ export class CheckedNetwork implements Network {
   }
 
   attach(endpoint: Endpoint): Transport {
-    const transport = new CheckedTransport(this, endpoint, this.#inner.transport(endpoint.id))
+    const inner = this.#inner.transport(endpoint.id)
+    const transport = new CheckedTransport(this, endpoint, inner)
     this.#transports.set(endpoint.id, transport)
     this.#links.set(transport, new Map())
-    return transport
+    return wrapTransport(inner, transport)
   }
 
   leave(id: NodeId): void {
@@ -117,8 +119,8 @@ function keyOf({ type, term }: Message, bytes: Uint8Array): string {
   return `${type} ${term} ${bytes.length} ${crc32(bytes)}`
 }
 
-/** Wraps a node's custom transport and suspends delivery while the node is stalled or down. */
-class CheckedTransport implements Transport {
+/** Overrides for a node's custom transport, which suspend delivery while it is stalled or down. */
+class CheckedTransport implements Partial<Transport> {
   readonly #network: CheckedNetwork
   readonly #endpoint: Endpoint
   readonly #inner: Transport
@@ -133,20 +135,24 @@ class CheckedTransport implements Transport {
   start(handlers: TransportHandlers): Promise<void> {
     const { id } = this.#endpoint
     this.#handlers = handlers
-    return this.#inner.start({
-      onMessage: (message) => {
-        if (!this.#endpoint.isAlive()) return
-        this.#network.noteArrival(id, message)
-        this.#whenFree(() => handlers.onMessage(message))
-      },
-      onSnapshot: async (message, open) => {
-        if (!this.#endpoint.isAlive()) throw new Error(`${id} is down`)
-        return handlers.onSnapshot(message, open)
-      },
-      onUnreachable: (peer) => this.#whenFree(() => handlers.onUnreachable(peer)),
-      onDown: (peer) => this.reportDown(peer),
-      onUp: (peer) => this.#whenFree(() => handlers.onUp?.(peer)),
-    })
+    return this.#inner.start(
+      wrapHandlers(handlers, {
+        // `noteArrival` expects all messages in order.
+        acceptsReordering: false,
+        onMessage: (message) => {
+          if (!this.#endpoint.isAlive()) return
+          this.#network.noteArrival(id, message)
+          this.#whenFree(() => handlers.onMessage(message))
+        },
+        onSnapshot: async (message, open) => {
+          if (!this.#endpoint.isAlive()) throw new Error(`${id} is down`)
+          return handlers.onSnapshot(message, open)
+        },
+        onUnreachable: (peer) => this.#whenFree(() => handlers.onUnreachable(peer)),
+        onDown: (peer) => this.reportDown(peer),
+        onUp: (peer) => this.#whenFree(() => handlers.onUp?.(peer)),
+      }),
+    )
   }
 
   reportDown(peer: NodeId): void {
@@ -160,10 +166,6 @@ class CheckedTransport implements Transport {
     const wait = this.#endpoint.stalledUntil() - clock.now
     if (wait > 0) clock.afterSync(wait, () => this.#whenFree(run))
     else run()
-  }
-
-  setPeers(peers: readonly Peer[]): void {
-    this.#inner.setPeers(peers)
   }
 
   send(message: Message): void {

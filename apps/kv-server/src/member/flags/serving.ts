@@ -59,7 +59,7 @@ export const SERVING_FLAGS: FlagsFor<ServingSettings> = {
     'bytes',
     1_572_864,
     { least: 1, most: 1 << 30 },
-    'maximum size of a client request',
+    'maximum size of a client request; writes of 64 MiB or more are always rejected',
   ),
   'max-txn-ops': integer('ops', 128, { least: 1 }, 'maximum number of operations in a transaction'),
   'max-concurrent-streams': integer(

@@ -1,5 +1,5 @@
 /** Worker-side replacements for the options that contain callbacks. */
-import type { Storage } from '@coracle/raft-core'
+import { type Storage, wrapStorage } from '@coracle/raft-core'
 import type { DiskSpace } from '@coracle/storage-file'
 import type { Network } from '../../network/network.ts'
 import type { StorageWrite } from '../../options.ts'
@@ -65,8 +65,7 @@ export function timeWrites(
   now: () => number,
   onWrite: (write: StorageWrite) => void,
 ): Storage {
-  return {
-    ...storage,
+  return wrapStorage(storage, {
     append(batch) {
       const startedAt = now()
       const bytes = batch.entries.reduce((sum, { data }) => sum + data.length, 0)
@@ -75,7 +74,7 @@ export function timeWrites(
       }
       return storage.append(batch)?.then(report) ?? report()
     },
-  }
+  })
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Instruments storage writes. */
-import type { Storage } from '@coracle/raft-core'
+import { type Storage, wrapStorage } from '@coracle/raft-core'
 import type { LongSpans } from './long-spans.ts'
 
 /** Receives the duration of each successful write, in seconds. */
@@ -13,8 +13,7 @@ export function measuredStorage(
   times: StorageTimes & { readonly appends: LongSpans },
   now: () => number,
 ): Storage {
-  return {
-    load: () => storage.load(),
+  return wrapStorage(storage, {
     append(batch) {
       const startedAt = now()
       times.appends.begin(startedAt)
@@ -30,15 +29,10 @@ export function measuredStorage(
       measure()
       return undefined
     },
-    entries: (from, to, options) => storage.entries(from, to, options),
-    compact: (position) => storage.compact(position),
-    async writeSnapshot(meta, chunks, options) {
+    async writeSnapshot(...args) {
       const startedAt = now()
-      await storage.writeSnapshot(meta, chunks, options)
+      await storage.writeSnapshot(...args)
       times.snapshotWritten((now() - startedAt) / 1_000)
     },
-    dropUnfinished: () => storage.dropUnfinished(),
-    readSnapshot: () => storage.readSnapshot(),
-    [Symbol.asyncDispose]: () => storage[Symbol.asyncDispose](),
-  }
+  })
 }

@@ -1,0 +1,156 @@
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { collect } from '../src/conformance/check.ts'
+import {
+  beginSnapshot,
+  type StateMachine,
+  wrapDurableStateMachine,
+  wrapHandlers,
+  wrapStateMachine,
+  wrapStorage,
+  wrapTransport,
+} from '../src/index.ts'
+import { DurableListMachine } from './support/durable-machine.ts'
+import { text } from './support/messages.ts'
+import { ListMachine } from './support/world.ts'
+
+type Layer = Record<PropertyKey, unknown>
+type Wrap = (inner: Layer, overrides: Layer) => Layer
+
+const DISPOSE = Symbol.asyncDispose
+
+describe.for<[unknown, readonly PropertyKey[], readonly string[]]>([
+  [
+    wrapStorage,
+    [
+      'append',
+      'load',
+      'entries',
+      'compact',
+      'writeSnapshot',
+      'dropUnfinished',
+      'readSnapshot',
+      DISPOSE,
+    ],
+    [],
+  ],
+  [
+    wrapTransport,
+    ['send', 'start', 'setPeers', 'sendSnapshot', 'address', 'renewTls', DISPOSE],
+    ['nodeId', 'maxMessageBytes', 'reportsPeerStatus'],
+  ],
+  [
+    wrapHandlers,
+    ['onMessage', 'onSnapshot', 'onUnreachable', 'onDown', 'onUp'],
+    ['acceptsReordering'],
+  ],
+  [
+    wrapStateMachine,
+    ['apply', 'attach', 'prepareSnapshot', 'canSnapshot', 'snapshot', 'restore'],
+    ['durableIndex'],
+  ],
+  [
+    wrapDurableStateMachine,
+    [
+      'apply',
+      'attach',
+      'loadSnapshot',
+      'persist',
+      'readSnapshot',
+      'snapshotBase',
+      'writeSnapshot',
+      'adopt',
+      DISPOSE,
+    ],
+    ['needsInitialSnapshot'],
+  ],
+])('%o', ([helper, methods, properties]) => {
+  const wrap = helper as Wrap
+  const call = (layer: Layer, name: PropertyKey) =>
+    (layer[name] as (...args: unknown[]) => unknown)(1, 2, 3)
+
+  /** Like an instance of a class, the layer inherits its members. */
+  function createLayer(names = methods): Layer {
+    const members: Layer = Object.fromEntries(properties.map((name) => [name, 1]))
+    for (const name of names)
+      members[name] = function (this: Layer, ...args: unknown[]) {
+        return { owner: this, name, args }
+      }
+    return Object.create(members)
+  }
+
+  test('forwards every method that is not overridden, with its receiver and arguments', () => {
+    const inner = Object.assign(createLayer(), { id: 'inner' })
+    const [overridden = '', unset = ''] = methods
+    const wrapper = wrap(inner, { [overridden]: () => 'overridden', [unset]: undefined })
+    expect(call(wrapper, overridden)).toBe('overridden')
+    for (const name of methods.slice(1))
+      expect(call(wrapper, name)).toEqual({ owner: inner, name, args: [1, 2, 3] })
+  })
+
+  test('forwards the current value of every property, unless it is overridden', () => {
+    const inner = createLayer()
+    const wrapper = wrap(inner, {})
+    const changed = Object.fromEntries(properties.map((name) => [name, 7]))
+    const disabled = Object.fromEntries(properties.map((name) => [name, false]))
+    Object.assign(inner, changed)
+    expect(wrapper).toMatchObject(changed)
+    expect(wrap(inner, disabled)).toMatchObject(disabled)
+  })
+
+  test('does not add an optional method that the layer omits', () => {
+    const optional = new Set<PropertyKey>([
+      'attach',
+      'canSnapshot',
+      'snapshotBase',
+      'renewTls',
+      'onUp',
+    ])
+    const wrapper = wrap(createLayer(methods.filter((name) => !optional.has(name))), {})
+    expect([...optional].filter((name) => name in wrapper)).toEqual([])
+  })
+})
+
+test('close disposes the inner layer', async () => {
+  const dispose = vi.fn<() => Promise<void>>()
+  for (const wrap of [wrapStorage, wrapTransport])
+    await wrap({ [DISPOSE]: dispose } as never, {}).close()
+  expect(dispose).toHaveBeenCalledTimes(2)
+})
+
+test('a misspelt override causes a warning', () => {
+  const { process } = globalThis as unknown as { process: { emitWarning(): void } }
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  wrapStateMachine(new ListMachine(), { aply() {} } as object)
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('did you mean apply?'), 'CoracleWarning'],
+  ])
+})
+
+test('wrapStateMachine rejects a durable state machine, which would lose its own snapshots', () => {
+  expect(() => wrapStateMachine(new DurableListMachine(), {})).toThrow('wrapDurableStateMachine')
+})
+
+describe('a snapshot through a wrapper', () => {
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield text('state')
+  }
+  const machineWith = (snapshot: StateMachine['snapshot']): StateMachine =>
+    Object.assign(new ListMachine(), { snapshot })
+
+  test.for([
+    ['pauses commands for an async generator', chunks, true],
+    ['does not pause commands for a regular function', () => chunks(), false],
+  ] as const)('%s', async ([, snapshot, isLive]) => {
+    const inner = machineWith(snapshot)
+    const overridden = wrapStateMachine(inner, { snapshot: () => inner.snapshot() })
+    for (const wrapper of [
+      wrapStateMachine(inner, {}),
+      overridden,
+      wrapStateMachine(overridden, {}),
+    ]) {
+      const begun = beginSnapshot(wrapper)
+      expect([begun.isLive, await collect(begun.chunks)]).toEqual([isLive, text('state')])
+    }
+  })
+})
