@@ -128,6 +128,32 @@ test.each<[bug: string, title: RegExp, error: RegExp, overrides: Overrides]>([
       return [batch]
     }),
   ],
+  [
+    'an owner that is not stored',
+    /cluster id/,
+    /the owner/,
+    appending(({ owner: _, ...batch }) => [batch]),
+  ],
+  [
+    'an owner without its cluster id',
+    /cluster id/,
+    /the owner/,
+    appending((batch) => [
+      batch.owner ? { ...batch, owner: { ...batch.owner, cluster: null } } : batch,
+    ]),
+  ],
+  [
+    'an owner that a later batch replaces',
+    /cluster id/,
+    /the owner/,
+    appending((batch) => [{ owner: { node: '', cluster: null }, ...batch }]),
+  ],
+  [
+    'an ignored offset for resuming a snapshot',
+    /can be resumed/,
+    /./,
+    (storage) => ({ writeSnapshot: (meta, chunks) => storage.writeSnapshot(meta, chunks) }),
+  ],
 ])('the storage suite detects %s', async (_, title, error, overrides) => {
   await expect(runSuite(title, overrides)).rejects.toThrow(error)
 })

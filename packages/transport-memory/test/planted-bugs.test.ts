@@ -1,6 +1,12 @@
-import type { Message, OpenSnapshot } from '@coracle/raft-core'
+import {
+  type Message,
+  type OpenSnapshot,
+  type Transport,
+  wrapHandlers,
+  wrapTransport,
+} from '@coracle/raft-core'
 import { transportConformance } from '@coracle/raft-core/conformance'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { memoryNetwork } from '../src/index.ts'
 
 /** Bugs to inject by modifying data in transit. */
@@ -8,6 +14,7 @@ interface Changes {
   /** Returns null to drop the message. */
   readonly message?: (message: Message) => unknown
   readonly open?: (open: OpenSnapshot) => OpenSnapshot
+  readonly members?: (transport: Transport) => Partial<Transport>
 }
 
 /** Runs the tests whose titles match. */
@@ -30,7 +37,7 @@ async function runSuite(title: RegExp, changes: Changes): Promise<void> {
           }
           transport.sendSnapshot = (message, open, options) =>
             sendSnapshot(change(message) as typeof message, wrap(open), options)
-          return transport
+          return wrapTransport(transport, changes.members?.(transport) ?? {})
         },
         address: () => 'memory',
         async [Symbol.asyncDispose]() {},
@@ -134,4 +141,44 @@ test('the transport suite accepts Uint8Array subclasses, undefined fields and a 
       ({ bytes, checksum }) =>
         open({ bytes, checksum }),
   })
+})
+
+// These bugs end in a timeout of the suite, so the clock is simulated.
+test.for<[bug: string, title: RegExp, error: RegExp, members: NonNullable<Changes['members']>]>([
+  [
+    'reportsPeerStatus without onUp',
+    /^reportsPeerStatus/,
+    /onUp reports/,
+    (transport) => ({
+      reportsPeerStatus: true,
+      start: (handlers) => transport.start(wrapHandlers(handlers, { onUp() {} })),
+    }),
+  ],
+  [
+    'reportsPeerStatus without onDown',
+    /^reportsPeerStatus/,
+    /onDown reports/,
+    (transport) => ({
+      reportsPeerStatus: true,
+      start(handlers) {
+        handlers.onUp?.('b')
+        return transport.start(wrapHandlers(handlers, { onDown() {} }))
+      },
+    }),
+  ],
+  [
+    'an untrusted peer that receives no replies',
+    /untrusted/,
+    /can reach d/,
+    (transport) => ({
+      setPeers: (peers, untrusted) =>
+        transport.setPeers(peers.filter(({ id }) => !untrusted?.includes(id))),
+    }),
+  ],
+])('the transport suite detects %s', async ([, title, error, members]) => {
+  vi.useFakeTimers({ loopLimit: 1_000_000 })
+  onTestFinished(() => void vi.useRealTimers())
+  const outcome = runSuite(title, { members }).catch((reason: unknown) => reason)
+  await vi.runAllTimersAsync()
+  expect(String(await outcome)).toMatch(error)
 })

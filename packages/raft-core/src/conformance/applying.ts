@@ -1,10 +1,19 @@
 import { beginSnapshot } from '../contracts/begin-snapshot.ts'
+import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Position } from '../types.ts'
-import { checkEqual, collect, embedded, seededBytes, type TestFunction } from './check.ts'
+import {
+  check,
+  checkEqual,
+  collect,
+  embedded,
+  rejection,
+  seededBytes,
+  type TestFunction,
+} from './check.ts'
 
 /** The interface common to in-memory and durable state machines. */
-export type Applying = Pick<StateMachine, 'apply'>
+export type Applying = Pick<StateMachine, 'apply' | 'attach'>
 
 /** Test fixture that provides commands and state machines. */
 export interface ApplyBench<Machine extends Applying> {
@@ -142,6 +151,33 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
       copies,
       'the data',
     )
+  })
+}
+
+/** Registers the `attach` tests. They pass if the state machine omits that method. */
+export function attachTests(
+  test: TestFunction,
+  bench: ApplyBench<Applying>,
+  open: () => Promise<Applying & { readonly durableIndex?: number }>,
+): void {
+  test('a node can attach the state machine after a failed startup has detached it', async () => {
+    const machine = await open()
+    if (machine.attach === undefined) return
+    const detach = machine.attach()
+    check(typeof detach === 'function', 'attach returns a function')
+    detach()
+    machine.attach()
+  })
+
+  test('attach rejects an instance whose commands would be applied twice', async () => {
+    const machine = await open()
+    if (machine.attach === undefined) return
+    machine.attach()
+    if ('loadSnapshot' in machine)
+      await (machine as DurableStateMachine).loadSnapshot(new AbortController())
+    await applyEach(machine, bench.commands)
+    if (machine.durableIndex !== bench.commands.length)
+      await rejection((async () => machine.attach?.())(), 'a second attach')
   })
 }
 

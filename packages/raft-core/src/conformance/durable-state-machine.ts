@@ -1,6 +1,13 @@
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { SnapshotMeta } from '../types.ts'
-import { type ApplyBench, applyBench, applyEach, applyTests, stream } from './applying.ts'
+import {
+  type ApplyBench,
+  applyBench,
+  applyEach,
+  applyTests,
+  attachTests,
+  stream,
+} from './applying.ts'
 import { check, checkEqual, collect, rejection, seededRandom, type TestFunction } from './check.ts'
 import { abandon, type DiskSuite, waitMicrotasks } from './disk-bench.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
@@ -68,7 +75,9 @@ export function durableStateMachineConformance<Disk, Result>(
       }
     })
   applyTests(test, bench)
+  attachTests(test, bench, () => create().openUnloaded())
   const parts = { ...bench, create }
+  safeguardTests(test, parts)
   persistTests(test, parts)
   readTests(test, parts)
   writeTests(test, parts)
@@ -146,6 +155,36 @@ class Node<Disk, Result> implements Member {
     await this.#machine?.[Symbol.asyncDispose]?.()
     this.#machine = null
   }
+}
+
+function safeguardTests(test: TestFunction, bench: Bench): void {
+  const { commands, half, after, checkEquivalent } = bench
+
+  test('loadSnapshot returns the clusterId of a persisted or received snapshot', async () => {
+    const meta = { ...metaAt(half), clusterId: Number.MAX_SAFE_INTEGER }
+    const [leader, follower] = [bench.create(), bench.create()]
+    for (const node of [leader, follower]) await node.open()
+    await applyEach(leader.machine, commands.slice(0, half))
+    await leader.machine.persist(meta, { signal })
+    checkEqual(await leader.crash(), meta, 'the persisted snapshot')
+    const snapshot = await leader.machine.readSnapshot()
+    check(snapshot !== null, 'there is a snapshot')
+    // After a restore, the data comes from one cluster and the metadata from another.
+    const received = { ...meta, clusterId: 1 }
+    await follower.machine.writeSnapshot(received, snapshot.chunks)
+    checkEqual(await follower.crash(), received, 'the received snapshot')
+  })
+
+  test('needsInitialSnapshot is a boolean, and a snapshot of an empty state survives', async () => {
+    const node = bench.create()
+    await node.open()
+    const { needsInitialSnapshot = false } = node.machine
+    checkEqual(typeof needsInitialSnapshot, 'boolean', 'the type of needsInitialSnapshot')
+    if (!needsInitialSnapshot) return
+    await node.machine.persist(metaAt(2), { signal })
+    checkEqual(await node.crash(), metaAt(2), 'the snapshot')
+    await checkEquivalent(node.machine, await after(0), 0, metaAt(2).position)
+  })
 }
 
 function persistTests(test: TestFunction, bench: Bench): void {
@@ -337,6 +376,7 @@ function writeTests(test: TestFunction, bench: Bench): void {
       await applyEach(node.machine, commands.slice(0, count))
       if (count > 0) await node.machine.persist(metaAt(count), { signal })
       const base = node.machine.snapshotBase?.()
+      check(base === undefined || base instanceof Uint8Array, 'a base is bytes')
       check((base?.byteLength ?? 0) <= 1024, 'a base has at most 1 KiB')
       const snapshot = await leader.readSnapshot(base)
       check(snapshot !== null, 'there is a snapshot')

@@ -156,6 +156,17 @@ function unknownCallerTests(test: NetworkTest, { tls, vacantAddress }: CallerSet
     await checkAccepted(await nodes.start('a', { tls: tls.a }), b)
   })
 
+  test('the address of an untrusted peer does not verify a caller', async (nodes) => {
+    const b = await nodes.start('b', { tls: tls.b })
+    const address = await vacantAddress()
+    const peers = [
+      { id: 'a', address: atOtherHost(address) },
+      { id: 'c', address },
+    ]
+    b.transport.setPeers(peers, ['a'])
+    await checkRejected(await nodes.start('a', { tls: tls.elsewhere }), b)
+  })
+
   test('a node without a leader accepts an unknown id that announces its address', async (nodes) => {
     const b = await nodes.start('b', { tls: tls.b })
     const a = await nodes.start('a', { tls: tls.elsewhere })

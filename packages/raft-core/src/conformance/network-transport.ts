@@ -68,6 +68,12 @@ function parseEndpoint(address: string): Listening {
 }
 
 function optionTests(promise: NetworkTest): void {
+  promise('reports the maxMessageBytes option, so that the node can respect it', async (nodes) => {
+    const { transport } = await nodes.start('a', { maxMessageBytes: 100_000 })
+    const { maxMessageBytes = Infinity } = transport
+    check(maxMessageBytes <= 100_000, `maxMessageBytes is ${transport.maxMessageBytes}`)
+  })
+
   const outOfRange: readonly Partial<SuiteOptions>[] = [
     { id: '' },
     { cluster: 'x'.repeat(256) },

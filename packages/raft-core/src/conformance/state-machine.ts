@@ -4,6 +4,7 @@ import {
   applyBench,
   applyEach,
   applyTests,
+  attachTests,
   snapshotOf,
   stream,
 } from './applying.ts'
@@ -55,6 +56,8 @@ export function stateMachineConformance<Result>(suite: StateMachineConformance<R
     checkEqual((await bench.after(0)).durableIndex ?? 0, 0, 'the durable index')
   })
   applyTests(test, bench)
+  attachTests(test, bench, async () => create())
+  hookTests(test, bench)
   snapshotTests(test, bench)
   restoreTests(test, bench)
   if (reopen !== undefined) restartTests(test, bench, reopen)
@@ -70,6 +73,29 @@ export function stateMachineConformance<Result>(suite: StateMachineConformance<R
 }
 
 type Bench = ApplyBench<StateMachine>
+
+/** The node calls `prepareSnapshot` until it returns undefined, and applies nothing in between. */
+const MAX_PREPARATIONS = 1_000
+
+function hookTests(test: TestFunction, bench: Bench): void {
+  test('prepareSnapshot returns undefined once the state machine is ready', async () => {
+    const machine = await bench.after(bench.half)
+    for (let calls = 1; ; calls++) {
+      const preparing = machine.prepareSnapshot?.()
+      if (preparing === undefined) break
+      check(calls < MAX_PREPARATIONS, 'prepareSnapshot always returns a promise')
+      await preparing
+    }
+    await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
+  })
+
+  test('canSnapshot returns a boolean synchronously', async () => {
+    const machine = await bench.after(bench.half)
+    await machine.prepareSnapshot?.()
+    if (machine.canSnapshot !== undefined)
+      checkEqual(typeof machine.canSnapshot(), 'boolean', 'the type of the result')
+  })
+}
 
 function snapshotTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench

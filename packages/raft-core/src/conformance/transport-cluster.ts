@@ -16,6 +16,8 @@ export interface TransportNetwork extends AsyncDisposable {
 
 type OnSnapshot = TransportHandlers['onSnapshot']
 
+type OptionalHandlers = Pick<TransportHandlers, 'acceptsReordering' | 'onUp'>
+
 const DEADLINE_MS = 50_000
 export const NODE_IDS: readonly NodeId[] = ['a', 'b', 'c']
 
@@ -39,9 +41,9 @@ export class Member<Kind extends Transport = Transport> {
     this.transport = transport
   }
 
-  start(order: Pick<TransportHandlers, 'acceptsReordering'> = {}): Promise<void> {
+  start(optional: OptionalHandlers = {}): Promise<void> {
     return this.transport.start({
-      ...order,
+      ...optional,
       onMessage: (message) => {
         // Connectivity probes are sent repeatedly, so record them separately from test messages.
         if (message.type === 'timeout-now' && message.term !== SAMPLE_TERM)
@@ -130,10 +132,10 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Starts a node at `address`, or at a new address if omitted. */
-  async start(id: NodeId, address?: string): Promise<Member> {
+  async start(id: NodeId, address?: string, optional?: OptionalHandlers): Promise<Member> {
     const member = new Member(id, this.network.transport(id, address))
     this.#members.set(id, member)
-    await member.start()
+    await member.start(optional)
     this.#addresses.set(id, this.network.address(member.transport))
     return member
   }

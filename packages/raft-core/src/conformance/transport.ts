@@ -1,5 +1,7 @@
 /** Tests for the transport contract. */
 import type { AppendEntries, Message } from '../messages.ts'
+import { fitTransport } from '../node/size-limits.ts'
+import { resolveOptions } from '../options.ts'
 import type { Entry } from '../types.ts'
 import { check, checkEqual, seededBytes, type TestFunction } from './check.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
@@ -49,6 +51,7 @@ export function transportConformance(conformance: TransportConformance): void {
   deliveryTests(test)
   lossTests(test, conformance.floodMessages)
   peerTests(test)
+  optionalMemberTests(test)
   snapshotTests(test)
   if (conformance.reportsDown === true) downTests(test)
   if (conformance.vacantAddress !== undefined) addressTests(test, conformance.vacantAddress)
@@ -300,6 +303,67 @@ function peerTests(test: ClusterTest): void {
     check(isAscending(b.rounds('a')), 'messages were reordered')
   })
 }
+
+/** Tests the optional members and arguments. A transport that omits them passes. */
+function optionalMemberTests(test: ClusterTest): void {
+  test('nodeId is the id that the transport was created for', async ({ a, b }) => {
+    for (const { id, transport } of [a, b]) checkEqual(transport.nodeId ?? id, id, 'nodeId')
+  })
+
+  test('the largest command that maxMessageBytes allows is delivered', async ({ a, b }) => {
+    const limit = a.transport.maxMessageBytes
+    if (limit === undefined) return
+    check(Number.isSafeInteger(limit) && limit > 0, `maxMessageBytes is ${limit}`)
+    const largest = resolveOptions({ maxCommandBytes: MAX_TESTED_BYTES })
+    const data = new Uint8Array(fitTransport(largest, a.transport).maxCommandBytes)
+    const entries = [{ index: 1, term: 7, type: 'command', data }] as const
+    a.transport.send({ ...appendEntries([], 1), entries })
+    await a.reaches(b)
+    checkEqual(b.received.length, 1, 'the number of delivered messages')
+  })
+
+  test('reportsPeerStatus is true only if onUp and onDown are called', async (cluster) => {
+    const up: string[] = []
+    const d = await cluster.start('d', undefined, { onUp: (peer) => up.push(peer) })
+    const { reportsPeerStatus = false } = d.transport
+    checkEqual(typeof reportsPeerStatus, 'boolean', 'the type of reportsPeerStatus')
+    await cluster.c.transport[Symbol.asyncDispose]()
+    cluster.updatePeers()
+    await d.reaches(cluster.b)
+    check(!up.includes('c'), 'onUp reported a stopped peer')
+    if (!reportsPeerStatus) return
+    await eventually('onUp reports b', () => up.includes('b'))
+    await eventually('onDown reports c', () => d.down.includes('c'))
+  })
+
+  test('messages are sent to an untrusted peer', async (cluster) => {
+    await cluster.start('d')
+    cluster.a.transport.setPeers(cluster.peers(), ['d'])
+    await cluster.reached('a', 'd')
+  })
+
+  test('with acceptsReordering, messages stay in order within each channel', async (cluster) => {
+    const { a } = cluster
+    const d = await cluster.start('d', undefined, { acceptsReordering: true })
+    cluster.updatePeers()
+    await a.reaches(d)
+    const rounds = (type: string): number[] =>
+      d.received.flatMap((each) => (each.type === type && 'round' in each ? each.round : []))
+    let round = 0
+    // The second channel may connect later than the first, and lose messages until then.
+    await eventually('d receives log entries', () => {
+      for (const size of [70_000, 1, 4_000]) {
+        a.transport.send({ ...appendEntries([size], 1), to: 'd', round: ++round })
+        a.count('d', round, round)
+      }
+      return rounds('append-entries').length >= 30
+    })
+    for (const type of ['append-entries', 'heartbeat'])
+      check(isAscending(rounds(type)), `${type} messages were reordered or duplicated`)
+  })
+}
+
+const MAX_TESTED_BYTES = 64 << 20
 
 const NOOP_HANDLERS = {
   onMessage: (): void => {},
