@@ -77,18 +77,15 @@ export type {
   TxnReading,
 } from './machine/cooperative-state-machine.ts'
 export {
+  encodeFollowCommand,
   encodeMigrationCommand,
   type MigrationReplay,
   type MigrationTransition,
 } from './migration/migration-codec.ts'
-export { FROM_ETCD, isFromEtcd } from './migration/from-etcd.ts'
-export {
-  isLeaseHeld,
-  type Migration,
-  MIGRATION_RECORDS,
-  migrationOf,
-  type MigrationPhase,
-} from './migration/migration-state.ts'
+export { FROM_ETCD, MIGRATION_RECORDS } from './cluster/record-codec.ts'
+export type { Migration, MigrationPhase } from './cluster/records.ts'
+export { isFromEtcd } from './migration/from-etcd.ts'
+export { isFollowing, isLeaseHeld, migrationOf } from './migration/migration-state.ts'
 export type { LeaseObserver } from './lease/lease-commands.ts'
 export type * from './commands/types.ts'
 export type * from './watch/watch.ts'

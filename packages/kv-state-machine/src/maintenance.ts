@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 export { autoCompactor } from './maintenance/auto-compaction.ts'
-export { COMPACTION_NOTE_ID } from './maintenance/compaction-note.ts'
+export { COMPACTION_NOTE_ID } from './cluster/record-codec.ts'
 export { checkAutoCompaction } from './maintenance/compaction-policy.ts'
 export {
   leaseDeadlines,

@@ -1,6 +1,6 @@
 /**
- * Replicated cluster metadata: member attributes, alarms and the downgrade target. Membership
- * itself is managed by Raft.
+ * Replicated cluster metadata: member attributes, alarms, the downgrade target and the cluster
+ * records. Membership itself is managed by Raft.
  */
 import type {
   Alarm,
@@ -13,6 +13,8 @@ import type {
   Operation,
   ForgetMembersRequest,
 } from '../commands/types.ts'
+import { decodeRecord, encodeRecord, encodeRecords, recordNameOf } from './record-codec.ts'
+import { type ClusterRecords, NO_RECORDS } from './records.ts'
 
 /** The cluster metadata. It is immutable, so snapshots can reference it without copying. */
 export interface ClusterState {
@@ -21,28 +23,64 @@ export interface ClusterState {
   readonly alarms: readonly Alarm[]
   /** The target version of a downgrade; empty if there is none. */
   readonly downgradeTarget: string
+  readonly records: ClusterRecords
 }
 
 export const EMPTY_CLUSTER: ClusterState = {
   members: new Map(),
   alarms: [],
   downgradeTarget: '',
+  records: NO_RECORDS,
 }
 
+export function setRecords(cluster: ClusterState, records: Partial<ClusterRecords>): ClusterState {
+  return { ...cluster, records: { ...cluster.records, ...records } }
+}
+
+/** Sets the attributes of a member, or the record that they encode. */
 export function publishMember(cluster: ClusterState, member: MemberAttributes): ClusterState {
+  const name = recordNameOf(member.id)
+  if (name !== null) return setRecords(cluster, { [name]: decodeRecord(name, member) })
   return { ...cluster, members: new Map(cluster.members).set(member.id, member) }
 }
 
 /**
  * Deletes the attributes and alarms of removed members, which can no longer clear their own alarms.
+ * The id of a record deletes that record.
  */
 export function forgetMembers(cluster: ClusterState, { ids }: ForgetMembersRequest): ClusterState {
   const gone = new Set(ids)
+  const names = ids.flatMap((id) => recordNameOf(id) ?? [])
   return {
-    ...cluster,
+    ...setRecords(cluster, Object.fromEntries(names.map((name) => [name, null]))),
     members: new Map([...cluster.members].filter(([id]) => !gone.has(id))),
     alarms: cluster.alarms.filter(({ memberId }) => !gone.has(memberId)),
   }
+}
+
+/** Returns the attributes of a member, or the encoded record that has this id. */
+export function findMember(cluster: ClusterState, id: string): MemberAttributes | null {
+  const name = recordNameOf(id)
+  if (name === null) return cluster.members.get(id) ?? null
+  const value = cluster.records[name]
+  return value === null ? null : encodeRecord(name, value)
+}
+
+/** Returns the members and the encoded records, in the order that snapshots and hashes use. */
+export function encodeMembers({ members, records }: ClusterState): MemberAttributes[] {
+  return [...members.values(), ...encodeRecords(records)].sort(byMemberId)
+}
+
+/** Reverses {@link encodeMembers}, for a cluster without alarms or a downgrade target. */
+export function decodeMembers(encoded: readonly MemberAttributes[]): ClusterState {
+  const members = encoded.filter(({ id }) => recordNameOf(id) === null)
+  const records = encoded.filter(({ id }) => recordNameOf(id) !== null)
+  const cluster = { ...EMPTY_CLUSTER, members: new Map(members.map((each) => [each.id, each])) }
+  return records.reduce(publishMember, cluster)
+}
+
+export function byMemberId(a: MemberAttributes, b: MemberAttributes): number {
+  return a.id < b.id ? -1 : 1
 }
 
 /** Raises or clears an alarm. `changed` is empty if the request was a no-op. */

@@ -69,7 +69,10 @@ export interface KvStateMachine extends StateMachine<KvResult> {
   hashKv(revision: number): KvHash | KvFailure
   /** The published attributes of all members, ordered by id. */
   members(): readonly MemberAttributes[]
-  /** The published attributes of a member, or null. */
+  /**
+   * The published attributes of a member, or null. For backward compatibility, the reserved id of an
+   * internal record returns the encoded record, which `members` omits.
+   */
   member(id: string): MemberAttributes | null
   /**
    * Returns the active alarms, ordered by member. Some commands are rejected while an alarm is

@@ -272,9 +272,7 @@ export class Reads {
   }
 
   #freeze(): FrozenState {
-    const { state } = this.#machine
-    const view = this.#isolatedView
-    return view === null ? freezeState(state) : { ...state, view, auth: state.auth.freeze() }
+    return freezeState(this.#machine.state, this.#isolatedView ?? undefined)
   }
 
   /**

@@ -9,9 +9,13 @@ import {
 import { type Access, accessOf } from '../auth/auth-access.ts'
 import { AuthObservers } from '../auth/auth-commands.ts'
 import { AuthStore } from '../auth/auth-store.ts'
-import { takeTokens, withTokens } from '../auth/token-records.ts'
 import { BytePool } from '../bytes/byte-pool.ts'
-import { type ClusterState, EMPTY_CLUSTER } from '../cluster/cluster-state.ts'
+import {
+  byMemberId,
+  type ClusterState,
+  EMPTY_CLUSTER,
+  findMember,
+} from '../cluster/cluster-state.ts'
 import { requireLease } from '../commands/arguments.ts'
 import type { AuthObserver, Identity } from '../commands/auth-types.ts'
 import type { RangeInit, TxnInit } from '../commands/inits.ts'
@@ -160,7 +164,7 @@ export class KvMachine implements KvStateMachine {
 
   /** The current state. Do not read it while a command is partially applied. */
   get state(): KvState {
-    return { store: this.#store, cluster: withTokens(this.cluster, this.#auth), auth: this.#auth }
+    return { store: this.#store, cluster: this.cluster, auth: this.#auth }
   }
 
   get commandInProgress(): Promise<void> | null {
@@ -279,11 +283,11 @@ export class KvMachine implements KvStateMachine {
   }
 
   members(): readonly MemberAttributes[] {
-    return [...this.cluster.members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
+    return [...this.cluster.members.values()].sort(byMemberId)
   }
 
   member(id: string): MemberAttributes | null {
-    return this.cluster.members.get(id) ?? null
+    return findMember(this.cluster, id)
   }
 
   alarms(): readonly Alarm[] {
@@ -343,7 +347,7 @@ export class KvMachine implements KvStateMachine {
   replaceState({ store, cluster, auth }: KvState): void {
     this.endReads()
     this.#store = store
-    this.cluster = takeTokens(cluster, auth)
+    this.cluster = cluster
     this.#auth = auth
     this.#leaseObservers.restored()
     // Discard cached tokens. The snapshot determines which tokens are valid.

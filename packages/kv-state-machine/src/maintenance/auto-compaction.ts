@@ -6,11 +6,11 @@
  * timestamp saved in the replicated state instead (`RevisionTimestamp`).
  */
 import type { Environment, RaftNode } from '@coracle/raft-core'
+import { encodeRecordCommand, readRecord } from '../cluster/record-codec.ts'
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { isFromEtcd } from '../migration/from-etcd.ts'
 import { migrationOf } from '../migration/migration-state.ts'
-import { encodeRevisionTimestamp, readRevisionTimestamp } from './compaction-note.ts'
 import { type AutoCompaction, CHECKS_PER_RETENTION } from './compaction-policy.ts'
 
 export interface CompactorOptions {
@@ -111,8 +111,8 @@ function planByTimestamp(
   const { revision, compactRevision } = state
   // There is nothing to compact if the store is empty (revision 1) or already fully compacted.
   if (revision <= Math.max(compactRevision, 1)) return []
-  const next = encodeRevisionTimestamp({ revision, at: now })
-  const note = readRevisionTimestamp(state)
+  const next = encodeRecordCommand('revisionTimestamp', { revision, at: now })
+  const note = readRecord(state, 'revisionTimestamp')
   // Replace the saved revision and timestamp if either is in the future. This can happen because of
   // clock skew, or after a repair that lost writes.
   const isFromFuture = note !== null && (note.at > now + retentionMs || note.revision > revision)

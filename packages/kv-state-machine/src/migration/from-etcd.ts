@@ -1,13 +1,11 @@
-/**
- * A replicated flag that records that the cluster was restored from etcd data. It is stored as a
- * dummy cluster member with a reserved id.
- */
+import { readRecord } from '../cluster/record-codec.ts'
 import type { MemberAttributes } from '../commands/types.ts'
 
-/** @internal */
-export const FROM_ETCD: MemberAttributes = { id: 'from etcd', name: '', clientUrls: [] }
-
-/** @internal */
+/**
+ * Whether the cluster was restored from etcd data.
+ *
+ * @internal
+ */
 export function isFromEtcd(state: { member(id: string): MemberAttributes | null }): boolean {
-  return state.member(FROM_ETCD.id) !== null
+  return readRecord(state, 'fromEtcd') !== null
 }

@@ -1,6 +1,8 @@
 /** Migration commands and their log encoding. */
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import { crc32c } from '../bytes/crc32c.ts'
+import { encodeRecordCommand, MIGRATION_RECORDS } from '../cluster/record-codec.ts'
+import { PRESENT } from '../cluster/records.ts'
 import { pick } from '../commands/codes.ts'
 import {
   encodeCommand,
@@ -106,6 +108,18 @@ export function encodeMigrationCommand(
     const bytes = whole.subarray(index * partBytes, (index + 1) * partBytes)
     return encode({ type: 'part', checksum, index, count, bytes })
   })
+}
+
+/**
+ * Encodes a command that marks the cluster as the target of a migration, or that deletes its entire
+ * migration state. Older releases understand it, so it works in a mixed-version cluster.
+ *
+ * @internal
+ */
+export function encodeFollowCommand(following: boolean): Uint8Array {
+  return following
+    ? encodeRecordCommand('following', PRESENT)
+    : encodeCommand({ type: 'forget-members', request: { ids: Object.values(MIGRATION_RECORDS) } })
 }
 
 /** Throws a CodecError unless the input is exactly one migration command. */

@@ -1,7 +1,8 @@
 /**
  * Applies migration commands. Each command has preconditions, so retries never apply a write twice.
  */
-import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
+import { type ClusterState, setRecords } from '../cluster/cluster-state.ts'
+import type { Migration } from '../cluster/records.ts'
 import { tryDecode } from '../commands/codes.ts'
 import { failure } from '../commands/failure.ts'
 import type { KvResult, LeaseGrantRequest } from '../commands/types.ts'
@@ -17,13 +18,7 @@ import {
   type MigrationTransition,
   type Part,
 } from './migration-codec.ts'
-import {
-  isLeaseHeld,
-  type Migration,
-  MIGRATION_RECORDS,
-  migrationOf,
-  withMigration,
-} from './migration-state.ts'
+import { isLeaseHeld, migrationAt, migrationRecords } from './migration-state.ts'
 
 /** The state machine interface used by migration commands. */
 export interface MigratingMachine {
@@ -40,10 +35,7 @@ export function* applyMigration(
   command: LoggedCommand | null,
 ): IoTask<KvResult> {
   if (command === null) return failure('UNKNOWN_COMMAND')
-  const migration = migrationOf({
-    revision: machine.store.revision,
-    member: (id) => machine.cluster().members.get(id) ?? null,
-  })
+  const migration = migrationAt(machine.cluster().records, machine.store.revision)
   switch (command.type) {
     case 'transition':
       return yield* transition(machine, migration, command)
@@ -71,7 +63,7 @@ function* transition(
     sourceUrls,
     copiedRenewal,
   }
-  machine.setCluster(withMigration(machine.cluster(), after))
+  machine.setCluster(setRecords(machine.cluster(), migrationRecords(after)))
   // Renew the copied leases, because clients may have renewed them on the source cluster just
   // before it was shut down.
   if (phase === 'finished') {
@@ -137,22 +129,23 @@ function removeLease(
 }
 
 /**
- * Reassembles a chunked command. Chunks are buffered in the replicated state as latin1 strings, so
- * they survive a snapshot.
+ * Reassembles a chunked command. Chunks are buffered in the replicated state, so they survive a
+ * snapshot.
  */
 function* addPart(machine: MigratingMachine, part: Part): IoTask<KvResult> {
-  const id = MIGRATION_RECORDS.parts
-  const name = `${part.checksum} ${part.count}`
-  const waiting = machine.cluster().members.get(id)
-  const earlier = part.index > 0 && waiting?.name === name ? waiting.clientUrls : []
-  if (part.index !== earlier.length) return toTxnResult(machine.store, false)
-  const parts = [...earlier, toKey(part.bytes)]
-  if (parts.length < part.count) {
-    machine.setCluster(publishMember(machine.cluster(), { id, name, clientUrls: parts }))
+  const { checksum, count, index } = part
+  const waiting = machine.cluster().records.migrationParts
+  const isContinued = index > 0 && waiting?.checksum === checksum && waiting.count === count
+  const earlier = isContinued ? waiting.chunks : []
+  if (index !== earlier.length) return toTxnResult(machine.store, false)
+  const chunks = [...earlier, toKey(part.bytes)]
+  if (chunks.length < count) {
+    const migrationParts = { checksum, count, chunks }
+    machine.setCluster(setRecords(machine.cluster(), { migrationParts }))
     return toTxnResult(machine.store, true)
   }
-  machine.setCluster(forgetMembers(machine.cluster(), { ids: [id] }))
-  return yield* applyMigration(machine, tryDecode(decodeMigrationCommand, yield* joined(parts)))
+  machine.setCluster(setRecords(machine.cluster(), { migrationParts: null }))
+  return yield* applyMigration(machine, tryDecode(decodeMigrationCommand, yield* joined(chunks)))
 }
 
 function* joined(parts: readonly string[]): Task<Uint8Array> {

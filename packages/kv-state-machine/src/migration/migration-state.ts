@@ -1,61 +1,7 @@
-/**
- * The replicated state of a migration into this cluster. It is stored as dummy cluster members with
- * reserved ids, so that older releases can still read snapshots.
- */
-import { type ClusterState, forgetMembers, publishMember } from '../cluster/cluster-state.ts'
+/** The replicated state of a migration into this cluster. */
+import { readRecord } from '../cluster/record-codec.ts'
+import { type ClusterRecords, type Migration, PRESENT } from '../cluster/records.ts'
 import type { Lease, MemberAttributes } from '../commands/types.ts'
-
-/**
- * The phase of a migration into this cluster:
- * - `none`: no migration.
- * - `copied`: restored from a running cluster and able to replicate from it. The first write resets
- *   the phase to `none`.
- * - `following`: keys are modified only by replication from the source.
- * - `switched`: clients write to this cluster, but may still renew leases on the source.
- * - `finished`: the source is stopped.
- *
- * @internal
- */
-export type MigrationPhase = 'none' | 'copied' | 'following' | 'switched' | 'finished'
-
-/**
- * The status of a migration into this cluster.
- *
- * @internal
- */
-export interface Migration {
-  readonly phase: MigrationPhase
-  /** Fencing token, incremented on each phase transition so that stale transitions are ignored. */
-  readonly epoch: number
-  /** The store revision at the last phase transition. */
-  readonly revision: number
-  /** The source cluster's id in hexadecimal, or empty if not yet known. */
-  readonly source: string
-  /** The client URLs of the source's members. */
-  readonly sourceUrls: readonly string[]
-  /**
-   * The lease renewal counter at the last phase transition. Leases with a {@link Lease.renewal} up
-   * to this value were copied from the source cluster and have not been renewed since.
-   */
-  readonly copiedRenewal: number
-}
-
-/**
- * Reserved member ids under which the migration state is stored. They cannot collide with real
- * member ids, which are hexadecimal.
- *
- * @internal
- */
-export const MIGRATION_RECORDS = {
-  /**
-   * This record exists while the cluster is replicating from the source. Older releases understand
-   * only this record.
-   */
-  following: 'following',
-  state: 'migration',
-  /** Buffered chunks of a command that spans multiple Raft log entries. */
-  parts: 'migration parts',
-} as const
 
 export const NO_MIGRATION: Migration = {
   phase: 'none',
@@ -75,12 +21,31 @@ export function migrationOf(state: {
   readonly revision: number
   member(id: string): MemberAttributes | null
 }): Migration {
-  const record = state.member(MIGRATION_RECORDS.state)
-  const migration = record === null ? NO_MIGRATION : decode(record)
-  if (state.member(MIGRATION_RECORDS.following) !== null)
-    return { ...migration, phase: 'following' }
-  const isWritten = migration.phase === 'copied' && state.revision > migration.revision
+  const records = {
+    migration: readRecord(state, 'migration'),
+    following: readRecord(state, 'following'),
+  }
+  return migrationAt(records, state.revision)
+}
+
+/** Returns the migration status of a store that is at `revision`. */
+export function migrationAt(
+  records: Pick<ClusterRecords, 'migration' | 'following'>,
+  revision: number,
+): Migration {
+  const migration = records.migration ?? NO_MIGRATION
+  if (records.following !== null) return { ...migration, phase: 'following' }
+  const isWritten = migration.phase === 'copied' && revision > migration.revision
   return isWritten ? NO_MIGRATION : migration
+}
+
+/**
+ * Whether the cluster is replicating from a migration source, and therefore rejects client writes.
+ *
+ * @internal
+ */
+export function isFollowing(state: { member(id: string): MemberAttributes | null }): boolean {
+  return readRecord(state, 'following') !== null
 }
 
 /**
@@ -93,28 +58,8 @@ export function isLeaseHeld({ phase, copiedRenewal }: Migration, { renewal }: Le
   return (phase === 'copied' || phase === 'switched') && renewal <= copiedRenewal
 }
 
-/** Returns the cluster state with its migration records replaced. */
-export function withMigration(cluster: ClusterState, migration: Migration): ClusterState {
-  const others = forgetMembers(cluster, { ids: Object.values(MIGRATION_RECORDS) })
-  const recorded = publishMember(others, encode(migration))
-  if (migration.phase !== 'following') return recorded
-  return publishMember(recorded, { id: MIGRATION_RECORDS.following, name: '', clientUrls: [] })
-}
-
-function encode(migration: Migration): MemberAttributes {
-  const { phase, epoch, revision, copiedRenewal, source, sourceUrls } = migration
-  const fields = [epoch, revision, copiedRenewal, source, ...sourceUrls].map(String)
-  return { id: MIGRATION_RECORDS.state, name: phase, clientUrls: fields }
-}
-
-function decode({ name, clientUrls: fields }: MemberAttributes): Migration {
-  const [epoch, revision, copiedRenewal, source = '', ...sourceUrls] = fields
-  return {
-    phase: name as MigrationPhase,
-    epoch: Number(epoch),
-    revision: Number(revision),
-    copiedRenewal: Number(copiedRenewal),
-    source,
-    sourceUrls,
-  }
+/** Returns the records that a phase transition replaces. */
+export function migrationRecords(migration: Migration): Partial<ClusterRecords> {
+  const following = migration.phase === 'following' ? PRESENT : null
+  return { migration, following, migrationParts: null }
 }

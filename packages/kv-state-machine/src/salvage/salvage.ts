@@ -151,7 +151,7 @@ async function* encodeSalvaged(
   }
   yield* writeSnapshot(
     contents,
-    { cluster: rest.cluster, renewals: rest.view.leases.renewals },
+    { cluster: rest.cluster, tokens: rest.tokens, renewals: rest.view.leases.renewals },
     synchronous,
   )
 }

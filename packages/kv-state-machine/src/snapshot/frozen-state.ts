@@ -1,5 +1,5 @@
 import type { ClusterState } from '../cluster/cluster-state.ts'
-import type { AuthState } from '../commands/auth-types.ts'
+import type { AuthState, KeptToken } from '../commands/auth-types.ts'
 import type { StateCodec } from '../engine/checkpoint/state-codec.ts'
 import { inOrder } from '../engine/index/leases.ts'
 import type { StoreView } from '../engine/mvcc/store.ts'
@@ -13,10 +13,15 @@ export interface FrozenState {
   readonly view: StoreView
   readonly cluster: ClusterState
   readonly auth: AuthState
+  readonly tokens: readonly KeptToken[]
 }
 
-export function freezeState({ store, cluster, auth }: KvState): FrozenState {
-  return { view: store.freeze(), cluster, auth: auth.freeze() }
+/** Freezes the state. `view` can be an earlier view of its store. */
+export function freezeState(
+  { store, cluster, auth }: KvState,
+  view: StoreView = store.freeze(),
+): FrozenState {
+  return { view, cluster, auth: auth.freeze(), tokens: auth.tokens.all() }
 }
 
 export function toContents(
@@ -35,9 +40,9 @@ export function toContents(
 
 /** Encodes a view of the state as snapshot chunks. */
 export function encodeState(state: FrozenState, scheduler: IoScheduler): AsyncIterable<Uint8Array> {
-  const { cluster, view } = state
+  const { cluster, tokens, view } = state
   const { renewals } = view.leases
-  return writeSnapshot(toContents(state, scheduler), { cluster, renewals }, scheduler)
+  return writeSnapshot(toContents(state, scheduler), { cluster, tokens, renewals }, scheduler)
 }
 
 export const KV_STATE_CODEC: StateCodec<KvState> = {

@@ -1,5 +1,5 @@
 import { combineCrc32c, crc32c } from '../bytes/crc32c.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
+import { type ClusterState, encodeMembers } from '../cluster/cluster-state.ts'
 import type { AuthState } from '../commands/auth-types.ts'
 import type { Lease } from '../commands/types.ts'
 import { inOrder } from '../engine/index/leases.ts'
@@ -168,12 +168,9 @@ export function* hashStore(
   return crc32c(new TextEncoder().encode(rest), hash)
 }
 
-function fieldsOfCluster({ members, alarms, downgradeTarget }: ClusterState): readonly unknown[] {
-  return [[...members].sort(byKey), alarms, downgradeTarget]
-}
-
-function byKey([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
-  return a < b ? -1 : 1
+function fieldsOfCluster(cluster: ClusterState): readonly unknown[] {
+  const members = encodeMembers(cluster).map((member) => [member.id, member])
+  return [members, cluster.alarms, cluster.downgradeTarget]
 }
 
 function fieldsOfLease({ id, ttl, remainingTtl, renewal }: Lease): readonly unknown[] {

@@ -5,10 +5,15 @@ import { ByteQueue } from '../bytes/byte-queue.ts'
 import { crc32c } from '../bytes/crc32c.ts'
 import {
   byMember,
+  byMemberId,
   type ClusterState,
+  decodeMembers,
   EMPTY_CLUSTER,
-  publishMember,
+  encodeMembers,
+  setRecords,
 } from '../cluster/cluster-state.ts'
+import { PRESENT } from '../cluster/records.ts'
+import type { KeptToken } from '../commands/auth-types.ts'
 import {
   readAlarm,
   readLease,
@@ -17,15 +22,15 @@ import {
   writeLease,
   writeMember,
 } from '../commands/command-codec.ts'
-import type { Alarm, Lease } from '../commands/types.ts'
+import type { Alarm, Lease, MemberAttributes } from '../commands/types.ts'
 import { toKey } from '../engine/key.ts'
 import type { Change } from '../engine/log/record.ts'
 import type { Store } from '../engine/mvcc/store.ts'
-import { FROM_ETCD } from '../migration/from-etcd.ts'
-import { NO_MIGRATION, withMigration } from '../migration/migration-state.ts'
+import { migrationRecords, NO_MIGRATION } from '../migration/migration-state.ts'
 import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
 import { pause, type Task } from '../tasks/task.ts'
 import type { KvChange, KvContents } from './contents.ts'
+import { decodeTokens, encodeTokens, isToken } from './token-codec.ts'
 
 /**
  * The magic `CKVS` and the format version. Version 3 added alarms and the downgrade target, and
@@ -54,7 +59,7 @@ const HAS_SUB = 2
 const HAS_VERSION = 4
 const HAS_LEASE = 8
 
-/** The replicated state. */
+/** The entire replicated state. Restoring a snapshot replaces it as a whole. */
 export interface KvState {
   readonly store: Store
   readonly cluster: ClusterState
@@ -64,6 +69,7 @@ export interface KvState {
 /** Cluster-specific state that is not part of `KvContents`. */
 export interface MemberState {
   readonly cluster: ClusterState
+  readonly tokens: readonly KeptToken[]
   /** Total number of lease grants and renewals. */
   readonly renewals: number
 }
@@ -80,14 +86,13 @@ export async function* encodeSnapshot(
   const leases = await contents.leases()
   const renewals = leases.reduce((most, { renewal }) => Math.max(most, renewal), 0)
   const { migration: phase, revision } = contents
-  const empty = contents.isFromEtcd ? publishMember(EMPTY_CLUSTER, FROM_ETCD) : EMPTY_CLUSTER
-  const start =
-    phase === undefined
-      ? empty
-      : withMigration(empty, { ...NO_MIGRATION, phase, revision, copiedRenewal: renewals })
+  const start = setRecords(EMPTY_CLUSTER, {
+    fromEtcd: contents.isFromEtcd ? PRESENT : null,
+    ...(phase && migrationRecords({ ...NO_MIGRATION, phase, revision, copiedRenewal: renewals })),
+  })
   const cluster = { ...start, alarms: contents.alarms.toSorted(byMember) }
   const checked = { ...contents, leases: () => leases, changes: () => checkedChanges(contents) }
-  yield* writeSnapshot(checked, { cluster, renewals }, synchronous)
+  yield* writeSnapshot(checked, { cluster, tokens: [], renewals }, synchronous)
 }
 
 async function* checkedChanges(
@@ -132,7 +137,7 @@ class ChangeOrder {
 /** Encodes a snapshot lazily, one block at a time. The output is deterministic. */
 export async function* writeSnapshot(
   contents: KvContents,
-  { cluster, renewals }: MemberState,
+  { cluster, tokens, renewals }: MemberState,
   scheduler: IoScheduler,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   yield HEADER.slice()
@@ -140,7 +145,8 @@ export async function* writeSnapshot(
   state.writer.u64(contents.revision)
   // The compacted revision can be -1, so add 1 to store it as an unsigned integer.
   state.writer.u64(contents.compactRevision + 1)
-  const members = [...cluster.members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
+  const encodedTokens = encodeTokens(tokens, contents.auth.revision)
+  const members = [...encodeMembers(cluster), ...encodedTokens].sort(byMemberId)
   state.writer.u32(members.length)
   for (const member of members) writeMember(state.writer, member)
   state.writer.u64(renewals)
@@ -284,6 +290,8 @@ export class Loader {
   #blockBytes: number | null = null
   #blockChecksum = 0
   #state: KvState | null = null
+  /** Tokens are decoded last, because their validity depends on the auth revision. */
+  #encodedTokens: readonly MemberAttributes[] = []
   #hasCluster = false
   #order: ChangeOrder | null = null
   #count = 0
@@ -371,10 +379,8 @@ export class Loader {
     this.#store.leases.loadAt(renewals)
     this.#store.loadAt({ revision, compactRevision })
     this.#order = new ChangeOrder(revision)
-    const cluster = {
-      ...EMPTY_CLUSTER,
-      members: new Map(members.map((member) => [member.id, member])),
-    }
+    this.#encodedTokens = members.filter(isToken)
+    const cluster = decodeMembers(members.filter((member) => !isToken(member)))
     this.#state = { store: this.#store, cluster, auth: new AuthStore() }
   }
 
@@ -412,6 +418,7 @@ export class Loader {
       throw new CodecError('the snapshot is incomplete: the number of records does not match')
     reader.end()
     auth.checkLoaded()
+    auth.tokens.keep(decodeTokens(this.#encodedTokens, auth.revision), 0)
     this.#store.numbering = 1 + this.#blockChecksum
     this.#ended = true
   }
