@@ -2,16 +2,9 @@
  * Cleans up the attributes and alarms of removed members. The current leader retries until it
  * succeeds.
  */
-import { encodeCommand, FROM_ETCD, MIGRATION_RECORDS } from '@coracle/kv-state-machine'
-import { COMPACTION_NOTE_ID } from '@coracle/kv-state-machine/maintenance'
+import { encodeCommand } from '@coracle/kv-state-machine'
 import type { NodeId } from '@coracle/raft-core'
 import type { ServiceContext } from '../context/context.ts'
-
-const NOT_MEMBERS: ReadonlySet<string> = new Set([
-  ...Object.values(MIGRATION_RECORDS),
-  FROM_ETCD.id,
-  COMPACTION_NOTE_ID,
-])
 
 /** Runs the cleanup once per election timeout. */
 export function removeMemberData(context: ServiceContext): Disposable {
@@ -47,7 +40,7 @@ function formerMembers({ options: { node, stateMachine } }: ServiceContext): rea
   // Only clear the alarms of members that were actually removed. An alarm can also be raised for an
   // arbitrary id, and an operator must clear that one manually.
   return [
-    ...published.filter((id) => !present.has(id) && !NOT_MEMBERS.has(id)),
+    ...published.filter((id) => !present.has(id)),
     ...alarmed.filter((id) => gone.has(id) && !published.includes(id)),
   ]
 }

@@ -1,6 +1,6 @@
 /** Restrictions on the source and target clusters during a migration. */
 import { freezeOf } from '@coracle/etcd-protocol'
-import { type KvStateMachine, MIGRATION_RECORDS, migrationOf } from '@coracle/kv-state-machine'
+import { isFollowing, type KvStateMachine, migrationOf } from '@coracle/kv-state-machine'
 import * as errors from '../../protocol/errors.ts'
 import type { Call } from '../call/call.ts'
 import type { ServiceContext } from './context.ts'
@@ -14,7 +14,7 @@ const PERMIT = 'coracle-migration'
  */
 export function checkWritable({ options, authorizer }: ServiceContext, call: Call): void {
   const { stateMachine } = options
-  if (stateMachine.member(MIGRATION_RECORDS.following) === null) return
+  if (!isFollowing(stateMachine)) return
   if (call.metadata(PERMIT) === undefined) throw errors.following
   const refusal = stateMachine.accessOf(authorizer.findIdentity(call)).root()
   if (refusal !== null)

@@ -3,8 +3,8 @@ import { type Init, toSafeInteger } from '@coracle/etcd-protocol'
 import type * as wire from '@coracle/etcd-protocol/wire'
 import {
   encodeCommand,
+  encodeFollowCommand,
   isLeaseHeld,
-  MIGRATION_RECORDS,
   migrationOf,
 } from '@coracle/kv-state-machine'
 import type { Call } from '../call/call.ts'
@@ -74,20 +74,11 @@ async function renewCopies(context: ServiceContext, epoch: number, call: Call): 
   }
 }
 
-/**
- * Marks or unmarks this cluster as the target of a migration. It uses only commands that older
- * releases understand, so it works in a mixed-version cluster.
- */
+/** Marks or unmarks this cluster as the target of a migration. */
 async function follow(
   context: ServiceContext,
   { following }: wire.FollowRequest,
 ): Promise<wire.FollowResponse> {
-  const record = { id: MIGRATION_RECORDS.following, name: '', clientUrls: [] }
-  const command = encodeCommand(
-    following
-      ? { type: 'publish-member', request: record }
-      : { type: 'forget-members', request: { ids: Object.values(MIGRATION_RECORDS) } },
-  )
-  const { revision } = succeeded(await context.proposeOwn(command))
+  const { revision } = succeeded(await context.proposeOwn(encodeFollowCommand(following)))
   return { header: context.header(revision) }
 }
