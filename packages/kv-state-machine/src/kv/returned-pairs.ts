@@ -50,8 +50,13 @@ export class ReturnedPairs {
       for (const { result, selection } of this.#missing.splice(0))
         fill(result, yield* selection.pairs())
     } finally {
-      this.takePins()()
+      this.releasePins()
     }
+  }
+
+  /** Releases the files used by the results produced so far. */
+  releasePins(): void {
+    this.takePins()()
   }
 
   /**

@@ -1,10 +1,8 @@
 import type { Command } from '@coracle/raft-core'
 import { accessOf } from '../auth/auth-access.ts'
 import { type AuthObservers, changeAuth } from '../auth/auth-commands.ts'
-import type { AuthStore } from '../auth/auth-store.ts'
 import {
   changeAlarm,
-  type ClusterState,
   EMPTY_CLUSTER,
   errorByAlarm,
   forgetMembers,
@@ -23,8 +21,6 @@ import type {
   KvResult,
   NewClusterRequest,
 } from '../commands/types.ts'
-import type { Counts } from '../engine/mvcc/counts.ts'
-import type { Store } from '../engine/mvcc/store.ts'
 import { needsIsolation } from '../kv/isolation.ts'
 import type { ReturnedPairs } from '../kv/returned-pairs.ts'
 import { executeTxn } from '../kv/txn.ts'
@@ -41,6 +37,7 @@ import { applyMigration, type MigratingMachine } from '../migration/migration-co
 import { type IoTask, withoutPauses } from '../tasks/task.ts'
 import type { WatchHub } from '../watch/watch-hub.ts'
 import type { Reads } from './reads.ts'
+import type { StateHolder } from './state-holder.ts'
 import type { WorkObservers } from './work-observers.ts'
 
 /**
@@ -56,16 +53,8 @@ const MAKES_REVISION: ReadonlySet<KvCommand['type']> = new Set([
   'lease-revoke',
 ])
 
-/** The state that commands modify. A snapshot restore can replace it between commands. */
-interface State {
-  readonly store: Store
-  readonly auth: AuthStore
-  readonly counts: Counts
-  cluster: ClusterState
-}
-
 /** Components that are updated or notified when a command is applied. */
-interface Parts {
+export interface ApplierParts {
   readonly watches: WatchHub
   readonly reads: Reads
   readonly returned: ReturnedPairs
@@ -78,31 +67,30 @@ interface Parts {
  * Applies commands one at a time. Each command is authorized, executed and made visible atomically.
  */
 export class Applier {
-  /**
-   * Resolves when the current long-running command completes, or null if there is none. Background
-   * tasks must await this promise before modifying the store.
-   */
-  commandInProgress: Promise<void> | null = null
-  readonly #state: State
-  readonly #parts: Parts
+  readonly #state: StateHolder
+  readonly #parts: ApplierParts
   /** Undefined if the caller made no choice, in which case unknown commands are skipped. */
-  stopAtUnknownCommand: boolean | undefined
+  #stopAtUnknownCommand: boolean | undefined
   /** Notifies the observers when the current command has been applied. */
   #notifyApplied: (succeeded: boolean) => void = () => {}
 
   constructor(
-    state: State,
-    parts: Parts,
+    state: StateHolder,
+    parts: ApplierParts,
     options: { readonly stopAtUnknownCommand: boolean | undefined },
   ) {
     this.#state = state
     this.#parts = parts
-    this.stopAtUnknownCommand = options.stopAtUnknownCommand
+    this.#stopAtUnknownCommand = options.stopAtUnknownCommand
+  }
+
+  stopAtUnknownCommandByDefault(): void {
+    this.#stopAtUnknownCommand ??= true
   }
 
   /** Applies a command synchronously, or returns a task that applies it in batches. */
   apply(command: Command): KvResult | IoTask<KvResult> {
-    if (this.stopAtUnknownCommand !== true) return this.#apply(command)
+    if (this.#stopAtUnknownCommand !== true) return this.#apply(command)
     return this.#apply(command, ({ message }) => {
       throw new Error(
         `log entry ${command.index} is a command of a later release (${message}). Skipping it would make this member diverge from the cluster. No data is lost: upgrade this member and restart it`,
@@ -157,9 +145,7 @@ export class Applier {
       store: this.#state.store,
       leaseObserver: this.#parts.leaseObservers,
       cluster: () => this.#state.cluster,
-      setCluster: (cluster) => {
-        this.#state.cluster = cluster
-      },
+      setCluster: (cluster) => this.#state.setCluster(cluster),
       // Do not stop the node if a command reassembled from chunks is unrecognised. The cause may be
       // interleaved chunks from different requests, rather than a newer release.
       apply: (data) => this.#apply({ ...command, data }),
@@ -179,8 +165,7 @@ export class Applier {
   *#isolate(task: IoTask<KvResult>): IoTask<KvResult> {
     const endIsolation = this.#parts.reads.isolate()
     this.#state.store.leases.hide()
-    let end = (): void => {}
-    this.commandInProgress = new Promise((resolve) => (end = resolve))
+    const endCommand = this.#state.beginLongCommand()
     try {
       const result = yield* task
       yield* this.#parts.returned.fetch()
@@ -192,17 +177,17 @@ export class Applier {
       this.#state.store.leases.show()
       return result
     } finally {
-      this.commandInProgress = null
-      end()
+      endCommand()
     }
   }
 
   /** Commits a command's changes and notifies watchers and observers. */
   #complete(result: KvResult): KvResult {
-    this.#state.counts.endTxn()
-    this.#state.store.commit()
+    const { store } = this.#state
+    store.counts.endTxn()
+    store.commit()
     this.#parts.watches.publish()
-    this.#state.store.sweepSome()
+    store.sweepSome()
     this.#parts.reads.expireOldest()
     this.#notifyApplied(result.type !== 'failure')
     return result
@@ -225,15 +210,15 @@ export class Applier {
       case 'compact':
         return this.#compact(command.request)
       case 'publish-member':
-        this.#state.cluster = publishMember(this.#state.cluster, command.request)
+        this.#state.setCluster(publishMember(this.#state.cluster, command.request))
         return { type: 'publish-member', revision: this.#state.store.revision }
       case 'forget-members':
-        this.#state.cluster = forgetMembers(this.#state.cluster, command.request)
+        this.#state.setCluster(forgetMembers(this.#state.cluster, command.request))
         return { type: 'forget-members', revision: this.#state.store.revision }
       case 'alarm':
         return this.#changeAlarm(command.request)
       case 'downgrade':
-        this.#state.cluster = setDowngrade(this.#state.cluster, command.request)
+        this.#state.setCluster(setDowngrade(this.#state.cluster, command.request))
         return { type: 'downgrade', revision: this.#state.store.revision }
       case 'new-cluster':
         return this.#startNewCluster(command.request)
@@ -261,14 +246,14 @@ export class Applier {
 
   #changeAlarm(request: AlarmRequest): KvResult {
     const { cluster, changed } = changeAlarm(this.#state.cluster, request)
-    this.#state.cluster = cluster
+    this.#state.setCluster(cluster)
     return { type: 'alarm', changed, revision: this.#state.store.revision }
   }
 
   *#startNewCluster({ bumpRevision }: NewClusterRequest): IoTask<KvResult> {
     yield* this.#parts.watches.publishDelayed(this.#state.store.revision)
     if (this.#state.store.revision + bumpRevision > MAX_REVISION) return failure('FUTURE_REVISION')
-    this.#state.cluster = EMPTY_CLUSTER
+    this.#state.setCluster(EMPTY_CLUSTER)
     this.#state.auth.tokens.clear()
     if (bumpRevision > 0) this.#state.store.skipAhead(bumpRevision)
     return { type: 'new-cluster', revision: this.#state.store.revision }
@@ -283,7 +268,7 @@ export class Applier {
     this.#parts.reads.beginCompaction(revision)
     yield* store.sweepAtOnce()
     // Match etcd's metrics, which count one range read per compaction.
-    this.#state.counts.ranges += 1
+    store.counts.ranges += 1
     return { type: 'compact', revision: store.revision }
   }
 }

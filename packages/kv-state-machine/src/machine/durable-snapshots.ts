@@ -13,11 +13,13 @@ import {
 import { decodeBase, encodeBase, NO_BASE } from '../engine/transfer/base.ts'
 import { receiveSnapshot } from '../engine/transfer/receive.ts'
 import { sendCheckpoint } from '../engine/transfer/send.ts'
+import type { ReturnedPairs } from '../kv/returned-pairs.ts'
 import type { KvState } from '../snapshot/snapshot-codec.ts'
 import type { Run } from '../tasks/run.ts'
 import type { IoScheduler } from '../tasks/scheduler.ts'
+import type { MachineParts } from './parts.ts'
 import { pinnedUntilRead } from './pinned.ts'
-import type { KvMachine } from './state-machine.ts'
+import type { StateHolder } from './state-holder.ts'
 
 /** The snapshot methods of a durable state machine. */
 export type Snapshots = Required<
@@ -26,15 +28,21 @@ export type Snapshots = Required<
 
 /** Implements Raft snapshots on top of store checkpoints. */
 export class DurableSnapshots {
-  readonly #machine: KvMachine
+  readonly #state: StateHolder
+  readonly #returned: ReturnedPairs
   readonly #checkpoints: Checkpoints<KvState>
   readonly #throttle: Throttle
   /** A received snapshot that has not been installed yet. */
   #received: KvState | null = null
 
-  constructor(machine: KvMachine, checkpoints: Checkpoints<KvState>, throttle: Throttle) {
+  constructor(
+    parts: Pick<MachineParts, 'state' | 'returned'>,
+    checkpoints: Checkpoints<KvState>,
+    throttle: Throttle,
+  ) {
     this.#throttle = throttle
-    this.#machine = machine
+    this.#state = parts.state
+    this.#returned = parts.returned
     this.#checkpoints = checkpoints
   }
 
@@ -52,17 +60,17 @@ export class DurableSnapshots {
   }
 
   async #load(run: Run): Promise<SnapshotMeta | null> {
-    const state = await this.#checkpoints.open(this.#machine.emptyStore(), run)
-    if (state !== null) this.#machine.replaceState(state)
+    const state = await this.#checkpoints.open(this.#state.emptyStore(), run)
+    if (state !== null) this.#state.replace(state)
     return this.#checkpoints.newest?.meta ?? null
   }
 
   async #persist(meta: SnapshotMeta, run: Run): Promise<number> {
     this.#received = null
     this.#checkpoints.disk.checkWritable()
-    const unpinResults = this.#machine.takeResultPins()
+    const unpinResults = this.#returned.takePins()
     const bytes = await this.#checkpoints
-      .write(meta, this.#machine.state, run)
+      .write(meta, this.#state.current, run)
       .finally(unpinResults)
     await this.#removeUnused(run)
     return bytes
@@ -78,7 +86,11 @@ export class DurableSnapshots {
       const snapshot = await (base === null
         ? encodeFullSnapshot(newest, run.scheduler)
         : sendCheckpoint(newest, base, run.scheduler))
-      const pace = new JobThrottler(this.#machine.counts, this.#throttle, TRANSFER_THROUGHPUT_RATIO)
+      const pace = new JobThrottler(
+        this.#state.store.counts,
+        this.#throttle,
+        TRANSFER_THROUGHPUT_RATIO,
+      )
       return { ...snapshot, chunks: pinnedUntilRead(pace.of(snapshot.chunks), unpin) }
     } catch (error) {
       unpin()
@@ -88,8 +100,8 @@ export class DurableSnapshots {
 
   async #write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, run: Run): Promise<void> {
     const checkpoints = this.#checkpoints
-    const received = await this.#machine
-      .readState((store) => receiveSnapshot(chunks, { store, checkpoints, run }))
+    const received = await this.#state
+      .load((store) => receiveSnapshot(chunks, { store, checkpoints, run }))
       .catch(async (error: unknown) => {
         // Delete partial files so that retries do not fill the disk.
         await this.#removeUnused(run)
@@ -103,13 +115,13 @@ export class DurableSnapshots {
 
   async #adopt(run: Run): Promise<void> {
     assert(this.#received !== null, 'a snapshot is adopted after it was received')
-    this.#machine.replaceState(this.#received)
+    this.#state.replace(this.#received)
     this.#received = null
     await this.#removeUnused(run)
   }
 
   #removeUnused(run: Run): Promise<void> {
-    return this.#checkpoints.removeUnused(() => this.#machine.store.freezeLog(), run)
+    return this.#checkpoints.removeUnused(() => this.#state.store.freezeLog(), run)
   }
 }
 

@@ -15,6 +15,7 @@ import {
 import type { KvResult } from '../commands/types.ts'
 import { Checkpoints } from '../engine/checkpoint/checkpoints.ts'
 import { BackgroundWork } from '../engine/gc/background-work.ts'
+import type { Throttle } from '../engine/gc/job-throttler.ts'
 import type { DiskFault } from '../engine/files/disk-health.ts'
 import { Disk } from '../engine/files/disk.ts'
 import { FILE_BYTES } from '../engine/sizes.ts'
@@ -26,7 +27,8 @@ import type { MaybePromise } from '../tasks/task.ts'
 import type { KvStateMachine, KvStateMachineOptions } from './contract.ts'
 import type { CooperativeKvStateMachine } from './cooperative-state-machine.ts'
 import { DurableSnapshots, type Snapshots } from './durable-snapshots.ts'
-import { checkInteger, KvMachine, MACHINE_OPTIONS } from './state-machine.ts'
+import { checkInteger, createParts, MACHINE_OPTIONS, type MachineParts } from './parts.ts'
+import { KvMachine } from './state-machine.ts'
 
 /** Additional operations provided by the on-disk key-value store. */
 export interface KvOnDisk extends Required<
@@ -104,11 +106,15 @@ export function durableKvStateMachine(
       const { kind, isFatal, error } = fault
       if (kind === 'corruption' && isFatal && error instanceof StorageError) onCorruption?.(error)
     }),
-    isCompacted: (sequence): boolean => machine.store.isCompacted(sequence),
+    isCompacted: (sequence): boolean => parts.state.store.isCompacted(sequence),
   })
   const checkpoints = new Checkpoints(disk, { cacheBytes, fileBytes }, KV_STATE_CODEC)
-  const machine = new DurableKvMachine(checkpoints, options)
-  return machine
+  const parts = createParts(options, checkpoints)
+  return new DurableKvMachine(
+    parts,
+    checkpoints,
+    bindContext(options.throttle ?? (() => undefined)),
+  )
 }
 
 class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
@@ -116,7 +122,10 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   readonly #snapshots: DurableSnapshots
   readonly #background: BackgroundWork
   readonly #disposed = new AbortController()
-  readonly #run: Run = { scheduler: this.scheduler, signal: this.#disposed.signal }
+  readonly #run: Run = {
+    scheduler: this.parts.schedulers.background,
+    signal: this.#disposed.signal,
+  }
   readonly needsInitialSnapshot = true
   readonly loadSnapshot: Snapshots['loadSnapshot']
   readonly persist: Snapshots['persist']
@@ -125,12 +134,11 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   readonly writeSnapshot: Snapshots['writeSnapshot']
   readonly adopt: Snapshots['adopt']
 
-  constructor(checkpoints: Checkpoints<KvState>, options: DurableKvStateMachineOptions) {
-    super(options, checkpoints)
-    const throttle = bindContext(options.throttle ?? (() => undefined))
+  constructor(parts: MachineParts, checkpoints: Checkpoints<KvState>, throttle: Throttle) {
+    super(parts)
     this.#checkpoints = checkpoints
-    this.#background = new BackgroundWork(this, checkpoints, throttle)
-    this.#snapshots = new DurableSnapshots(this, checkpoints, throttle)
+    this.#background = new BackgroundWork(parts, checkpoints, throttle)
+    this.#snapshots = new DurableSnapshots(parts, checkpoints, throttle)
     const own = this.#snapshots.on(this.#run)
     this.loadSnapshot = own.loadSnapshot
     this.persist = own.persist
@@ -141,7 +149,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
   }
 
   override get size(): number {
-    return super.size + this.#checkpoints.unusedBytes(this.store.log)
+    return super.size + this.#checkpoints.unusedBytes(this.parts.state.store.log)
   }
 
   override apply(commands: readonly Command[]): readonly KvResult[] {
@@ -152,12 +160,13 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
 
   async defragment(): Promise<void> {
     await this.finishCompaction()
-    await this.#background.defragment({ ...this.#run, scheduler: this.scheduler })
+    await this.#background.defragment({ ...this.#run, scheduler: this.parts.schedulers.background })
   }
 
   override cooperative(loop: EventLoop): CooperativeKvStateMachine & KvOnDisk {
-    const base = super.cooperative(loop)
-    const run = { ...this.#run, scheduler: this.scheduler }
+    const scheduler = this.parts.schedulers.register(loop)
+    const base = this.cooperativeOn(scheduler)
+    const run = { ...this.#run, scheduler }
     const afterApply = (results: readonly KvResult[]): MaybePromise<readonly KvResult[]> => {
       this.#background.start(run)
       return this.#background.backpressure?.then(() => results) ?? results
@@ -180,7 +189,8 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
 
   async close(): Promise<void> {
     this.#disposed.abort()
-    this.endReads()
+    this.parts.returned.releasePins()
+    this.parts.reads.expireAll()
     await this.#background.ended()
     await this.#checkpoints.close()
   }

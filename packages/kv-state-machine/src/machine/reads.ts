@@ -1,6 +1,4 @@
 import { completeRange, completeTxn, requireNumber } from '../commands/arguments.ts'
-import type { AuthStore } from '../auth/auth-store.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
 import { failure } from '../commands/failure.ts'
 import type { RangeInit, TxnInit } from '../commands/inits.ts'
 import type { KvFailure } from '../commands/types.ts'
@@ -11,7 +9,7 @@ import { FETCH_BYTES, RecordList } from '../engine/log/record-list.ts'
 import { readPair } from '../engine/log/record.ts'
 import { countedSnapshot, type Counts } from '../engine/mvcc/counts.ts'
 import { KeyList } from '../engine/mvcc/key-list.ts'
-import { isShort, type ReadSource } from '../engine/mvcc/read-view.ts'
+import { isShort } from '../engine/mvcc/read-view.ts'
 import { ReadViews } from '../engine/mvcc/read-views.ts'
 import type { Readable } from '../engine/mvcc/reading.ts'
 import type { HistoryView, KeysView, StoreView } from '../engine/mvcc/store.ts'
@@ -38,28 +36,22 @@ import {
   hashStore,
   type KvHash,
 } from '../snapshot/hash.ts'
-import type { KvState } from '../snapshot/snapshot-codec.ts'
 import { BATCH_SIZE } from '../tasks/batch-size.ts'
 import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
 import { type Cancellable, type IoTask, tryWithoutYielding } from '../tasks/task.ts'
 import type { StateMachineTasks } from './cooperative-state-machine.ts'
 import { pinnedUntilRead, unpinIfDropped } from './pinned.ts'
+import type { Schedulers } from './schedulers.ts'
+import type { StateHolder } from './state-holder.ts'
 import type { KvWork, WorkObservers } from './work-observers.ts'
 
 const RANGE: KvWork = { type: 'range' }
 
-/** The state machine fields that reads depend on. */
-interface Machine extends ReadSource {
-  readonly state: KvState
-  readonly counts: Counts
-  readonly auth: AuthStore
-  /** The cluster metadata. Unlike `state.cluster`, it does not include auth tokens. */
-  readonly cluster: ClusterState
-}
-
 /** Read-only operations: ranges, hashes and snapshots. Each sees a single consistent revision. */
 export class Reads {
-  readonly #machine: Machine
+  readonly #state: StateHolder
+  readonly #schedulers: Schedulers
+  readonly #counts: Counts
   readonly #workObservers: WorkObservers
   readonly views: ReadViews
   readonly compactionHashes: CompactionHashes
@@ -71,27 +63,37 @@ export class Reads {
   #text = new TextLookup()
 
   constructor(
-    machine: Machine,
+    state: StateHolder,
     parts: {
-      readonly observers: WorkObservers
+      readonly schedulers: Schedulers
+      readonly workObservers: WorkObservers
       readonly onBackgroundError: (error: unknown) => void
       readonly maxHeldBytes: number
     },
   ) {
-    this.#machine = machine
-    this.#workObservers = parts.observers
+    this.#state = state
+    this.#schedulers = parts.schedulers
+    this.#counts = state.store.counts
+    this.#workObservers = parts.workObservers
     this.compactionHashes = new CompactionHashes(parts.onBackgroundError)
-    this.views = new ReadViews(parts.maxHeldBytes, machine)
+    this.views = new ReadViews(parts.maxHeldBytes, {
+      get store() {
+        return state.store
+      },
+      get scheduler() {
+        return parts.schedulers.background
+      },
+    })
   }
 
   /** The state currently visible to readers. */
   get visible(): Readable & { readonly revision: number } {
-    return this.#isolatedView ?? this.#machine.store
+    return this.#isolatedView ?? this.#state.store
   }
 
   /** Hides subsequent writes from readers until the returned function is called. */
   isolate(): () => void {
-    this.#isolatedView = { ...this.#machine.store.freeze(), ...this.#machine.store.freezeKeys() }
+    this.#isolatedView = { ...this.#state.store.freeze(), ...this.#state.store.freezeKeys() }
     const unpin = pin(this.#isolatedView)
     return () => {
       this.#isolatedView = null
@@ -101,7 +103,7 @@ export class Reads {
 
   /** Expires lazily loaded results that are keeping too much compacted data in memory. */
   expireOldest(): void {
-    this.views.expireOldest(this.#machine.store.releasedBytes)
+    this.views.expireOldest(this.#state.store.releasedBytes)
   }
 
   /**
@@ -135,8 +137,8 @@ export class Reads {
 
   /** Counts a lookup in the metrics, and returns the state to read. */
   #beginLookup(lookup: Lookup): Readable {
-    this.#machine.counts.ranges += 'keys' in lookup ? lookup.keys.length : 1
-    this.#machine.counts.endTxn()
+    this.#counts.ranges += 'keys' in lookup ? lookup.keys.length : 1
+    this.#counts.endTxn()
     return this.visible
   }
 
@@ -150,8 +152,8 @@ export class Reads {
     let result: RangeOf<Kvs> | null = null
     let unpin: Unpin | null = null
     try {
-      this.#machine.counts.ranges += 1
-      this.#machine.counts.endTxn()
+      this.#counts.ranges += 1
+      this.#counts.endTxn()
       const code = checkRevision(this.visible, request.revision)
       if (code !== null) return failure(code)
       let plan = tryWithoutYielding(planRange(this.visible, request))
@@ -183,8 +185,8 @@ export class Reads {
         unpins.push(pin(view))
         plan = yield* planTxn(view, (counted = { ranges: 0 }), request)
       }
-      this.#machine.counts.ranges += counted.ranges
-      this.#machine.counts.endTxn()
+      this.#counts.ranges += counted.ranges
+      this.#counts.endTxn()
       if (plan.type === 'failure') return plan
       // Pin all results before loading any of them. Loading may wait for the disk, and writes
       // during that wait could invalidate the remaining results.
@@ -211,16 +213,16 @@ export class Reads {
   }
 
   #freezeKeys(): KeysView {
-    return this.#isolatedView ?? this.#machine.store.freezeKeys()
+    return this.#isolatedView ?? this.#state.store.freezeKeys()
   }
 
   #freezeHistory(): HistoryView {
-    return this.#isolatedView ?? this.#machine.store.freezeHistory()
+    return this.#isolatedView ?? this.#state.store.freezeHistory()
   }
 
   hash(): IoTask<number> {
-    const view = this.#isolatedView ?? this.#machine.store.freeze()
-    return this.#pinned(hashStore(view, this.#machine.cluster, this.#machine.auth.freeze()))
+    const view = this.#isolatedView ?? this.#state.store.freeze()
+    return this.#pinned(hashStore(view, this.#state.cluster, this.#state.auth.freeze()))
   }
 
   *hashKv(revision: number): IoTask<KvHash | KvFailure> {
@@ -244,7 +246,8 @@ export class Reads {
    * is being compacted would be treated as fatal.
    */
   beginCompaction(revision: number): void {
-    const { store, scheduler } = this.#machine
+    const { store } = this.#state
+    const scheduler = this.#schedulers.background
     const isLarge = store.sizeInUse > MAX_HASHED_BYTES
     // Discard the hashes saved by earlier compactions. A large store saves only partial hashes, and
     // this compaction removes the records needed to complete them.
@@ -259,7 +262,7 @@ export class Reads {
 
   snapshot(scheduler: IoScheduler): AsyncIterable<Uint8Array> {
     const state = this.#freeze()
-    const chunks = countedSnapshot(this.#machine.counts, encodeState(state, scheduler))
+    const chunks = countedSnapshot(this.#counts, encodeState(state, scheduler))
     return pinnedUntilRead(chunks, pin(state.view))
   }
 
@@ -267,12 +270,12 @@ export class Reads {
     const state = this.#freeze()
     const contents = toContents(state, scheduler)
     const changes = (): AsyncIterable<readonly KvChange[]> =>
-      pinnedUntilRead(countedSnapshot(this.#machine.counts, contents.changes()), pin(state.view))
+      pinnedUntilRead(countedSnapshot(this.#counts, contents.changes()), pin(state.view))
     return { ...contents, changes, close: unpinIfDropped(changes, pin(state.view)) }
   }
 
   #freeze(): FrozenState {
-    return freezeState(this.#machine.state, this.#isolatedView ?? undefined)
+    return freezeState(this.#state.current, this.#isolatedView ?? undefined)
   }
 
   /**

@@ -57,7 +57,7 @@ export class BackgroundWork {
   /** Starts a flush or garbage collection if needed. */
   start(run: Run): void {
     if (run.signal.aborted || !this.#checkpoints.disk.isWritable) return
-    const { compactRevision } = this.#machine.store
+    const { compactRevision } = this.#machine.state.store
     if (this.#flushing.name === 'idle' && this.#unflushedFiles >= 1)
       this.#flushing = { name: 'running', done: this.#flush(run) }
     if (this.#gc.name === 'idle' && compactRevision !== this.#lastGcRevision)
@@ -92,7 +92,7 @@ export class BackgroundWork {
 
   /** The amount of unflushed data, as a multiple of the segment file size. */
   get #unflushedFiles(): number {
-    const { writtenBytes, flushedBytes } = this.#machine.store
+    const { writtenBytes, flushedBytes } = this.#machine.state.store
     return (writtenBytes - flushedBytes) / this.#checkpoints.sizes.fileBytes
   }
 
@@ -101,19 +101,19 @@ export class BackgroundWork {
   }
 
   get #isGcBehind(): boolean {
-    const { size, sizeInUse } = this.#machine.store
+    const { size, sizeInUse } = this.#machine.state.store
     return size - sizeInUse > BACKPRESSURE_GARBAGE_RATIO * size
   }
 
   async #flush(run: Run): Promise<void> {
-    await this.#inBackground(this.#checkpoints.flush(this.#machine.store, run), run)
+    await this.#inBackground(this.#checkpoints.flush(this.#machine.state.store, run), run)
     this.#flushing = IDLE
   }
 
   async #collectAfterCompaction(run: Run): Promise<void> {
     // Record the compacted revision before garbage collection starts, so that a concurrent
     // compaction triggers another pass. This also keeps a failed pass from being retried in a loop.
-    this.#lastGcRevision = this.#machine.store.compactRevision
+    this.#lastGcRevision = this.#machine.state.store.compactRevision
     await this.#inBackground(this.#collectGarbage(MAX_GARBAGE_RATIO, run), run)
     this.#gc = IDLE
     // Start any remaining background work. Applying a command normally triggers this work, but an

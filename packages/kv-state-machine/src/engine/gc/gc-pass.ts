@@ -6,13 +6,15 @@ import type { Store } from '../mvcc/store.ts'
 import { selectGcSegments } from './select-segments.ts'
 import { JobThrottler, type Throttle } from './job-throttler.ts'
 
-/** The state machine interface used by garbage collection. */
+/** The parts of the state machine that garbage collection uses. */
 export interface GcMachine {
-  /** The current store. Replaced when a snapshot is installed. */
-  readonly store: Store
-  /** Resolves when the in-progress command finishes. Null if no command is in progress. */
-  readonly commandInProgress: Promise<void> | null
-  finishSweep(run: Run): Promise<void>
+  readonly state: {
+    /** The current store. Replaced when a snapshot is installed. */
+    readonly store: Store
+    /** Resolves when the in-progress command finishes. Null if no command is in progress. */
+    readonly commandInProgress: Promise<void> | null
+  }
+  readonly sweeper: { finish(run: Run): Promise<void> }
 }
 
 interface PassParts {
@@ -78,8 +80,8 @@ export class GcPass {
     try {
       // Wait until compaction has marked all obsolete records. Unmarked records would be copied as
       // live data.
-      await this.#parts.machine.finishSweep(this.#run)
-      await this.#collectStore(this.#parts.machine.store, maxGarbageRatio)
+      await this.#parts.machine.sweeper.finish(this.#run)
+      await this.#collectStore(this.#parts.machine.state.store, maxGarbageRatio)
     } finally {
       this.#state = { name: 'done' }
     }
@@ -95,7 +97,7 @@ export class GcPass {
     try {
       for (const segment of await scheduler.run(selectGcSegments(log, maxGarbageRatio))) {
         // Stop if a snapshot has replaced the store. The old store's files will be deleted anyway.
-        if (machine.store !== store) return
+        if (machine.state.store !== store) return
         const done = this.#rewrite(store, segment)
         this.#state = { name: 'rewriting', done }
         await done
@@ -112,14 +114,14 @@ export class GcPass {
   }
 
   async #rewrite(store: Store, segment: Segment): Promise<void> {
-    const { machine } = this.#parts
+    const { state } = this.#parts.machine
     const [read] = await Promise.allSettled([segment.sealed(segment.count)])
     // Yield explicitly, because the read may have completed synchronously.
     await this.#run.scheduler.run(pause())
     // Wait until no command is being applied, because rewriting modifies the change log. Use a
     // loop, since the next command can start before this function resumes. Do not add an `await`
     // between here and the rewrite.
-    while (machine.commandInProgress !== null) await machine.commandInProgress
+    while (state.commandInProgress !== null) await state.commandInProgress
     // Save a read error for later, so that one unreadable file does not stop the entire pass.
     if (read.status === 'rejected') this.#readErrors.push(read.reason)
     // Rewrite the segment only if nothing was appended to it during the read. Otherwise, the
