@@ -183,6 +183,21 @@ test('the quota rejects puts and grants, but not deletes, until a compaction', a
   expect(await kv.put('key', value)).toEqual({ revision: 5 })
 })
 
+test('a full store accepts writes again after all keys were deleted in one revision', async () => {
+  const options = { ...SHORT_HISTORY, quotaBackendBytes: 100_000 }
+  const { kv } = await startCluster(options, () =>
+    kvStateMachine({ sweepAtOnce: 10, segmentBytes: 4_096 }),
+  )
+  // The tombstones of keys without values take as much space as the keys did.
+  const keys = Array.from({ length: 100 }, (_, n) => `${n}`.padEnd(500, '-'))
+  await putAll(kv, keys)
+  await expect(putAll(kv, keys)).rejects.toMatchObject({ code: 'NO_SPACE' })
+  await kv.delete({ prefix: '' })
+  await sleep(5_000)
+  expect(await putAll(kv, keys)).toMatchObject({ revision: 4 })
+  await expect(putAll(kv, keys)).rejects.toMatchObject({ code: 'NO_SPACE' })
+})
+
 test('a quota is rejected if no compaction could ever free space', async () => {
   const options = { quotaBackendBytes: 1_000, autoCompaction: false } as const
   await expect(startCluster(options)).rejects.toThrow(/requires periodic/)

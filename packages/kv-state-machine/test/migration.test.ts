@@ -5,6 +5,7 @@ import {
   isLeaseHeld,
   type KvStateMachine,
   kvStateMachine,
+  MIGRATION_RECORDS,
   migrationOf,
   type MigrationReplay,
   type MigrationTransition,
@@ -76,7 +77,7 @@ test('a revision that is split across several Raft log entries is applied atomic
   for (const each of [machine, restored]) {
     expect(succeeds(each, entries.slice(3))).toBe(true)
     expect(each).toMatchObject({ revision: 2, keyCount: 3_000 })
-    expect(each.members()).toEqual(following().members())
+    expect(each.member(MIGRATION_RECORDS.parts)).toBeNull()
   }
   expect(restored.hash()).toBe(machine.hash())
 })

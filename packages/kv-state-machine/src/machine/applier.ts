@@ -38,6 +38,7 @@ import { type IoTask, withoutPauses } from '../tasks/task.ts'
 import type { WatchHub } from '../watch/watch-hub.ts'
 import type { Reads } from './reads.ts'
 import type { StateHolder } from './state-holder.ts'
+import type { Sweeper } from './sweeper.ts'
 import type { WorkObservers } from './work-observers.ts'
 
 /**
@@ -58,6 +59,7 @@ export interface ApplierParts {
   readonly watches: WatchHub
   readonly reads: Reads
   readonly returned: ReturnedPairs
+  readonly sweeper: Sweeper
   readonly leaseObservers: LeaseObservers
   readonly authObservers: AuthObservers
   readonly workObservers: WorkObservers
@@ -188,6 +190,7 @@ export class Applier {
     store.commit()
     this.#parts.watches.publish()
     store.sweepSome()
+    this.#parts.sweeper.start()
     this.#parts.reads.expireOldest()
     this.#notifyApplied(result.type !== 'failure')
     return result

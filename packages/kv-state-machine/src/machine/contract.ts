@@ -38,6 +38,12 @@ export interface KvStateMachine extends StateMachine<KvResult> {
    * Estimated size of the live data in bytes. Unlike {@link size}, it excludes reclaimable space.
    */
   readonly sizeInUse: number
+  /**
+   * The estimated part of {@link sizeInUse} that belongs to keys deleted at the compacted revision.
+   *
+   * @internal
+   */
+  readonly compactedTombstoneBytes?: number
   /** This member's operation counters since startup. */
   readonly counts: KvCounts
   /** Disk health information. Undefined for an in-memory store. */
@@ -138,7 +144,7 @@ export interface KvStateMachine extends StateMachine<KvResult> {
 export interface KvStateMachineOptions {
   /**
    * The number of key versions that a compact command processes immediately. The rest are processed
-   * incrementally afterwards. Default 10,000.
+   * in the background if there is an {@link eventLoop}, and with later commands. Default 10,000.
    */
   readonly sweepAtOnce?: number
   /**
@@ -169,7 +175,7 @@ export interface KvStateMachineOptions {
   readonly segmentBytes?: number
   /**
    * The event loop on which reads and background tasks are scheduled. They share a single queue.
-   * Defaults to the loop passed to `cooperative`.
+   * Background tasks default to the first loop passed to `cooperative`.
    */
   readonly eventLoop?: EventLoop
   /**

@@ -189,6 +189,7 @@ class DurableKvMachine extends KvMachine implements DurableKvStateMachine {
 
   async close(): Promise<void> {
     this.#disposed.abort()
+    this.parts.sweeper.stop()
     this.parts.returned.releasePins()
     this.parts.reads.expireAll()
     await this.#background.ended()

@@ -21,7 +21,6 @@ import { WorkObservers } from './work-observers.ts'
 export interface MachineParts extends ApplierParts {
   readonly state: StateHolder
   readonly applier: Applier
-  readonly sweeper: Sweeper
   readonly schedulers: Schedulers
   /** Undefined for an in-memory store. */
   readonly disk: Disk | undefined
@@ -74,9 +73,9 @@ export function createParts(
   const watches = new WatchHub(state.store, replayLimits)
   const reads = new Reads(state, { schedulers, workObservers, onBackgroundError, maxHeldBytes })
   const returned = new ReturnedPairs(deferValues ? reads.views : null)
-  const sweeper = new Sweeper(state, schedulers)
+  const sweeper = new Sweeper(state, { schedulers, reads, onBackgroundError })
   const notified = { watches, reads, returned, leaseObservers, authObservers, workObservers }
-  const applier = new Applier(state, notified, { stopAtUnknownCommand })
+  const applier = new Applier(state, { ...notified, sweeper }, { stopAtUnknownCommand })
   return { ...notified, state, applier, sweeper, schedulers, disk: files?.disk }
 
   function onReplaced(): void {
@@ -86,6 +85,8 @@ export function createParts(
     // Discard cached tokens. The snapshot determines which tokens are valid.
     authObservers.reset()
     watches.replaceStore(state.store)
+    // The snapshot may have been taken during a compaction.
+    sweeper.start()
   }
 
   function onBackgroundError(error: unknown): void {

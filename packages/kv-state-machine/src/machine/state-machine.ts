@@ -89,6 +89,10 @@ export class KvMachine implements KvStateMachine {
     return this.parts.state.store.sizeInUse
   }
 
+  get compactedTombstoneBytes(): number {
+    return this.parts.state.store.compactedTombstoneBytes
+  }
+
   apply(commands: readonly Command[]): readonly KvResult[] {
     const { applier, watches, state } = this.parts
     this.#beforeCommands()

@@ -1,29 +1,69 @@
 import type { Run } from '../tasks/run.ts'
+import { type IoScheduler, synchronous } from '../tasks/scheduler.ts'
 import { pause, type Task } from '../tasks/task.ts'
+import type { Reads } from './reads.ts'
 import type { Schedulers } from './schedulers.ts'
 import type { StateHolder } from './state-holder.ts'
 
 /** Batch size for background compaction, as a multiple of `sweepPerCommand`. */
 const SWEEPS_PER_BATCH = 32
 
-/** Removes the key versions that a compact command left for later. */
+interface SweeperParts {
+  readonly schedulers: Schedulers
+  readonly reads: Reads
+  readonly onBackgroundError: (error: unknown) => void
+}
+
+/**
+ * Removes the key versions that a compact command left for later. Its progress affects no result,
+ * snapshot or hash, so each member sweeps at its own pace.
+ */
 export class Sweeper {
   readonly #state: StateHolder
-  readonly #schedulers: Schedulers
+  readonly #parts: SweeperParts
+  readonly #stopped = new AbortController()
+  #isRunning = false
 
-  constructor(state: StateHolder, schedulers: Schedulers) {
+  constructor(state: StateHolder, parts: SweeperParts) {
     this.#state = state
-    this.#schedulers = schedulers
+    this.#parts = parts
+  }
+
+  /**
+   * Finishes the pending compaction work in the background. Later commands also advance it, but a
+   * store that is idle or has reached its quota receives none. Does nothing without an event loop,
+   * because the work could then not be divided into time slices.
+   */
+  start(): void {
+    if (this.#isRunning || !this.#state.store.isSweeping) return
+    const scheduler = this.#parts.schedulers.background
+    if (scheduler !== synchronous) this.#run(scheduler).catch(this.#parts.onBackgroundError)
+  }
+
+  /** Permanently stops the background work. */
+  stop(): void {
+    this.#stopped.abort()
   }
 
   /** Finishes the pending compaction work. Commands can run between batches. */
-  async finish({
-    scheduler = this.#schedulers.background,
-    signal,
-  }: Partial<Run> = {}): Promise<void> {
+  async finish(run: Partial<Run> = {}): Promise<void> {
+    const { scheduler = this.#parts.schedulers.background, signal } = run
     while (this.#state.store.isSweeping) {
       await (this.#state.commandInProgress ?? scheduler.run(pause()))
       await scheduler.run(this.#sweep(signal))
+    }
+  }
+
+  async #run(scheduler: IoScheduler): Promise<void> {
+    const { signal } = this.#stopped
+    this.#isRunning = true
+    try {
+      // Check again, because another compaction can begin before this function resumes.
+      while (this.#state.store.isSweeping) await this.finish({ scheduler, signal })
+    } catch (error) {
+      if (error !== signal.reason) throw error
+    } finally {
+      this.#isRunning = false
     }
   }
 
@@ -32,6 +72,7 @@ export class Sweeper {
     for (; state.store.isSweeping && state.commandInProgress === null; yield) {
       signal?.throwIfAborted()
       state.store.sweepSome(SWEEPS_PER_BATCH)
+      this.#parts.reads.expireOldest()
     }
   }
 }

@@ -10,11 +10,15 @@ export const LEASE_COST_BYTES = 64
 
 /** Whether `costBytes` more bytes would reach the quota. A quota of 0 bytes means no limit. */
 export function exceedsQuota(
-  { sizeInUse }: Pick<KvStateMachine, 'sizeInUse'>,
+  store: Pick<KvStateMachine, 'sizeInUse' | 'compactedTombstoneBytes'>,
   costBytes: number,
   quotaBytes: number,
 ): boolean {
-  return quotaBytes > 0 && sizeInUse + costBytes >= quotaBytes
+  if (quotaBytes <= 0) return false
+  const excess = store.sizeInUse + costBytes - quotaBytes
+  // A compaction keeps the tombstones at its own revision. If they counted, a full store could stay
+  // full after its keys were deleted, because it would reject the write that makes a later revision.
+  return excess >= 0 && excess >= (store.compactedTombstoneBytes ?? 0)
 }
 
 export function putCost({

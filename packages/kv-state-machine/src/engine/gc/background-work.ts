@@ -108,6 +108,8 @@ export class BackgroundWork {
   async #flush(run: Run): Promise<void> {
     await this.#inBackground(this.#checkpoints.flush(this.#machine.state.store, run), run)
     this.#flushing = IDLE
+    // Flush the segments that filled up in the meantime, even if no further command arrives.
+    this.start(run)
   }
 
   async #collectAfterCompaction(run: Run): Promise<void> {

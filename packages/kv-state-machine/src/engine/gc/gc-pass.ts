@@ -15,6 +15,8 @@ export interface GcMachine {
     readonly commandInProgress: Promise<void> | null
   }
   readonly sweeper: { finish(run: Run): Promise<void> }
+  /** Expires lazily loaded results that keep too much discarded data alive. */
+  readonly reads: { expireOldest(): void }
 }
 
 interface PassParts {
@@ -102,6 +104,7 @@ export class GcPass {
         this.#state = { name: 'rewriting', done }
         await done
         this.#state = { name: 'paused' }
+        machine.reads.expireOldest()
         signal.throwIfAborted()
         const flushed = keepFlushing()
         if (flushed !== null) await flushed

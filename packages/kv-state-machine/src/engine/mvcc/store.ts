@@ -115,6 +115,8 @@ export class Store implements Readable {
   /** Number of changes made by the current request. */
   #changes = 0
   #keyBytes = 0
+  /** Caches {@link compactedTombstoneBytes} for one compacted revision. */
+  #tombstones = { revision: -1, bytes: 0 }
   /**
    * The sequence number at which defragmentation will resume. 0 means the start of the change log.
    */
@@ -220,6 +222,25 @@ export class Store implements Readable {
 
   get sizeInUse(): number {
     return this.#log.allocatedBytes - this.#log.freeBytes + this.#keyBytes + this.leases.size
+  }
+
+  /**
+   * The estimated part of {@link sizeInUse} that belongs to the tombstones at the compacted
+   * revision. Only a compaction to a later revision can remove them. While a compaction is removing
+   * such tombstones, they remain included.
+   */
+  get compactedTombstoneBytes(): number {
+    const revision = this.#compactRevision
+    if (this.#tombstones.revision !== revision && !this.isSweeping) {
+      const changes = { from: this.endOfRevision(revision - 1), to: this.endOfRevision(revision) }
+      let bytes = 0
+      forEachChange(this.#log, changes, (segment, slot) => {
+        // A tombstone's record is little more than its key, which the index holds too.
+        if (segment.isTombstone(slot)) bytes += 2 * segment.recordBytes(slot) + KEY_OVERHEAD_BYTES
+      })
+      this.#tombstones = { revision, bytes }
+    }
+    return this.#tombstones.bytes
   }
 
   get releasedBytes(): number {
