@@ -72,7 +72,7 @@ export interface Migration {
 }
 
 /** The chunks received so far of a migration command that spans multiple Raft log entries. */
-export interface MigrationParts {
+interface MigrationParts {
   /** Checksum of the complete command. */
   readonly checksum: number
   /** The number of chunks in the complete command. */
