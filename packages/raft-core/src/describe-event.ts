@@ -36,9 +36,8 @@ function describeAction(event: RaftEvent): string {
         ? `follows ${event.leader} at term ${term}`
         : `became ${event.role} at term ${term}`
     case 'leader-stalled':
-      return event.why === 'disk'
-        ? 'leads with a stalled disk'
-        : 'leads after a pause of its process'
+      if (event.why === 'process') return 'leads after a pause of its process'
+      return `leads with a stalled ${event.why === 'disk' ? 'disk' : 'state machine'}`
     case 'entries-appended':
       return event.from === event.last.index
         ? `appended ${formatPosition(event.last)}`

@@ -89,6 +89,11 @@ interface WithReceipts {
 interface WithPriority {
   /** The sender's `leaderPriority`, or 0 while it is unable to serve as leader. Defaults to 1. */
   readonly priority?: number
+  /**
+   * Set if `priority` is 0 only because of the sender's `leaderPriority`, so that the sender can
+   * replace a stalled leader. Older releases omit this field.
+   */
+  readonly standby?: true
 }
 
 interface Header<Type extends string> {

@@ -27,10 +27,11 @@ export type RaftEvent =
     })
   | (Event<'role-changed'> & { readonly role: Role; readonly leader: NodeId | null })
   /**
-   * The leader was stalled for at least an election timeout. If its disk stalled, it transfers
-   * leadership. If its process was paused, it checks that it is still the leader.
+   * The leader was stalled for at least an election timeout. If its disk or its state machine
+   * stalled, it transfers leadership. If its process was paused, it checks that it is still the
+   * leader.
    */
-  | (Event<'leader-stalled'> & { readonly why: 'disk' | 'process' })
+  | (Event<'leader-stalled'> & { readonly why: 'disk' | 'state-machine' | 'process' })
   | (Event<'entries-appended'> & { readonly from: LogIndex; readonly last: Position })
   | (Event<'entries-truncated'> & { readonly from: LogIndex })
   | (Event<'entries-committed'> & { readonly index: LogIndex })
@@ -58,5 +59,5 @@ export type RaftEvent =
   | (Event<'node-removed'> & { readonly index: LogIndex })
   | (Event<'node-failed'> & { readonly cause: unknown })
 
-/** Called synchronously with every event; must not throw. */
+/** Called synchronously with every event. An exception stops the node. */
 export type Trace = (event: RaftEvent) => void

@@ -284,13 +284,28 @@ describe('a message from an older version', () => {
     'install-snapshot',
   ]
 
-  /** Version 9 added one trailing byte to these types. */
+  const REPLIES = ['heartbeat-reply', 'append-entries-reply'] as const
+
+  /** Version 9 added one trailing byte to these types, and version 10 to the replies. */
   function asVersion8(message: Message): Uint8Array {
-    const hasFlag = ['append-entries', 'heartbeat', 'propose'].includes(message.type)
+    const hasFlag = ['append-entries', 'heartbeat', 'propose', ...REPLIES].includes(message.type)
     return encodeMessage(message)
       .slice(0, hasFlag ? -1 : undefined)
       .with(0, 8)
   }
+
+  test.each(REPLIES)('a version 9 %s message has no `standby` field', (type) => {
+    fc.assert(
+      fc.property(messageOf(type), (message) => {
+        const earlier = { ...message, priority: 0 }
+        const today = { ...earlier, standby: true } as const
+        const encoded = encodeMessage(today)
+        expect(decodeMessage(encoded, message)).toEqual(today)
+        expect(decodeMessage(encoded.slice(0, -1).with(0, 9), message)).toEqual(earlier)
+      }),
+      { numRuns: 10, seed: 10 },
+    )
+  })
 
   test('version 8 messages have no `pendingClusterId` or `urgent` field', () => {
     fc.assert(
@@ -304,9 +319,9 @@ describe('a message from an older version', () => {
   test('decodes a version 1 heartbeat reply with a lease duration of 0', () => {
     const reply = { type: 'heartbeat-reply', ...ENDS, term: 3, round: 7, promiseMs: 1000 } as const
     const encoded = encodeMessage(reply)
-    const earlier = encoded.slice(0, -9).with(0, 1)
+    const earlier = encoded.slice(0, -10).with(0, 1)
     expect(decodeMessage(earlier, ENDS)).toEqual({ ...reply, promiseMs: 0 })
-    expect(() => decodeMessage(encoded.slice(0, -9), ENDS)).toThrow(CodecError)
+    expect(() => decodeMessage(encoded.slice(0, -10), ENDS)).toThrow(CodecError)
   })
 
   test('messages before version 5 have no incremental snapshot flag', () => {
@@ -344,7 +359,7 @@ describe('a message from an older version', () => {
         fc.property(messageOf(type), fc.constantFrom(0, 2, 255), (message, priority) => {
           const today = { ...message, priority }
           expect(decodeMessage(encodeMessage(today), message)).toEqual(today)
-          const earlier = encodeMessage(message).slice(0, -1).with(0, 7)
+          const earlier = asVersion8(message).slice(0, -1).with(0, 7)
           expect(decodeMessage(earlier, message)).toEqual(message)
         }),
         { numRuns: 10, seed: 8 },

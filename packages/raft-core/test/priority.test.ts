@@ -160,10 +160,11 @@ describe('a leader', () => {
   test('does not transfer leadership during a membership change', () => {
     const cluster = ledByA({ a: 1, b: 2, c: 1 })
     const leader = cluster.at('a')
+    cluster.tick(4 * T)
     leader.slowMachine = true
     const peer = { id: 'd', address: 'd' }
     leader.input((raft) => raft.changeMembership([{ type: 'add-learner', peer }], null))
-    cluster.tick(10 * T)
+    cluster.tick(4 * T)
     expect(countTimeoutsNow(cluster)).toBe(0)
     leader.apply()
     expect(ticksUntilLeader(cluster, 'b')).toBe(1)

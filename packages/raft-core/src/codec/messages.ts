@@ -38,7 +38,7 @@ import {
 } from './records.ts'
 
 /** The message format version used for encoding. All versions since 1 can be decoded. */
-export const MESSAGE_VERSION = 9
+export const MESSAGE_VERSION = 10
 
 /** The array index is the type code on the wire, so new types must be appended. */
 const MESSAGE_TYPES = [
@@ -225,6 +225,8 @@ const PRIORITIES_SINCE = 8
 const PENDING_IDS_SINCE = 9
 /** The message format version that added urgent proposals. */
 const URGENT_SINCE = 9
+/** The message format version that added the `standby` field. */
+const STANDBY_SINCE = 10
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
@@ -238,15 +240,17 @@ function readClusterId(reader: Reader, version: number): Pick<Heartbeat, 'cluste
   return clusterId === 0 ? {} : { clusterId }
 }
 
-type WithPriority = Pick<AppendEntriesReply, 'priority'>
+type WithPriority = Pick<AppendEntriesReply, 'priority' | 'standby'>
 
-function writePriority(writer: Writer, { priority }: WithPriority): void {
+function writePriority(writer: Writer, { priority, standby }: WithPriority): void {
   writer.u8(priority ?? DEFAULT_PRIORITY)
+  writer.boolean(standby === true)
 }
 
 function readPriority(reader: Reader, version: number): WithPriority {
   const priority = version < PRIORITIES_SINCE ? DEFAULT_PRIORITY : reader.u8()
-  return priority === DEFAULT_PRIORITY ? {} : { priority }
+  const fields = priority === DEFAULT_PRIORITY ? {} : { priority }
+  return version >= STANDBY_SINCE && reader.boolean() ? { ...fields, standby: true } : fields
 }
 
 type Tail = Pick<Heartbeat, 'clusterId' | 'pendingClusterId' | 'receipts'>

@@ -30,6 +30,7 @@ const OPTIONAL_FIELDS: Record<OptionalField<Message>, true> = {
   priority: true,
   receipts: true,
   recognizesCopies: true,
+  standby: true,
   urgent: true,
 }
 
@@ -125,10 +126,18 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
       hint: position,
       round,
       priority,
+      standby: true,
     },
     commit: { type: 'commit', ...head, commitIndex },
     heartbeat: { type: 'heartbeat', ...leader, address },
-    'heartbeat-reply': { type: 'heartbeat-reply', ...head, round, promiseMs: large(9), priority },
+    'heartbeat-reply': {
+      type: 'heartbeat-reply',
+      ...head,
+      round,
+      promiseMs: large(9),
+      priority,
+      standby: true,
+    },
     'install-snapshot': {
       type: 'install-snapshot',
       ...head,

@@ -11,7 +11,7 @@ import {
   requestPreVote,
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
-import { isDiskStalled, membership, ownPriority, type RaftState } from './state.ts'
+import { isApplyStalled, isDiskStalled, membership, ownPriority, type RaftState } from './state.ts'
 
 /**
  * Fast failover: skips the election timeout when the transport reports that the leader's process
@@ -46,7 +46,7 @@ export function campaignEarly(raft: RaftState, peer: NodeId): void {
 }
 
 function campaignByRank(raft: RaftState): void {
-  if (!mayCampaign(raft) || isDiskStalled(raft)) return
+  if (!mayCampaign(raft) || isDiskStalled(raft) || isApplyStalled(raft)) return
   raft.leaderDown = { term: raft.term, ticksLeft: raft.options.electionTicks }
   campaign(raft)
 }

@@ -57,6 +57,7 @@ export function recordReply(
   }
   peer.silentTicks = 0
   peer.priority = message.priority ?? DEFAULT_PRIORITY
+  peer.isHealthy = peer.priority > 0 || message.standby === true
   acknowledgeRound(raft, peer, message.round)
   return peer
 }

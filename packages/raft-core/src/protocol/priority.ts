@@ -60,7 +60,7 @@ export function tickPriority(raft: RaftState): void {
   startTransfer(raft, successor.id)
 }
 
-function isFollowing({ options }: RaftState, { state, silentTicks }: Progress): boolean {
+export function isFollowing({ options }: RaftState, { state, silentTicks }: Progress): boolean {
   return state === 'replicate' && silentTicks < options.electionTicks
 }
 

@@ -59,6 +59,13 @@ export interface Progress {
   wasFlowing: boolean
   /** The follower's leader election priority, taken from its last reply. */
   priority: number
+  /** Whether the follower's last reply showed that its disk and its state machine keep up. */
+  isHealthy: boolean
+  /**
+   * How long the follower has been healthy while it has the entries that the leader cannot apply, in
+   * ticks (see stalled-leader.ts).
+   */
+  aheadTicks: number
   /**
    * How long the follower has been continuously responsive and in the `replicate` state, in ticks
    * (see priority.ts).
@@ -123,6 +130,8 @@ export function createProgress(id: NodeId, nextIndex: LogIndex, maxInflight: num
     idleTicks: 0,
     wasFlowing: false,
     priority: DEFAULT_PRIORITY,
+    isHealthy: true,
+    aheadTicks: 0,
     steadyTicks: 0,
     leavingTicks: 0,
   }

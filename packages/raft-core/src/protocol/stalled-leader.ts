@@ -1,14 +1,25 @@
 import { broadcastHeartbeat } from './heartbeat.ts'
+import { isFollowing } from './priority.ts'
 import { isOnlyVoter, quorumValue } from './quorum.ts'
 import { becomeFollower } from './roles.ts'
-import { ackedRoundOf, electionMs, isDiskStalled, membership, type RaftState } from './state.ts'
-import { startTransfer } from './transfer.ts'
+import {
+  ackedRoundOf,
+  APPLY_STALL_TIMEOUTS,
+  electionMs,
+  isApplyStalled,
+  isDiskStalled,
+  membership,
+  type RaftState,
+} from './state.ts'
+import { rankSuccessors, startTransfer } from './transfer.ts'
 
 /**
- * Handles two ways in which a leader can stall without crashing:
+ * Handles three ways in which a leader can stall without crashing:
  *
  * - Its disk hangs. No request completes, but the leader keeps sending heartbeats, which prevent an
  *   election.
+ * - Its state machine hangs. Entries are still committed, but tasks that the application runs on the
+ *   leader, such as lease expiry, stop.
  * - Its process is paused. When the process resumes, it still acts as leader, although another
  *   leader may have been elected.
  */
@@ -81,4 +92,36 @@ export function noteWriteDone(raft: RaftState): void {
   raft.slowWrites = isDiskStalled(raft) ? raft.slowWrites + 1 : 0
   if (raft.slowWrites > 1) return
   if (raft.transfer?.isForced === true && !raft.transfer.timeoutNowSent) raft.transfer = null
+}
+
+/** Counts how many ticks committed entries have waited for the state machine. */
+export function tickApply(raft: RaftState): void {
+  if (raft.appliedIndex >= raft.commitIndex) return
+  if (raft.unappliedTicks === 0) raft.unappliedUpTo = raft.commitIndex
+  raft.unappliedTicks += 1
+}
+
+/**
+ * Transfers leadership if the leader's state machine is stalled, but only to a voter that has had
+ * the same entries for the entire stall limit without reporting a stall of its own. If a command is
+ * slow on every member, there is no such voter, and an election would not help.
+ *
+ * Unlike a leader with a stalled disk, this leader never steps down without a successor, because it
+ * still commits the other members' proposals.
+ */
+export function tickStalledApply(raft: RaftState): void {
+  for (const peer of raft.peers) {
+    // The first tick of a stall resets the count, so that two stalls are not added up.
+    const hasEntries = raft.unappliedTicks > 1 && peer.matchIndex >= raft.unappliedUpTo
+    peer.aheadTicks =
+      hasEntries && peer.isHealthy && isFollowing(raft, peer) ? peer.aheadTicks + 1 : 0
+  }
+  if (!isApplyStalled(raft) || raft.transfer !== null) return
+  const limit = APPLY_STALL_TIMEOUTS * raft.options.electionTicks
+  const successor = rankSuccessors(raft).find((peer) => peer.aheadTicks >= limit)
+  if (successor === undefined) return
+  raft.trace?.({ type: 'leader-stalled', node: raft.id, term: raft.term, why: 'state-machine' })
+  // A transfer blocks proposals, so wait for the same time again if this one fails.
+  for (const peer of raft.peers) peer.aheadTicks = 0
+  startTransfer(raft, successor.id)
 }

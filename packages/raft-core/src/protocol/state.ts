@@ -1,4 +1,5 @@
 import type { Stored } from '../contracts/storage.ts'
+import type { HeartbeatReply } from '../messages.ts'
 import { DEFAULT_PRIORITY, type ProtocolOptions } from '../options.ts'
 import type { Role, Trace } from '../trace.ts'
 import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
@@ -93,6 +94,8 @@ export interface RaftState {
    * waiting to be applied, and resets when an entry is applied.
    */
   unappliedTicks: number
+  /** The commit index when `unappliedTicks` began to count. The stalled batch ends at or before it. */
+  unappliedUpTo: LogIndex
   /** Number of consecutive writes that took at least an election timeout. */
   slowWrites: number
   /** Recent leadership transfer attempts, by target node (see priority.ts). */
@@ -251,6 +254,7 @@ export function createState(init: RaftInit): RaftState {
     confirmingRound: 0,
     transfer: null,
     unappliedTicks: 0,
+    unappliedUpTo: 0,
     slowWrites: 0,
     takeOvers: new Map(),
     removedAt: null,
@@ -291,17 +295,29 @@ export function isDiskStalled({ effects, options }: RaftState): boolean {
 }
 
 /**
- * Returns the `priority` field for this node's replies to the leader (see priority.ts).
+ * How long the state machine may make no progress before the node avoids leadership, in election
+ * timeouts. The limit is higher than for a disk write, because one command or snapshot can take long.
+ */
+export const APPLY_STALL_TIMEOUTS = 5
+
+export function isApplyStalled({ unappliedTicks, options }: RaftState): boolean {
+  return unappliedTicks >= APPLY_STALL_TIMEOUTS * options.electionTicks
+}
+
+/**
+ * Returns the priority fields for this node's replies to the leader (see priority.ts).
  *
  * A node reports priority 0 if its state machine is lagging, or if its current or previous disk
  * write was slow. This keeps the leader from choosing an unhealthy successor.
  */
-export function reportedPriority(raft: RaftState): { readonly priority?: number } {
+export function reportedPriority(raft: RaftState): Pick<HeartbeatReply, 'priority' | 'standby'> {
   const { maxPromotionLag, electionTicks } = raft.options
   const isBehind =
     raft.commitIndex - raft.appliedIndex > maxPromotionLag || raft.unappliedTicks >= electionTicks
   const isDiskSlow = isDiskStalled(raft) || raft.slowWrites > 0
-  const priority = isBehind || isDiskSlow ? 0 : ownPriority(raft)
+  if (isBehind || isDiskSlow) return { priority: 0 }
+  const priority = ownPriority(raft)
+  if (priority === 0) return { priority, standby: true }
   return priority === DEFAULT_PRIORITY ? {} : { priority }
 }
 

@@ -26,7 +26,7 @@ import {
 } from './request-vote.ts'
 import { becomeFollower } from './roles.ts'
 import { resolveSplitVote } from './split-vote.ts'
-import { isDiskStalled, type RaftState } from './state.ts'
+import { isApplyStalled, isDiskStalled, type RaftState } from './state.ts'
 
 /**
  * The messages that `Raft.step` accepts. Forwarded proposals and their replies are excluded,
@@ -174,5 +174,6 @@ function handleTimeoutNow(raft: RaftState, message: ProtocolMessage): void {
   if (raft.role !== 'follower') return ignore(raft, message, 'only a follower takes over')
   if (!mayCampaign(raft)) return ignore(raft, message, 'only a voter takes over')
   if (isDiskStalled(raft)) return ignore(raft, message, 'the disk is stalled')
+  if (isApplyStalled(raft)) return ignore(raft, message, 'the state machine is stalled')
   requestVotes(raft, { transfer: true })
 }

@@ -10,21 +10,32 @@ import { tickPriority, tickTransferHistory } from './priority.ts'
 import { probeForRemoval } from './removal.ts'
 import { campaign, mayCampaign } from './request-vote.ts'
 import { becomeFollower, restartElectionTimer } from './roles.ts'
-import { tickStalledDisk, tickWrite } from './stalled-leader.ts'
-import { isDiskStalled, type RaftState } from './state.ts'
+import { tickApply, tickStalledApply, tickStalledDisk, tickWrite } from './stalled-leader.ts'
+import { isApplyStalled, isDiskStalled, type RaftState } from './state.ts'
 import { tickTransfer } from './transfer.ts'
+
+/**
+ * The campaign delay of a node whose state machine is stalled, in election timeouts. Healthy nodes
+ * campaign first, even with priority 0. The node still campaigns, because it may have the latest log.
+ */
+const STALLED_DELAY_TIMEOUTS = 2
 
 /** Advances the timers by one tick. */
 export function tick(raft: RaftState): void {
   raft.electionElapsed += 1
-  if (raft.appliedIndex < raft.commitIndex) raft.unappliedTicks += 1
+  tickApply(raft)
   tickWrite(raft)
   tickLeaderDown(raft)
   tickTransferHistory(raft)
   tickBootstrap(raft)
   if (raft.role === 'leader') tickLeader(raft)
-  else if (raft.electionElapsed >= raft.electionTimeout) tickElection(raft)
+  else if (isElectionDue(raft)) tickElection(raft)
   reportAddress(raft)
+}
+
+function isElectionDue(raft: RaftState): boolean {
+  const delay = isApplyStalled(raft) ? STALLED_DELAY_TIMEOUTS * raft.options.electionTicks : 0
+  return raft.electionElapsed >= raft.electionTimeout + delay
 }
 
 /**
@@ -52,6 +63,7 @@ function tickLeader(raft: RaftState): void {
     if (raft.options.checkQuorum && stepDownIfBlocked(raft)) return
     raft.electionElapsed = 0
   }
+  tickStalledApply(raft)
   tickPriority(raft)
   raft.heartbeatElapsed += 1
   const isHeartbeatDue = raft.heartbeatElapsed >= raft.options.heartbeatTicks

@@ -25,7 +25,7 @@ export function unknownMessage(random: Random): Uint8Array {
  */
 export function asEarlierVersion(message: Message): Message {
   if ('priority' in message) {
-    const { priority: _, ...earlier } = message
+    const { priority: _, standby: __, ...earlier } = { standby: true, ...message }
     return earlier
   }
   if (message.type === 'propose') {
