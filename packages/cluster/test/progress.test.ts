@@ -1,7 +1,7 @@
 import { eventually, until, virtualWorld } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { findLeader, type Machine, startAll, startFleet, votersAt } from './machines.ts'
-import { COMMAND } from './support.ts'
+import { COMMAND, counter } from './support.ts'
 
 test('a voter with a hung disk is reported as not ready and replaced by a learner', async () => {
   const [a, b, c, d] = (await startFleet({ replaceAfterMs: 10_000 })).machines
@@ -23,6 +23,33 @@ test('a voter with a hung disk is reported as not ready and replaced by a learne
     resume()
   }
   await until('it votes again', () => votersAt(leader) === 'abc' && stuck.member.health().isReady)
+})
+
+test('a leader whose state machine hangs reports the problem and is replaced', async () => {
+  const [a, b, c] = (await startFleet()).machines
+  let resume = (): void => {}
+  const hung = new Promise<void>((resolve) => (resume = resolve))
+  let isHung = false
+  const inner = counter()
+  const apply: typeof inner.apply = (commands) =>
+    isHung ? hung.then(() => inner.apply(commands)) : inner.apply(commands)
+  await a.member.close()
+  const options = { stateMachine: { ...inner, apply }, leaderPriority: 5 }
+  await a.start(options)
+  await until('it leads', () => a.member.node.status().role === 'leader')
+  isHung = true
+  try {
+    await b.member.node.propose(COMMAND)
+    await until('it is replaced', () =>
+      [b, c].some(({ member }) => member.node.status().role === 'leader'),
+    )
+    const warnings = [expect.stringContaining('is not applying committed entries')]
+    await eventually(() => expect(a.member.health()).toMatchObject({ isReady: false, warnings }))
+    expect(a.warnings).toContain('is not applying committed entries')
+  } finally {
+    resume()
+  }
+  await until('it is ready', () => a.member.health().isReady)
 })
 
 test('the leader reports not ready while disk writes hang on a majority of voters', async () => {

@@ -2,12 +2,14 @@ import type { LogIndex, NodeStatus, RaftNode } from '@coracle/raft-core'
 import { type MemberContext, succeeds } from './context.ts'
 
 const DISK_STALLED = 'this member cannot write its log: its disk is unresponsive or full'
+const APPLY_STALLED =
+  'this member is not applying committed entries: its state machine is blocked, or its disk is unresponsive'
 const COMMITS_STALLED =
   'writes are not being committed: a majority of voters cannot persist entries'
 const READS_STALLED =
   'this member cannot serve reads: it is too far behind, or the leader has lost its quorum'
 
-/** A durable index or commit index that has stopped advancing, and the time at which it stopped. */
+/** A log index that has stopped advancing, and the time at which it stopped. */
 interface Stall {
   readonly index: LogIndex
   readonly sinceMs: number
@@ -27,6 +29,7 @@ export class ReadinessProbe {
   #readingSinceMs: number | null = null
   #durable: Stall | null = null
   #committed: Stall | null = null
+  #applied: Stall | null = null
 
   constructor(node: RaftNode, context: MemberContext) {
     this.#node = node
@@ -35,11 +38,17 @@ export class ReadinessProbe {
     context.lifetime.spawn(this.#watchWrites())
   }
 
-  /** Returns a warning if disk writes, commits or reads have stalled, otherwise null. */
+  /** Returns a warning if disk writes, the state machine, commits or reads have stalled, otherwise null. */
   findTrouble(status: NodeStatus): string | null {
-    if (this.#isStalled(this.#durable, status.durableIndex)) return DISK_STALLED
+    const local = this.#findLocalStall(status)
+    if (local !== null) return local
     if (this.#isStalled(this.#committed, status.commitIndex)) return COMMITS_STALLED
     return this.#isOverdue(this.#readingSinceMs) ? READS_STALLED : null
+  }
+
+  #findLocalStall({ durableIndex, appliedIndex }: NodeStatus): string | null {
+    if (this.#isStalled(this.#durable, durableIndex)) return DISK_STALLED
+    return this.#isStalled(this.#applied, appliedIndex) ? APPLY_STALLED : null
   }
 
   /**
@@ -58,19 +67,21 @@ export class ReadinessProbe {
 
   async #watchWrites(): Promise<never> {
     const { settings, lifetime } = this.#context
-    for (let wasStalled = false; ;) {
+    for (let logged: string | null = null; ;) {
       await lifetime.sleep(settings.stallMs / 4)
-      const { durableIndex, commitIndex, lastIndex } = this.#node.status()
-      const follow = (known: Stall | null, index: LogIndex): Stall | null => {
-        if (index >= lastIndex) return null
+      const status = this.#node.status()
+      const { durableIndex, commitIndex, appliedIndex, lastIndex } = status
+      const follow = (known: Stall | null, index: LogIndex, target: LogIndex): Stall | null => {
+        if (index >= target) return null
         return index === known?.index ? known : { index, sinceMs: settings.environment.now() }
       }
-      this.#durable = follow(this.#durable, durableIndex)
-      this.#committed = follow(this.#committed, commitIndex)
-      const isStalled = this.#isStalled(this.#durable, durableIndex)
-      if (isStalled && !wasStalled)
-        settings.log({ level: 'warn', type: 'stalled', message: DISK_STALLED })
-      wasStalled = isStalled
+      this.#durable = follow(this.#durable, durableIndex, lastIndex)
+      this.#committed = follow(this.#committed, commitIndex, lastIndex)
+      this.#applied = follow(this.#applied, appliedIndex, Math.min(commitIndex, durableIndex))
+      const message = this.#findLocalStall(status)
+      if (message !== null && message !== logged)
+        settings.log({ level: 'warn', type: 'stalled', message })
+      logged = message
     }
   }
 
