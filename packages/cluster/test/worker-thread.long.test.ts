@@ -56,6 +56,16 @@ test('each proposal gets its own result, even with one entry per batch', async (
   expect(node.status().appliedIndex).toBe(applied.at(-1)!.index)
 })
 
+test('a proposal with isCommitEnough resolves while the state machine is blocked', async () => {
+  let resume = (): void => {}
+  const blocked = new Promise<void>((resolve) => (resume = resolve))
+  const apply: StateMachine<number>['apply'] = (commands) =>
+    blocked.then(() => commands.map(({ index }) => index))
+  const { node } = await start({ stateMachine: machine({ apply }) })
+  const { result } = await node.propose(COMMAND, { isCommitEnough: true }).finally(resume)
+  expect(result).toBeUndefined()
+})
+
 test('status().appliedIndex never lags behind the state machine', async () => {
   let last = 0
   const stateMachine = machine({ apply: (commands) => commands.map(({ index }) => (last = index)) })

@@ -4,6 +4,7 @@
  *
  * @packageDocumentation
  */
+export { catchRejection, guardCallback, warnOfFailure, warnOnRejection } from './callbacks.ts'
 export { describeUnknownOption, warnUnknownOptions } from './warnings.ts'
 
 /**

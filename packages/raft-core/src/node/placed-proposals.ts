@@ -46,6 +46,10 @@ export class PlacedProposals<Result> {
     return this.#slots.length === all.length ? [] : all.filter(matches)
   }
 
+  some(matches: (proposal: Proposal<Result>) => boolean): boolean {
+    return this.#slots.some((proposal) => proposal !== undefined && matches(proposal))
+  }
+
   /** Returns the first slot whose proposal has at least this index. */
   #search(index: LogIndex): number {
     let [low, high] = [this.#head, this.#slots.length]

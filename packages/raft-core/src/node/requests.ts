@@ -12,8 +12,9 @@ export interface Waiting {
 export interface ProposeOptions extends Waiting {
   /**
    * Return false from this callback to cancel the proposal. The node calls it just before each
-   * attempt to append or forward the command, which may be long after `propose`. The callback must
-   * not throw. It has less overhead than `signal`, but cancellation is not immediate.
+   * attempt to append or forward the command, which may be long after `propose`. If it throws, the
+   * proposal rejects with that error, and may still take effect. The callback has less overhead than
+   * `signal`, but cancellation is not immediate.
    */
   readonly isWanted?: () => boolean
   /**
@@ -23,6 +24,13 @@ export interface ProposeOptions extends Waiting {
    * @internal
    */
   readonly isUrgent?: boolean
+  /**
+   * Lets a node that lags resolve the proposal as soon as it knows that the command is committed.
+   * The `result` is then undefined.
+   *
+   * @internal
+   */
+  readonly isCommitEnough?: boolean
   /**
    * Promises that the command is never modified, so that the node need not copy it.
    *

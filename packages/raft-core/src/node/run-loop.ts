@@ -31,6 +31,9 @@ import { Scheduler } from './scheduler.ts'
 import { Watchers } from './watchers.ts'
 import { WriteQueue } from './write-queue.ts'
 
+/** The id of read index requests that serve no read. The ids of reads are higher. */
+const COMMIT_QUERY_ID = 0
+
 export interface RunLoopDependencies<Result> {
   readonly raft: Raft
   readonly storage: Storage
@@ -248,6 +251,8 @@ export class RunLoop<Result> {
         const isForeign = this.#raft.foreignNodes.has(message.from)
         if (!isForeign && (message.type === 'append-entries' || message.type === 'heartbeat'))
           this.#forwarding.readReceipts(message)
+        if (message.type === 'read-index-reply' && message.id === COMMIT_QUERY_ID)
+          this.#proposals.committed(message)
         if (hasAddress(message)) this.#addresses.learn(message, this.#raft)
       }
     }
@@ -288,6 +293,17 @@ export class RunLoop<Result> {
     this.#proposals.retry()
     this.#forwarding.resendOverdue(this.#ticker.now)
     this.#reads.expire(this.#ticker.now, leader)
+    if (this.#proposals.awaitsCommit) this.#queryCommitIndex()
+  }
+
+  /**
+   * Heartbeats report the commit index only up to the end of a follower's log. A read index is not
+   * capped, and its messages do not queue behind log entries.
+   */
+  #queryCommitIndex(): void {
+    const { role, term, commitIndex } = this.#raft
+    if (role === 'leader') this.#proposals.committed({ term, index: commitIndex })
+    else this.#raft.readIndex(COMMIT_QUERY_ID)
   }
 
   /**

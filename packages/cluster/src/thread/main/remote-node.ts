@@ -122,8 +122,12 @@ function propose<Result>(
       command: new Uint8Array(command),
       approval,
       isUrgent: options.isUrgent === true,
+      isCommitEnough: options.isCommitEnough === true,
     }
     const position = await worker.call('propose', proposal, options.signal)
-    return { index: position.index, term: position.term, result: machine.resultAt(position.index) }
+    const { index } = position
+    const isEarly = proposal.isCommitEnough && !machine.hasResultAt(index)
+    const result = isEarly ? (undefined as Result) : machine.resultAt(index)
+    return { index, term: position.term, result }
   })
 }

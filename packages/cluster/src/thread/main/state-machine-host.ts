@@ -45,6 +45,10 @@ export class StateMachineHost<Result> implements AsyncDisposable {
       })
   }
 
+  hasResultAt(index: LogIndex): boolean {
+    return this.#results.some((batch) => batch.has(index))
+  }
+
   resultAt(index: LogIndex): Result {
     const results = this.#results.find((batch) => batch.has(index))
     assert(results !== undefined, 'a proposal resolves before two more batches are applied')

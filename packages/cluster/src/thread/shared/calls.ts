@@ -57,6 +57,7 @@ interface Cancellable {
 export interface SentProposal extends Cancellable {
   readonly command: Uint8Array
   readonly isUrgent?: boolean
+  readonly isCommitEnough?: boolean
 }
 
 export type Event =

@@ -48,12 +48,13 @@ export class ProposalGate {
   }
 
   propose(
-    { command, approval, isUrgent = false }: SentProposal,
+    { command, approval, isUrgent = false, isCommitEnough = false }: SentProposal,
     waiting: Waiting,
   ): Promise<Position> {
-    if (approval === null) return this.#node.propose(command, { ...waiting, isUrgent })
+    const options = { ...waiting, isUrgent, isCommitEnough }
+    if (approval === null) return this.#node.propose(command, options)
     return this.#track(approval, (isWanted) =>
-      this.#node.propose(command, { ...waiting, isWanted, isUrgent }),
+      this.#node.propose(command, { ...options, isWanted }),
     )
   }
 

@@ -1,0 +1,59 @@
+/** Keeps a failure in an application's callback from ending the process. */
+import { emitWarning } from './warnings.ts'
+
+type Handler = (error: unknown) => void
+
+/**
+ * Handles the rejection of a callback's result. TypeScript accepts an async function wherever a
+ * callback returns `void`, so any such result may be a promise.
+ *
+ * @internal
+ */
+export function catchRejection(result: unknown, handle: Handler): void {
+  if (typeof result === 'object' && result !== null) Promise.resolve(result).catch(handle)
+}
+
+/**
+ * Wraps a callback, so that both its exceptions and its rejections go to `handle`.
+ *
+ * @internal
+ */
+export function guardCallback<Args extends unknown[]>(
+  callback: (...args: Args) => unknown,
+  handle: Handler,
+): (...args: Args) => void {
+  return (...args) => {
+    try {
+      catchRejection(callback(...args), handle)
+    } catch (error) {
+      handle(error)
+    }
+  }
+}
+
+/**
+ * Wraps a callback, so that its rejection becomes a process warning. Exceptions reach the caller.
+ *
+ * @internal
+ */
+export function warnOnRejection<Value>(
+  name: string,
+  callback: (value: Value) => unknown,
+): (value: Value) => void {
+  const warn = warnOfFailure(name)
+  return (value) => catchRejection(callback(value), warn)
+}
+
+/**
+ * Returns a handler that emits a process warning. It reports only the first failure, because a
+ * callback such as `trace` runs for every message.
+ *
+ * @internal
+ */
+export function warnOfFailure(name: string): Handler {
+  let hasWarned = false
+  return (error) => {
+    if (!hasWarned) emitWarning(`the ${name} callback failed: ${String(error)}`)
+    hasWarned = true
+  }
+}
