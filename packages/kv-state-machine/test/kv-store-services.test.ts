@@ -1,10 +1,11 @@
 import { inspect } from 'node:util'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   type KvKeys,
   type KvMirror,
   type KvRangeOptions,
+  type KvStateMachine,
   kvStateMachine,
   type KvStore,
   startKvStore,
@@ -56,7 +57,113 @@ describe('a renewed lease', () => {
   })
 })
 
+describe('a renewed lease on a member that receives no entries', () => {
+  async function startLagging() {
+    const cluster = await startCluster()
+    const lease = await cluster.kv.lease(6)
+    await cluster.kv.put('key', '', { lease })
+    const catchUp = cluster.network.intercept((message) =>
+      message.type === 'append-entries' && message.to === cluster.id ? null : message,
+    )
+    await sleep(20_000)
+    return { ...cluster, lease, catchUp }
+  }
+
+  test('is renewed, and ends before it expires once the member is partitioned', async () => {
+    const { id, lease, leader, isolate } = await startLagging()
+    expect(lease.ended.aborted).toBe(false)
+    isolate(id)
+    await new Promise((resolve) => lease.ended.addEventListener('abort', resolve))
+    expect(await leader.kv.get('key')).not.toBeNull()
+    await sleep(3_000)
+    expect(await leader.kv.get('key')).toBeNull()
+  })
+
+  test('ends with LEASE_NOT_FOUND once the member applies a revocation', async () => {
+    const { lease, leader, catchUp } = await startLagging()
+    await leader.kv.leases.revoke(lease.id)
+    catchUp()
+    await sleep(3_000)
+    expect(lease.ended.reason).toMatchObject({ code: 'LEASE_NOT_FOUND' })
+  })
+})
+
+test('a member whose state machine hangs loses its leases and its leadership', async () => {
+  let hung: KvStateMachine | undefined
+  let resume = (): void => {}
+  const blocked = new Promise<void>((resolve) => (resume = resolve))
+  const { kv, leader } = await startCluster({}, () => {
+    const machine = kvStateMachine()
+    const cooperative = machine.cooperative.bind(machine)
+    machine.cooperative = (environment) => {
+      const inner = cooperative(environment)
+      const apply: typeof inner.apply = (commands) =>
+        machine === hung ? blocked.then(() => inner.apply(commands)) : inner.apply(commands)
+      return { ...inner, apply }
+    }
+    return machine
+  })
+  onTestFinished(resume)
+  const lease = await leader.kv.lease(6)
+  await kv.put('key', '', { lease })
+  hung = leader.stateMachine
+  await sleep(25_000)
+  expect(lease.ended.reason).toMatchObject({ code: 'UNAVAILABLE' })
+  expect([leader.node.status().role, await kv.get('key')]).toEqual(['follower', null])
+})
+
 describe('a mirror', () => {
+  test('reaches a revision that changed only other keys, without calling onChange', async () => {
+    const { kv, leader } = await startCluster()
+    const onChange = vi.fn<() => void>()
+    const mirror = await kv.mirror({ prefix: 'm/' }, { onChange })
+    await kv.put('other', '')
+    await mirror.reached((await kv.delete('m/missing')).revision)
+    const waiting = mirror.reached(mirror.revision + 1)
+    await sleep(1_000)
+    const { revision } = await leader.kv.put('other', '')
+    await waiting
+    expect(mirror.revision).toBe(revision)
+    expect(onChange).not.toHaveBeenCalled()
+  })
+
+  test('has every earlier change when it reaches a revision of other keys', async () => {
+    const { kv } = await startCluster()
+    const mirror = await kv.mirror({ prefix: 'm/' })
+    // These values overflow the watch's buffer, so that it catches up from history.
+    const writes = Array.from({ length: 20 }, (_, n) => kv.put(`m/${n}`, new Uint8Array(100_000)))
+    await mirror.reached((await kv.put('other', '')).revision)
+    expect(mirror.pairs.size).toBe((await Promise.all(writes)).length)
+  })
+
+  test('loads without a quorum if consistency allows it, and catches up later', async () => {
+    const { id, kv, leader, network, isolate } = await startCluster()
+    await kv.put('flag', 'old')
+    isolate(id)
+    const { revision } = await leader.kv.put('flag', 'new')
+    await expect(kv.mirror('flag')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    const mirror = await kv.mirror('flag', { consistency: { maxLagMs: Infinity } })
+    expect(contents(mirror)).toEqual(['flag=old'])
+    network.heal()
+    await mirror.reached(revision)
+    expect(contents(mirror)).toEqual(['flag=new'])
+  })
+
+  test('ends with the rejection of an async callback, which may wait for the mirror', async () => {
+    const { kv } = await startCluster()
+    const error = new Error('bug')
+    const mirror: KvMirror = await kv.mirror('key', {
+      async onChange({ revision }) {
+        await mirror.reached(revision + 1)
+        throw error
+      },
+    })
+    await kv.put('key', '')
+    await kv.put('other', '')
+    await until('the mirror has ended', () => mirror.ended.aborted)
+    expect(mirror.ended.reason).toBe(error)
+  })
+
   test('never shows part of a transaction', async () => {
     const { kv } = await startCluster()
     const keys = Array.from({ length: 1_000 }, (_, n) => `m/${n}`)

@@ -144,7 +144,7 @@ export interface StartedKvStore extends KvStore {
     keys: KvKeys,
     options?: Waiting & { readonly startRevision?: number | undefined },
   ): AsyncIterableIterator<KvWatchBatch>
-  /** Loads the keys into a Map with a linearizable read, and keeps it in sync until it is closed. */
+  /** Loads the keys into a Map, and keeps it in sync until it is closed. */
   mirror(keys: KvKeys, options?: KvMirrorOptions): Promise<KvMirror>
   /** Like `leases.grant`, but renews the lease until it is closed. The signal aborts only the grant. */
   lease(ttlSeconds: number, options?: Waiting): Promise<KvRenewedLease>
@@ -263,8 +263,16 @@ export interface KvChange extends KvEvent {
 /** Aborting the signal closes the mirror. */
 export interface KvMirrorOptions extends Waiting {
   /**
+   * The consistency level of the initial load. `{ maxLagMs: Infinity }` loads this member's own
+   * state, which needs no quorum but can be stale or, on a new member, empty. The mirror then
+   * catches up with the member. Default `linearizable`.
+   */
+  readonly consistency?: KvRangeOptions['consistency']
+  /**
    * Called after each update, excluding the initial load. After a compaction, the events describe
-   * the difference from the old contents. If the callback throws, the mirror stops with that error.
+   * the difference from the old contents. If the callback throws or its promise rejects, the mirror
+   * stops, and `ended` aborts with that error. The mirror does not wait for the promise, so calls can
+   * overlap.
    */
   readonly onChange?:
     | ((batch: { readonly events: readonly KvChange[]; readonly revision: number }) => void)
@@ -282,8 +290,8 @@ export interface KvMirror extends Closable {
   /** Aborts when the mirror stops syncing, for example because it or its store was closed. */
   readonly ended: AbortSignal
   /**
-   * Waits until the mirror reaches `revision`, which should come from a write to the mirrored range.
-   * Rejects with `UNAVAILABLE` after the request timeout.
+   * Waits until the mirror reaches `revision`, even if that revision changed no mirrored key.
+   * Rejects with `UNAVAILABLE` if this member does not apply it within the request timeout.
    */
   reached(revision: number, options?: Waiting): Promise<void>
 }
@@ -296,8 +304,10 @@ export interface KvRenewedLease extends KvLease, Closable {
   /**
    * Aborts before the cluster can expire the lease. The reason has the code `UNAVAILABLE` if no
    * renewal was confirmed in time, `LEASE_NOT_FOUND` after a revocation, or `STOPPED` if the store
-   * has stopped. A revocation elsewhere is noticed at the next renewal. A blocked event loop delays
-   * the abort.
+   * has stopped. A blocked event loop delays the abort.
+   *
+   * Renewals continue while this member lags behind the leader, unless it stops applying the entries
+   * that it has. A revocation elsewhere is noticed at the first renewal after this member applies it.
    */
   readonly ended: AbortSignal
   /** Revokes the lease and deletes its keys. On failure, the keys remain until the lease expires. */

@@ -1,5 +1,8 @@
 /** Automatic lease renewal. The lease is reported as lost before the cluster can expire it. */
-import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { type Environment, RaftError, type RaftNode, type Waiting } from '@coracle/raft-core'
+import { encodeCommand } from '../commands/command-codec.ts'
+import type { KvResult } from '../commands/types.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
 import type { KvLease, KvRenewedLease, KvStore } from './contract.ts'
 import type { Dependents } from './dependents.ts'
 import { KvError } from './kv-error.ts'
@@ -16,6 +19,8 @@ const MAX_GRANT_TIME = 0.7
 const MAX_GRANTS = 3
 
 interface Context {
+  readonly node: RaftNode<KvResult>
+  readonly stateMachine: KvStateMachine
   readonly leases: KvStore['leases']
   readonly environment: Environment
   readonly dependents: Dependents
@@ -40,37 +45,63 @@ export async function grantWithKeepAlive(
   )
 }
 
-function keepAlive(
-  { leases, environment, dependents }: Context,
-  { id, ttl }: KvLease,
-  grantSentAtMs: number,
-): KvRenewedLease {
+/**
+ * Renews a lease without waiting for a lagging member to apply the renewal. A renewal that commits
+ * while the lease is valid precedes any expiry in the log, so it fails only after a revocation.
+ */
+async function commitRenewal(
+  { node, stateMachine }: Context,
+  id: bigint,
+  signal: AbortSignal,
+): Promise<void> {
+  const command = encodeCommand({ type: 'lease-renew', request: { ids: [id] } })
+  await node.propose(command, { signal, isUrgent: true, isCommitEnough: true })
+  if (stateMachine.lease(id) === null) throw new KvError('LEASE_NOT_FOUND')
+}
+
+function keepAlive(context: Context, { id, ttl }: KvLease, grantSentAtMs: number): KvRenewedLease {
+  const { node, leases, environment, dependents } = context
   const ttlMs = ttl * 1_000
   const ended = new AbortController()
   const { signal } = ended
   let cancelExpiry = (): void => {}
   let cancelRenewal = (): void => {}
   let lastFailure: unknown
+  let validUntilMs = Number.POSITIVE_INFINITY
+  let appliedAtConfirmation = 0
 
   /** Measures the TTL from the send time, which is safe because the leader starts its timer later. */
   function confirm(sentAtMs: number): void {
-    const elapsedMs = environment.now() - sentAtMs
+    const nowMs = environment.now()
+    // The expiry timer can be late, and a renewal that commits too late proves nothing.
+    if (nowMs >= validUntilMs) return expire()
+    validUntilMs = sentAtMs + ttlMs * VALID_FOR
+    appliedAtConfirmation = node.status().appliedIndex
     lastFailure = undefined
     cancelExpiry()
-    cancelExpiry = after(environment, ttlMs * VALID_FOR - elapsedMs, expire)
-    cancelRenewal = after(environment, ttlMs * RENEW_AFTER - elapsedMs, renew)
+    cancelExpiry = after(environment, validUntilMs - nowMs, expire)
+    cancelRenewal = after(environment, sentAtMs + ttlMs * RENEW_AFTER - nowMs, renew)
+  }
+
+  /** A member that hangs must lose its locks, and would never notice a revocation. */
+  function checkProgress(): void {
+    const { appliedIndex, lastIndex } = node.status()
+    if (appliedIndex === appliedAtConfirmation && appliedIndex < lastIndex)
+      throw new RaftError('UNAVAILABLE', 'this member has stopped applying its log')
   }
 
   function renew(): void {
     const sentAtMs = environment.now()
-    leases.renew(id, { signal }).then(
-      () => signal.aborted || confirm(sentAtMs),
-      (error: unknown) => {
-        lastFailure = error
-        if (error instanceof KvError && error.code === 'LEASE_NOT_FOUND') ended.abort(error)
-        if (!signal.aborted) cancelRenewal = after(environment, ttlMs * RETRY_AFTER, renew)
-      },
-    )
+    commitRenewal(context, id, signal)
+      .then(checkProgress)
+      .then(
+        () => signal.aborted || confirm(sentAtMs),
+        (error: unknown) => {
+          lastFailure = error
+          if (error instanceof KvError && error.code === 'LEASE_NOT_FOUND') ended.abort(error)
+          if (!signal.aborted) cancelRenewal = after(environment, ttlMs * RETRY_AFTER, renew)
+        },
+      )
   }
 
   function expire(): void {

@@ -1,6 +1,12 @@
 /** Keeps a Map in sync with a key range. Lists the range again if the history was compacted. */
 import { type Environment, nextTurn, RaftError, type Waiting } from '@coracle/raft-core'
-import { checkInteger, checkOptional } from '@coracle/raft-core/checks'
+import {
+  catchRejection,
+  checkInteger,
+  checkOptional,
+  warnOfFailure,
+} from '@coracle/raft-core/checks'
+import type { KvStateMachine } from '../machine/contract.ts'
 import { isBatchEnd } from '../tasks/task.ts'
 import type {
   KvChange,
@@ -16,14 +22,22 @@ import type {
 import type { Dependents } from './dependents.ts'
 import { KvError } from './kv-error.ts'
 import { nameOf, toDeletedPair } from './pair.ts'
-import { checkOptions } from './requests.ts'
+import { checkOptions, toInterval } from './requests.ts'
 import { after } from './timers.ts'
+import type { ProgressWatch, Watches } from './watches.ts'
 
 /** This member has applied the compaction, so its own state is recent enough, even without a quorum. */
 const LOCAL = { maxLagMs: Number.POSITIVE_INFINITY }
+/**
+ * How often `reached` checks the member's revision. Writes to other keys do not notify a mirror, so
+ * that they cost nothing while nobody waits.
+ */
+const PROGRESS_POLL_MS = 20
 
 interface Context {
-  readonly store: Pick<StartedKvStore, 'range' | 'watchBatches'>
+  readonly store: Pick<StartedKvStore, 'range'>
+  readonly stateMachine: Pick<KvStateMachine, 'revision'>
+  readonly watches: Watches
   readonly environment: Environment
   readonly dependents: Dependents
   readonly requestTimeoutMs: number
@@ -34,7 +48,7 @@ export async function startMirror(
   keys: KvKeys,
   options: KvMirrorOptions,
 ): Promise<KvMirror> {
-  checkOptions(options, 'onChange')
+  checkOptions(options, 'onChange', 'consistency')
   checkOptional(options, { onChange: 'function' })
   const mirror = new Mirror(context, keys)
   await mirror.start(options)
@@ -51,14 +65,15 @@ class Mirror implements KvMirror {
   /** Called after every update, and when the mirror ends. */
   readonly #waiting = new Set<() => void>()
   #following = Promise.resolve()
+  #watch: ProgressWatch | null = null
 
   constructor(context: Context, keys: KvKeys) {
     this.#context = context
     this.#keys = structuredClone(keys)
   }
 
-  async start({ signal, onChange }: KvMirrorOptions): Promise<void> {
-    await this.#apply(await this.#list(signal ? { signal } : {}))
+  async start({ signal, onChange, consistency = 'linearizable' }: KvMirrorOptions): Promise<void> {
+    await this.#apply(await this.#list({ consistency, ...(signal && { signal }) }))
     signal?.throwIfAborted()
     const abort = (): void => this.#end.abort(signal?.reason)
     signal?.addEventListener('abort', abort)
@@ -74,7 +89,7 @@ class Mirror implements KvMirror {
   async reached(revision: number, options: Waiting = {}): Promise<void> {
     checkOptions(options)
     checkInteger('revision', revision)
-    const { environment, requestTimeoutMs } = this.#context
+    const { environment, requestTimeoutMs, stateMachine } = this.#context
     const { signal } = options
     let isLate = false
     let wake = (): void => {}
@@ -83,6 +98,7 @@ class Mirror implements KvMirror {
       isLate = true
       wake()
     })
+    const stopPolling = environment.every(PROGRESS_POLL_MS, check)
     this.#waiting.add(check)
     signal?.addEventListener('abort', check)
     try {
@@ -94,10 +110,12 @@ class Mirror implements KvMirror {
             'UNAVAILABLE',
             `the mirror is at revision ${this.revision}, and did not reach ${revision} within the request timeout`,
           )
+        if (stateMachine.revision >= revision) this.#watch?.requestProgress()
         await new Promise<void>((resolve) => (wake = resolve))
       }
     } finally {
       cancel()
+      stopPolling()
       this.#waiting.delete(check)
       signal?.removeEventListener('abort', check)
     }
@@ -113,19 +131,28 @@ class Mirror implements KvMirror {
   }
 
   async #follow(onChange: KvMirrorOptions['onChange']): Promise<void> {
+    const warn = warnOfFailure('onChange')
+    const fail = (error: unknown): void => {
+      if (!this.ended.aborted) this.#end.abort(error)
+      else if (error !== this.ended.reason) warn(error)
+    }
     for await (const batch of this.#changes()) {
       const events = await this.#apply(batch, onChange !== undefined)
-      if (events.length > 0 && !this.ended.aborted) onChange?.({ events, revision: batch.revision })
+      if (events.length === 0 || this.ended.aborted) continue
+      // Do not await the callback, which may itself wait for `reached` or `close`.
+      catchRejection(onChange?.({ events, revision: batch.revision }), fail)
     }
   }
 
   async *#changes(): AsyncGenerator<KvWatchBatch, void> {
-    const { store, environment } = this.#context
+    const { watches, environment } = this.#context
     const signal = this.ended
     for (let isCompacted = false; ; isCompacted = true)
       try {
         if (isCompacted) yield await this.#list({ signal, consistency: LOCAL })
-        return yield* store.watchBatches(this.#keys, { signal, startRevision: this.revision + 1 })
+        const request = { ...toInterval(this.#keys), startRevision: this.revision + 1 }
+        this.#watch = watches.openWithProgress(request, signal)
+        return yield* this.#watch.batches
       } catch (error) {
         // A snapshot or another compaction can also interrupt the list.
         const isKnown = error instanceof KvError || error instanceof RaftError

@@ -117,9 +117,10 @@ export function createStore(parts: StoreParts, owner: AsyncDisposable): StoreApi
     },
     watch: (keys, options = {}) => watches.open(...toWatch(keys, options)),
     watchBatches: (keys, options = {}) => watches.openBatches(...toWatch(keys, options)),
-    mirror: (keys, options = {}) => startMirror({ ...parts, store, dependents }, keys, options),
+    mirror: (keys, options = {}) =>
+      startMirror({ ...parts, store, watches, dependents }, keys, options),
     lease: (ttlSeconds, options = {}) =>
-      grantWithKeepAlive({ leases, environment, dependents }, ttlSeconds, options),
+      grantWithKeepAlive({ ...parts, leases, dependents }, ttlSeconds, options),
     leases,
     environment,
     close,

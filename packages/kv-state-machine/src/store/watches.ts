@@ -21,6 +21,16 @@ interface Consumer {
   readonly signal: AbortSignal | undefined
   hasReturned: boolean
   wake: () => void
+  requestProgress: () => void
+}
+
+export interface ProgressWatch {
+  readonly batches: AsyncIterableIterator<KvWatchBatch>
+  /**
+   * Requests a batch, possibly empty, that reports this member's current revision. The request is
+   * ignored while the watch catches up from history.
+   */
+  requestProgress(): void
 }
 
 /** Manages a store's watches. A watch allocates no resources until the first `next()`. */
@@ -37,14 +47,23 @@ export class Watches {
   }
 
   open(request: Request, signal: AbortSignal | undefined): AsyncIterableIterator<KvEvent> {
-    return iterate(signal, (consumer) => this.#events(request, consumer))
+    const consumer = createConsumer(signal)
+    return iterate(consumer, this.#events(request, consumer))
   }
 
   openBatches(
     request: Request,
     signal: AbortSignal | undefined,
   ): AsyncIterableIterator<KvWatchBatch> {
-    return iterate(signal, (consumer) => this.#batches(request, consumer))
+    return this.openWithProgress(request, signal).batches
+  }
+
+  openWithProgress(request: Request, signal: AbortSignal | undefined): ProgressWatch {
+    const consumer = createConsumer(signal)
+    return {
+      batches: iterate(consumer, this.#batches(request, consumer)),
+      requestProgress: () => consumer.requestProgress(),
+    }
   }
 
   /** Closes all watches. Their iterators throw `error`, or finish normally if `error` is null. */
@@ -86,6 +105,7 @@ export class Watches {
   async *#receive(request: Request, consumer: Consumer): AsyncGenerator<WatchBatch, void> {
     const buffer: WatchEvent[] = []
     let revision = 0
+    let yieldedRevision = 0
     const errors: unknown[] = []
     let bufferedBytes = 0
     const wake = (): void => consumer.wake()
@@ -96,6 +116,11 @@ export class Watches {
     const stream = this.#stateMachine.watchStream({
       schedule: (turn) => this.#environment.schedule(turn),
     })
+    consumer.requestProgress = () =>
+      stream.requestBookmark?.((bookmark) => {
+        revision = bookmark
+        wake()
+      })
     this.#consumers.add(consumer)
     consumer.signal?.addEventListener('abort', wake)
     try {
@@ -113,14 +138,16 @@ export class Watches {
         failed,
       })
       while (this.#shouldContinue(consumer)) {
-        if (buffer.length === 0) {
+        if (revision === yieldedRevision) {
           if (errors.length > 0) throw errors[0]
           await new Promise<void>((resolve) => (consumer.wake = resolve))
         }
         const batch = { events: buffer.splice(0), revision }
         bufferedBytes = 0
         stream.resume()
-        if (batch.events.length > 0) yield batch
+        if (batch.revision === yieldedRevision) continue
+        yieldedRevision = batch.revision
+        yield batch
       }
     } finally {
       stream[Symbol.dispose]()
@@ -130,12 +157,14 @@ export class Watches {
   }
 }
 
+function createConsumer(signal: AbortSignal | undefined): Consumer {
+  return { signal, hasReturned: false, wake: () => {}, requestProgress: () => {} }
+}
+
 function iterate<Item>(
-  signal: AbortSignal | undefined,
-  start: (consumer: Consumer) => AsyncGenerator<Item, void>,
+  consumer: Consumer,
+  items: AsyncGenerator<Item, void>,
 ): AsyncIterableIterator<Item> {
-  const consumer: Consumer = { signal, hasReturned: false, wake: () => {} }
-  const items = start(consumer)
   return {
     next: () => items.next(),
     // Wake the generator first. Otherwise, `return()` would hang until a pending `next()` call
