@@ -1,5 +1,6 @@
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import {
+  guardHttpHandler,
   NETWORK_OPTIONS,
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
@@ -75,6 +76,6 @@ export function resolveOptions(options: GrpcTransportOptions): Resolved {
   warnUnknownOptions('grpcTransport', options, [...NETWORK_OPTIONS, 'onHttp'])
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })
-  const { onHttp = null } = options
+  const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null
   return { ...shared, onHttp, incarnation: crypto.randomUUID() }
 }

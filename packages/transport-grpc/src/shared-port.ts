@@ -3,6 +3,7 @@ import {
   applyPartialChains,
   authorizeCaller,
   ConnectionLimit,
+  explainTlsError,
   formatAddress,
   inboundTls,
   type Place,
@@ -136,7 +137,7 @@ function secureListener(
   // closes.
   listener.on('keylog', (_line, socket) => socket.remoteAddress)
   listener.on('tlsClientError', (error, socket) =>
-    report(socket, `TLS failed: ${options.tls?.explain?.(error, socket) ?? error.message}`),
+    report(socket, `TLS failed: ${explainTlsError(options.tls, error, socket)}`),
   )
   return listener.on('secureConnection', (socket: TLSSocket) => {
     socket.on('error', () => {})

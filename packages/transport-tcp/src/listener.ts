@@ -7,6 +7,7 @@ import {
   type CallerHandlers,
   callerTls,
   ConnectionLimit,
+  explainTlsError,
   formatAddress,
   formatPlace,
   type InboundObservers,
@@ -118,7 +119,7 @@ export class Listener {
     // socket closes.
     server.on('keylog', (_line: Uint8Array, socket: TLSSocket) => socket.remoteAddress)
     server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
-      const why = this.#options.tls?.explain?.(error, socket) ?? error.message
+      const why = explainTlsError(this.#options.tls, error, socket)
       this.#report(formatRemoteEnd(socket), `TLS failed: ${why}`)
       socket.destroy()
     })

@@ -1,5 +1,6 @@
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import {
+  guardHttpHandler,
   NETWORK_OPTIONS,
   type NetworkTransportOptions,
   type ResolvedNetworkOptions,
@@ -91,7 +92,7 @@ export function resolveOptions(options: TcpTransportOptions): Resolved {
   ])
   const shared = resolveNetworkOptions(options)
   checkOptional(options, { onHttp: 'function' })
-  const { onHttp = null } = options
+  const onHttp = options.onHttp ? guardHttpHandler(options.onHttp) : null
   const numbers = resolveNumbers(options, OWN_NUMBERS)
   return { ...shared, ...numbers, onHttp, incarnation: crypto.randomUUID() }
 }

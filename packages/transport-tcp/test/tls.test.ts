@@ -133,3 +133,31 @@ test('allowPartialTrustChain still applies to callers after renewTls', async () 
   await until(() => caller.events.length > 0)
   expect(caller.events[0]).toMatchObject({ type: 'peer-connected' })
 })
+
+test('exceptions in checkServerIdentity and explain fail only the connection', async () => {
+  const fail = (): never => {
+    throw new Error('bug')
+  }
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const node = await startNode('b', { tls: { ...tls, explain: fail } })
+  const caller = await startNode('a', { tls: { ...tls, checkServerIdentity: fail } })
+  caller.transport.setPeers([{ id: 'b', address: node.address }])
+  await until(() => caller.events.length > 0)
+  expect(caller.events[0]).toMatchObject({ why: expect.stringContaining('bug') })
+  await fetch(`http://${node.address}/`).catch(() => {})
+  await until(() => warn.mock.calls.length > 0)
+  expect(warn.mock.calls[0]?.[0]).toBe('the explain callback failed: Error: bug')
+})
+
+test('an exception in onHttp closes only that connection', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const node = await startNode('b', {
+    onHttp() {
+      throw new Error('bug')
+    },
+  })
+  await expect(fetch(`http://${node.address}/`)).rejects.toThrow('fetch failed')
+  expect(warn.mock.calls[0]?.[0]).toBe('the onHttp callback failed: Error: bug')
+})

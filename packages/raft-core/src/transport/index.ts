@@ -4,6 +4,7 @@
  */
 export { type Address, formatAddress, formatPlace, parseAddress, type Place } from './address.ts'
 export { isBulkMessage } from './bulk.ts'
+export { explainTlsError, guardHttpHandler } from './callbacks.ts'
 export type { Caller, CallerHandlers } from './caller-verifier.ts'
 export { ConnectionLimit, type InboundSocket } from './connection-limit.ts'
 export { type PeerReports, Reconnector } from './reconnector.ts'

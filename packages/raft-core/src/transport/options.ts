@@ -1,4 +1,5 @@
 /** The shared options of network transports, with their defaults. */
+import { guardCallback, warnOfFailure } from '../callbacks.ts'
 import { checkObject, checkOptional, checkString } from '../checks.ts'
 import type { NodeId } from '../types.ts'
 import type { TransportEvent } from './event.ts'
@@ -25,7 +26,7 @@ export interface NetworkTransportOptions<Tls extends object> {
    * inbound connections. Without this option, `tls` applies to all connections.
    */
   readonly mixed?: { readonly listen: 'plain' | 'tls' }
-  /** Called synchronously with every event; must not throw. */
+  /** Called synchronously with every event. Its first failure becomes a process warning. */
   readonly trace?: (event: TransportEvent) => void
   /**
    * The maximum size of a message, in bytes; larger ones are neither sent nor accepted. Default 64
@@ -99,7 +100,7 @@ export function resolveNetworkOptions<Tls extends object>(
   checkNames(options)
   checkOptional(options, { trace: 'function' })
   const { id, cluster, tls = null, mixed = null } = options
-  const trace = options.trace ?? ((): void => {})
+  const trace = guardCallback(options.trace ?? ((): void => {}), warnOfFailure('trace'))
   if (tls !== null) checkObject('tls', tls)
   // Validate `mixed.listen`, because a typo would otherwise silently disable TLS on the listener.
   if (mixed !== null && mixed.listen !== 'plain' && mixed.listen !== 'tls')

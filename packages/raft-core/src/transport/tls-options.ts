@@ -1,6 +1,7 @@
 /** Rules for the TLS options that the network transports share. */
 import { checkOptional, omitUndefined, warnUnknownOptions } from '../checks.ts'
 import { emitWarning } from '../warnings.ts'
+import { guardIdentityCheck } from './callbacks.ts'
 import { checkHostIdentity } from './host-identity.ts'
 import type { Security } from './places.ts'
 
@@ -111,11 +112,12 @@ export type VerifyingTls<Tls extends PeerTls> = Tls & {
  */
 export function outboundTls<Tls extends PeerTls>(tls: Tls): VerifyingTls<Tls> {
   const given = { ...omitUndefined(tls), ...omitUndefined(tls.whenCalling ?? {}) } as Tls
+  const check = (given.checkServerIdentity ?? checkHostIdentity) as typeof checkHostIdentity
   return {
     ...given,
     // Always set, so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot disable peer verification.
     rejectUnauthorized: given.rejectUnauthorized !== false,
-    checkServerIdentity: given.checkServerIdentity ?? checkHostIdentity,
+    checkServerIdentity: guardIdentityCheck(check),
   }
 }
 

@@ -1,0 +1,74 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { guardHttpHandler } from '../../src/transport/callbacks.ts'
+import { resolveNetworkOptions } from '../../src/transport/options.ts'
+import { text, voters } from '../support/messages.ts'
+import { watchOutcome, World } from '../support/world.ts'
+
+const BUG = new Error('bug')
+const rejects = (): Promise<never> => Promise.reject(BUG)
+const throws = (): never => {
+  throw BUG
+}
+
+/** Collects process warnings. */
+function captureWarnings(): readonly string[] {
+  const host = globalThis as unknown as { process: { emitWarning(message: string): void } }
+  const warnings: string[] = []
+  const spy = vi
+    .spyOn(host.process, 'emitWarning')
+    .mockImplementation((each) => warnings.push(each))
+  onTestFinished(() => spy.mockRestore())
+  return warnings
+}
+
+test.each(['trace', 'onWarning'])(
+  'the rejections of an async %s cause one warning',
+  async (name) => {
+    const warnings = captureWarnings()
+    await using world = new World()
+    const options = { membership: voters('a'), tickms: 5, [name]: rejects }
+    const { node } = await world.start('a', options)
+    expect(node.status().role).toBe('leader')
+    expect(warnings).toEqual([`the ${name} callback failed: Error: bug`])
+  },
+)
+
+test('an isWanted that throws rejects only its own proposal', async () => {
+  await using world = await World.of(['a'])
+  const { node, machine } = world.at('a')
+  const failed = watchOutcome(node.propose(text('x'), { isWanted: throws }))
+  const other = watchOutcome(node.propose(text('y')))
+  await world.settle()
+  expect([failed.error(), other.state(), machine.state]).toEqual([BUG, 'done', ['y']])
+})
+
+test('the rejection of an async isWanted causes a warning', async () => {
+  const warnings = captureWarnings()
+  await using world = await World.of(['a'])
+  watchOutcome(world.at('a').node.propose(text('x'), { isWanted: rejects as never }))
+  await world.settle()
+  expect(warnings).toEqual(['the isWanted callback failed: Error: bug'])
+})
+
+test.each([throws, rejects])(
+  "a failure of a transport's trace causes a warning: %o",
+  async (trace) => {
+    const warnings = captureWarnings()
+    const options = resolveNetworkOptions({
+      id: 'a',
+      cluster: 'c',
+      listen: { path: 'unused' },
+      trace,
+    })
+    options.trace({ type: 'connection-refused', remote: '', why: '' })
+    await vi.waitFor(() => expect(warnings).toEqual(['the trace callback failed: Error: bug']))
+  },
+)
+
+test.each([throws, rejects])('a failure of onHttp closes the connection: %o', async (onHttp) => {
+  const warnings = captureWarnings()
+  const destroy = vi.fn<() => void>()
+  guardHttpHandler(onHttp)({ destroy })
+  await vi.waitFor(() => expect(warnings).toEqual(['the onHttp callback failed: Error: bug']))
+  expect(destroy).toHaveBeenCalledOnce()
+})
