@@ -1,3 +1,4 @@
+import { catchRejection, warnOfFailure } from '@coracle/raft-core/checks'
 import type { AuthStore } from './auth-store.ts'
 import type { AuthErrorCode, AuthObserver, AuthRequest } from '../commands/auth-types.ts'
 
@@ -102,6 +103,7 @@ function change(
 /** Notifies all current subscribers. */
 export class AuthObservers implements AuthObserver {
   readonly #observers = new Set<AuthObserver>()
+  readonly #warn = warnOfFailure('followAuth')
 
   add(observer: AuthObserver): () => void {
     this.#observers.add(observer)
@@ -111,14 +113,16 @@ export class AuthObservers implements AuthObserver {
   }
 
   authenticated(user: string, token: string, index: number): void {
-    for (const observer of this.#observers) observer.authenticated(user, token, index)
+    for (const observer of this.#observers)
+      catchRejection(observer.authenticated(user, token, index), this.#warn)
   }
 
   credentialsChanged(user: string): void {
-    for (const observer of this.#observers) observer.credentialsChanged(user)
+    for (const observer of this.#observers)
+      catchRejection(observer.credentialsChanged(user), this.#warn)
   }
 
   reset(): void {
-    for (const observer of this.#observers) observer.reset()
+    for (const observer of this.#observers) catchRejection(observer.reset(), this.#warn)
   }
 }

@@ -1,3 +1,4 @@
+import { catchRejection, warnOfFailure } from '@coracle/raft-core/checks'
 import { failure } from '../commands/failure.ts'
 import type { Store } from '../engine/mvcc/store.ts'
 import { mapped, type Task } from '../tasks/task.ts'
@@ -91,6 +92,7 @@ export function checkpointLeases(
 /** Notifies all current subscribers. */
 export class LeaseObservers implements LeaseObserver {
   readonly #observers = new Set<LeaseObserver>()
+  readonly #warn = warnOfFailure('followLeases')
 
   add(observer: LeaseObserver): () => void {
     this.#observers.add(observer)
@@ -100,18 +102,18 @@ export class LeaseObservers implements LeaseObserver {
   }
 
   renewed(lease: Lease): void {
-    for (const observer of this.#observers) observer.renewed(lease)
+    for (const observer of this.#observers) catchRejection(observer.renewed(lease), this.#warn)
   }
 
   checkpointed(lease: Lease): void {
-    for (const observer of this.#observers) observer.checkpointed(lease)
+    for (const observer of this.#observers) catchRejection(observer.checkpointed(lease), this.#warn)
   }
 
   ended(id: bigint): void {
-    for (const observer of this.#observers) observer.ended(id)
+    for (const observer of this.#observers) catchRejection(observer.ended(id), this.#warn)
   }
 
   restored(): void {
-    for (const observer of this.#observers) observer.restored()
+    for (const observer of this.#observers) catchRejection(observer.restored(), this.#warn)
   }
 }

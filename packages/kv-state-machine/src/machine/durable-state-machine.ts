@@ -10,6 +10,8 @@ import {
   checkMethods,
   checkObject,
   checkOptional,
+  guardCallback,
+  warnOfFailure,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import type { KvResult } from '../commands/types.ts'
@@ -60,7 +62,8 @@ export interface DurableKvStateMachineOptions extends KvStateMachineOptions {
   readonly fileBytes?: number
   /**
    * Called for every disk fault, including those in background work. A failed read also throws to
-   * its caller. After a failed write, `apply` and `persist` throw, which stops the node.
+   * its caller. After a failed write, `apply` and `persist` throw, which stops the node. If the
+   * callback itself fails, a process warning is emitted.
    */
   readonly onFault?: (fault: DiskFault) => void
   /** Like `onFault`, but called only for fatal corruption. */
@@ -97,14 +100,19 @@ export function durableKvStateMachine(
     'onCorruption',
     'throttle',
   ])
-  const { cacheBytes = 8 << 20, fileBytes = FILE_BYTES, onFault, onCorruption } = options
+  const { cacheBytes = 8 << 20, fileBytes = FILE_BYTES } = options
+  const onFault = guardCallback(options.onFault ?? (() => {}), warnOfFailure('onFault'))
+  const onCorruption = guardCallback(
+    options.onCorruption ?? (() => {}),
+    warnOfFailure('onCorruption'),
+  )
   checkInteger({ cacheBytes }, 0)
   checkInteger({ fileBytes }, 1)
   const disk = new Disk(files, {
     onFault: bindContext((fault) => {
-      onFault?.(fault)
+      onFault(fault)
       const { kind, isFatal, error } = fault
-      if (kind === 'corruption' && isFatal && error instanceof StorageError) onCorruption?.(error)
+      if (kind === 'corruption' && isFatal && error instanceof StorageError) onCorruption(error)
     }),
     isCompacted: (sequence): boolean => parts.state.store.isCompacted(sequence),
   })

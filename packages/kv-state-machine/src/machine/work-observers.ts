@@ -1,3 +1,4 @@
+import { catchRejection, warnOfFailure } from '@coracle/raft-core/checks'
 import type { KvCommand } from '../commands/types.ts'
 
 /** An observable operation: a command or a range read. */
@@ -13,6 +14,7 @@ export type WorkObserver = (work: KvWork) => (succeeded: boolean) => void
 /** Notifies all registered work observers. */
 export class WorkObservers {
   #observers: readonly WorkObserver[] = []
+  readonly #warn = warnOfFailure('followWork')
 
   add(observer: WorkObserver): () => void {
     this.#observers = [...new Set([...this.#observers, observer])]
@@ -22,10 +24,10 @@ export class WorkObservers {
   }
 
   begin(work: KvWork): (succeeded: boolean) => void {
-    if (this.#observers.length <= 1) return this.#observers[0]?.(work) ?? noop
+    if (this.#observers.length === 0) return noop
     const ends = this.#observers.map((observer) => observer(work))
     return (succeeded) => {
-      for (const end of ends) end(succeeded)
+      for (const end of ends) catchRejection(end?.(succeeded), this.#warn)
     }
   }
 }

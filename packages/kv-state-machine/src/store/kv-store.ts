@@ -15,6 +15,7 @@ import {
   checkOptional,
   describeUnknownOption,
   omitUndefined,
+  warnOnRejection,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
@@ -82,7 +83,8 @@ function isClustered(
 async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
   checkOptional(options, { onWarning: 'function' })
   const names = [...START_OPTIONS, ...STORE_OPTIONS]
-  const known = warnUnknownOptions('startKvStore', options, names, options.onWarning ?? undefined)
+  const warn = options.onWarning ? warnOnRejection('onWarning', options.onWarning) : undefined
+  const known = warnUnknownOptions('startKvStore', options, names, warn)
   const { autoCompaction: _, quotaBackendBytes: __, ...nodeOptions } = known
   const parts = prepare(options)
   const resolved = resolveOptions(nodeOptions)

@@ -131,8 +131,7 @@ export class Replay implements TaskSource {
     const { store, published } = this.#hub
     // As in etcd, a watch may start exactly at the compacted revision.
     if (watch.next < store.compactRevision) {
-      watch.cancel()
-      watch.sink.compacted(store.compactRevision)
+      watch.failAsCompacted(store.compactRevision)
       return 0
     }
     const { bounds } = watch

@@ -42,8 +42,9 @@ export interface WatchBatch {
 }
 
 /**
- * Receives a watcher's events. Its methods run inside the state machine, so they must not throw or
- * call `apply` or `restore`. They may pause the stream.
+ * Receives a watcher's events. Its methods run inside the state machine, so they must not call
+ * `apply` or `restore`. They may pause the stream. If `events` throws or rejects, the watcher is
+ * cancelled, and `failed` receives the error. Errors that it cannot receive become process warnings.
  */
 export interface WatchSink {
   events(batch: WatchBatch): void

@@ -1,5 +1,11 @@
 import { assert } from '@coracle/raft-core'
-import { checkFunction, checkMethods } from '@coracle/raft-core/checks'
+import {
+  catchRejection,
+  checkFunction,
+  checkMethods,
+  guardCallback,
+  warnOfFailure,
+} from '@coracle/raft-core/checks'
 import { completeRangeEnd, completeNumber } from '../commands/arguments.ts'
 import type { Init } from '../commands/inits.ts'
 import { type Bounds, toBounds } from '../engine/key.ts'
@@ -64,8 +70,9 @@ export class Stream implements WatchStream {
   requestBookmark(listener: (revision: number) => void): void {
     checkFunction('listener', listener)
     const { bookmark } = this
-    if (bookmark === null) this.hub.deferBookmark(this, listener)
-    else listener(bookmark)
+    const guarded = guardCallback(listener, warnOfFailure('requestBookmark'))
+    if (bookmark === null) this.hub.deferBookmark(this, guarded)
+    else guarded(bookmark)
   }
 
   watch(init: Init<WatchRequest, 'key'>, sink: WatchSink): Watcher {
@@ -186,7 +193,18 @@ export class Watch implements Watcher {
     const first = batch.events[0] as WatchEvent
     assert(first.kv.modRevision > this.#received, 'a watcher receives each revision once, in order')
     this.#received = batch.revision
-    this.sink.events(batch)
+    try {
+      catchRejection(this.sink.events(batch), this.#onSinkError)
+    } catch (error) {
+      this.#onSinkError(error)
+    }
+  }
+
+  /** Cancels the watcher, because its sink may have missed events. */
+  readonly #onSinkError = (error: unknown): void => {
+    if (this.isEnded || this.sink.failed === undefined) warnOfFailure('events')(error)
+    else this.fail(error)
+    this.cancel()
   }
 
   takeNextMatch(): Watch | null {
@@ -226,7 +244,13 @@ export class Watch implements Watcher {
   fail(error: unknown): void {
     this.cancel()
     if (this.sink.failed === undefined) throw error
-    this.sink.failed(error)
+    guardCallback(() => this.sink.failed?.(error), warnOfFailure('failed'))()
+  }
+
+  /** Cancels the watcher, because its next revision was compacted. */
+  failAsCompacted(compactRevision: number): void {
+    this.cancel()
+    guardCallback(() => this.sink.compacted(compactRevision), warnOfFailure('compacted'))()
   }
 
   cancel(): void {
