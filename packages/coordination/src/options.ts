@@ -19,7 +19,8 @@ export interface CoordinationOptions {
    * - A scheduled job throws or reaches `maxAttempts`.
    * - A schedule's last run time is in the future.
    *
-   * Default: `process.emitWarning`.
+   * If the callback throws, the affected call rejects with that error. If its promise rejects, a
+   * process warning is emitted. Default: `process.emitWarning`.
    */
   readonly onError?: (error: Error) => void
 }
@@ -83,7 +84,12 @@ export function locksOf(
       )
     const report: Lock['report'] = (consequence, cause) => {
       const reason = cause instanceof Error ? cause.message : String(cause)
-      inContext(() => onError(new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause })))
+      const error = new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause })
+      Promise.resolve(inContext(() => onError(error))).catch((failure: unknown) =>
+        process.emitWarning(
+          `onError failed with ${String(failure)} while handling ${String(error)}`,
+        ),
+      )
     }
     return { etcd, clock: new Clock(etcd), name: prefix + name, ttl, report }
   }

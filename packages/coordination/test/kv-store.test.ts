@@ -89,3 +89,17 @@ test('the signal of a grant has no listener limit', async () => {
   })
   expect(emitWarning).not.toHaveBeenCalled()
 })
+
+test('the rejection of an async onError causes a warning, and the schedule continues', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const { stores } = await startStores()
+  const { schedule } = coordination(stores[0], { onError: () => Promise.reject(new Error('bug')) })
+  const stop = new AbortController()
+  const options = { cron: '* * * * * *', runs: 'at-most-once', signal: stop.signal } as const
+  const running = schedule('job', options, () => Promise.reject(new Error('no data')))
+  await until('two runs have failed', () => warn.mock.calls.length >= 2)
+  stop.abort()
+  await running
+  expect(warn.mock.calls[0]?.[0]).toMatch(/^onError failed with Error: bug .*no data$/)
+})
