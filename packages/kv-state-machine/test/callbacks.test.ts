@@ -4,7 +4,7 @@ import { durableKvStateMachine, encodeCommand, kvStateMachine } from '../src/ind
 import { applyPut } from './requests.ts'
 
 const BUG = new Error('bug')
-const rejects = (): Promise<never> => Promise.reject(BUG)
+const rejects = (): unknown => Promise.reject(BUG)
 const throws = (): never => {
   throw BUG
 }

@@ -89,7 +89,7 @@ describe('a renewed lease on a member that receives no entries', () => {
 })
 
 test('a member whose state machine hangs loses its leases and its leadership', async () => {
-  let hung: KvStateMachine | undefined
+  const hung = new Set<KvStateMachine>()
   let resume = (): void => {}
   const blocked = new Promise<void>((resolve) => (resume = resolve))
   const { kv, leader } = await startCluster({}, () => {
@@ -98,7 +98,7 @@ test('a member whose state machine hangs loses its leases and its leadership', a
     machine.cooperative = (environment) => {
       const inner = cooperative(environment)
       const apply: typeof inner.apply = (commands) =>
-        machine === hung ? blocked.then(() => inner.apply(commands)) : inner.apply(commands)
+        hung.has(machine) ? blocked.then(() => inner.apply(commands)) : inner.apply(commands)
       return { ...inner, apply }
     }
     return machine
@@ -106,7 +106,7 @@ test('a member whose state machine hangs loses its leases and its leadership', a
   onTestFinished(resume)
   const lease = await leader.kv.lease(6)
   await kv.put('key', '', { lease })
-  hung = leader.stateMachine
+  hung.add(leader.stateMachine)
   await sleep(25_000)
   expect(lease.ended.reason).toMatchObject({ code: 'UNAVAILABLE' })
   expect([leader.node.status().role, await kv.get('key')]).toEqual(['follower', null])

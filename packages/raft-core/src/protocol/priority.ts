@@ -1,7 +1,7 @@
 import type { PreVote, RequestVote } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import { hasCommittedInTerm } from './commit.ts'
-import type { Progress } from './progress.ts'
+import { isFollowing, type Progress } from './progress.ts'
 import { refusesProposals } from './propose.ts'
 import { isVoter } from './quorum.ts'
 import { hasActiveLeader } from './request-vote.ts'
@@ -49,7 +49,7 @@ const SUCCESS_TIMEOUTS = 60
 export function tickPriority(raft: RaftState): void {
   const own = ownPriority(raft)
   for (const peer of raft.peers)
-    peer.steadyTicks = isFollowing(raft, peer) ? peer.steadyTicks + 1 : 0
+    peer.steadyTicks = isFollowing(peer, raft.options) ? peer.steadyTicks + 1 : 0
   if (!raft.peers.some((peer) => peer.priority > own) || !isSettled(raft)) return
   const successor = rankSuccessors(raft).find(
     (peer) => priorityAsSuccessor(raft, peer) > own && peer.steadyTicks >= probation(raft, peer),
@@ -58,10 +58,6 @@ export function tickPriority(raft: RaftState): void {
   successor.steadyTicks = 0
   recordTransferAttempt(raft, successor.id)
   startTransfer(raft, successor.id)
-}
-
-export function isFollowing({ options }: RaftState, { state, silentTicks }: Progress): boolean {
-  return state === 'replicate' && silentTicks < options.electionTicks
 }
 
 /**

@@ -153,6 +153,11 @@ export function isResponsive(
   return silentTicks <= MAX_MISSED_HEARTBEATS * heartbeatTicks
 }
 
+/** Whether the peer receives entries, and replied within the last election timeout. */
+export function isFollowing({ state, silentTicks }: Progress, options: ProtocolOptions): boolean {
+  return state === 'replicate' && silentTicks < options.electionTicks
+}
+
 export function becomeProbe(progress: Progress, nextIndex: LogIndex): void {
   change(progress, 'probe')
   progress.nextIndex = Math.max(nextIndex, progress.matchIndex + 1)

@@ -1,5 +1,5 @@
 import { broadcastHeartbeat } from './heartbeat.ts'
-import { isFollowing } from './priority.ts'
+import { isFollowing } from './progress.ts'
 import { isOnlyVoter, quorumValue } from './quorum.ts'
 import { becomeFollower } from './roles.ts'
 import {
@@ -114,7 +114,7 @@ export function tickStalledApply(raft: RaftState): void {
     // The first tick of a stall resets the count, so that two stalls are not added up.
     const hasEntries = raft.unappliedTicks > 1 && peer.matchIndex >= raft.unappliedUpTo
     peer.aheadTicks =
-      hasEntries && peer.isHealthy && isFollowing(raft, peer) ? peer.aheadTicks + 1 : 0
+      hasEntries && peer.isHealthy && isFollowing(peer, raft.options) ? peer.aheadTicks + 1 : 0
   }
   if (!isApplyStalled(raft) || raft.transfer !== null) return
   const limit = APPLY_STALL_TIMEOUTS * raft.options.electionTicks

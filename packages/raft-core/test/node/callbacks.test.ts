@@ -5,7 +5,7 @@ import { text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
 
 const BUG = new Error('bug')
-const rejects = (): Promise<never> => Promise.reject(BUG)
+const rejects = (): unknown => Promise.reject(BUG)
 const throws = (): never => {
   throw BUG
 }
