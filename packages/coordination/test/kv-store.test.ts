@@ -94,7 +94,8 @@ test('the rejection of an async onError causes a warning, and the schedule conti
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   const { stores } = await startStores()
-  const { schedule } = coordination(stores[0], { onError: () => Promise.reject(new Error('bug')) })
+  const onError = (): unknown => Promise.reject(new Error('bug'))
+  const { schedule } = coordination(stores[0], { onError })
   const stop = new AbortController()
   const options = { cron: '* * * * * *', runs: 'at-most-once', signal: stop.signal } as const
   const running = schedule('job', options, () => Promise.reject(new Error('no data')))

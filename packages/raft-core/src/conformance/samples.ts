@@ -173,6 +173,7 @@ const NEVER_ZERO = new Set([
   'pendingClusterId',
   'position',
   'recognizesCopies',
+  'standby',
   'urgent',
 ])
 
