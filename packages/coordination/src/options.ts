@@ -50,7 +50,19 @@ export interface ObserveOptions {
   readonly signal?: AbortSignal
 }
 
-/** The client and settings for a named lock. */
+export interface RegisterOptions {
+  /** Seconds until the key of a crashed or partitioned process expires, as an integer. Default 10. */
+  readonly ttl?: number
+  /** Deletes the key and ends the registration. */
+  readonly signal?: AbortSignal
+  /**
+   * Called if the lease is lost, the database is full, or the key cannot be deleted. Default:
+   * `process.emitWarning`.
+   */
+  readonly onError?: (error: Error) => void
+}
+
+/** The client and settings for a named lock, or for a registered key. */
 export interface Lock {
   readonly etcd: Store
   readonly clock: Clock
@@ -66,6 +78,23 @@ export function locksOf(
   client: EtcdClient | LocalStore,
   options: CoordinationOptions,
 ): (name: string) => Lock {
+  const settingsFor = settingsOf(client, options)
+  return (name) => {
+    checkType('name', name, 'string')
+    // Forbid slashes, because the keys of lock `a/b` would be treated as waiters for lock `a`.
+    if (name === '' || name.includes('/'))
+      throw new RangeError(
+        `name must not be empty or contain "/" (use prefix instead), but got "${name}"`,
+      )
+    return settingsFor(name)
+  }
+}
+
+/** Like `locksOf`, but accepts any name. */
+export function settingsOf(
+  client: EtcdClient | LocalStore,
+  options: CoordinationOptions,
+): (name: string) => Lock {
   const { ttl = 10, prefix = '', onError = (error) => process.emitWarning(error) } = options
   const etcd = toStore(client)
   checkOptions(options, ['ttl', 'prefix', 'onError'])
@@ -76,12 +105,6 @@ export function locksOf(
     throw new RangeError(`ttl must be a positive integer in seconds, not ${ttl}`)
   const inContext = captureContext()
   return (name) => {
-    checkType('name', name, 'string')
-    // Forbid slashes, because the keys of lock `a/b` would be treated as waiters for lock `a`.
-    if (name === '' || name.includes('/'))
-      throw new RangeError(
-        `name must not be empty or contain "/" (use prefix instead), but got "${name}"`,
-      )
     const report: Lock['report'] = (consequence, cause) => {
       const reason = cause instanceof Error ? cause.message : String(cause)
       const error = new Error(`${prefix}${name}: ${consequence}: ${reason}`, { cause })

@@ -12,7 +12,7 @@ import { hasStoreCode, isStoreOutage, retry, RETRY_MS } from './waiting.ts'
 
 const MAX_RELEASE_MS = 10_000
 /** How long to wait for the lease to be revoked if the call was aborted or the lock was lost. */
-const SHORT_RELEASE_MS = 1_000
+export const SHORT_RELEASE_MS = 1_000
 
 /**
  * An entry in a lock's wait queue.

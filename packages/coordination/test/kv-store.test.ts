@@ -1,31 +1,11 @@
-import { kvStateMachine, type StartedKvStore, startKvStore } from '@coracle/kv-state-machine'
-import { bootstrapMembership } from '@coracle/raft-core'
-import { memoryStorage } from '@coracle/storage-memory'
+import type { StartedKvStore } from '@coracle/kv-state-machine'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { memoryNetwork } from '@coracle/transport-memory'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { coordination, type KeyCondition } from '../src/index.ts'
+import { startStores } from './kv-stores.ts'
 
 const sleep = (ms: number): Promise<void> => virtualWorld().clock.sleep(ms)
-const ids = ['a', 'b', 'c']
 const quiet = { onError() {} }
-
-async function startStores() {
-  const { environment } = virtualWorld()
-  const network = memoryNetwork({ environment })
-  const membership = bootstrapMembership(ids.map((id) => ({ id, address: '' })))
-  const start = async (id: string): Promise<StartedKvStore> => {
-    const layers = { storage: memoryStorage(), transport: network.transport(id) }
-    const stateMachine = kvStateMachine()
-    const kv = await startKvStore({ id, membership, environment, stateMachine, ...layers })
-    onTestFinished(() => kv.close())
-    return kv
-  }
-  return {
-    network,
-    stores: (await Promise.all(ids.map(start))) as [StartedKvStore, StartedKvStore, StartedKvStore],
-  }
-}
 
 test('a lock excludes the callers of all members, with increasing tokens', async () => {
   const { stores } = await startStores()
