@@ -17,7 +17,8 @@ export {
   type RestoreOptions,
   restoreSnapshot,
 } from './data/offline.ts'
-export { checkBumps, raise, raiseRevision } from './data/raise.ts'
+export { saveBackup } from './data/save-backup.ts'
+export { checkBumps, raise, raiseRevision } from '@coracle/raft-core'
 export { formatMetrics, type Health, type MemberHealth, type Metric, toMetrics } from './health.ts'
 export { consoleLog, guardLog, type Log, type LogEvent } from '@coracle/raft-core/log'
 export type { Leadership } from './member/lead.ts'

@@ -1,7 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { durableKvStateMachine, kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
+import {
+  bumpRevision,
+  durableKvStateMachine,
+  kvStateMachine,
+  startKvStore,
+} from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import { fileStateFiles } from '@coracle/storage-file'
 import { testDeployments } from '@coracle/tooling-test-support/deployments'
@@ -10,6 +15,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { inProcessNetwork, recoverMember, restoreBackup, startMember } from '../src/index.ts'
 
 const logIn = (location: string) => ({ location: join(location, 'raft') })
+
+const raisingIn = (location: string) => ({ ...logIn(location), firstCommands: bumpRevision() })
 
 function openState(location: string) {
   const files = fileStateFiles({ location: join(location, 'state') })
@@ -41,12 +48,12 @@ describe.each([false, true])('a key-value store (on disk: %s)', (isOnDisk) => {
         readAll: async () => (await kv.range({ prefix: '' })).pairs.map(({ keyText }) => keyText),
       }
     },
-    restore: (backup, { location }) => restoreBackup(backup, logIn(location)),
+    restore: (backup, { location }) => restoreBackup(backup, raisingIn(location)),
     async recover({ location }) {
-      if (!isOnDisk) return await recoverMember(logIn(location))
+      if (!isOnDisk) return await recoverMember(raisingIn(location))
       const { stateMachine, close } = openState(location)
       await using _ = { [Symbol.asyncDispose]: close }
-      return await recoverMember({ ...logIn(location), stateMachine })
+      return await recoverMember({ ...raisingIn(location), stateMachine })
     },
     isRefusal: (error) =>
       error instanceof RaftError && ['NOT_LEADER', 'PROPOSAL_DROPPED'].includes(error.code),

@@ -66,11 +66,6 @@ export function openKeys(location: string, waitForSpace?: WaitForSpace): Keys {
   }
 }
 
-/** False for a member that has never started, or that kept its keys in memory. */
-export function hasStateDirectory(location: string): boolean {
-  return existsSync(join(location, KEYS))
-}
-
 function hasKeys(location: string): boolean {
   const folder = join(location, KEYS)
   return existsSync(folder) && readdirSync(folder).some((name) => name.startsWith('checkpoint'))

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { BackupError, type Moment } from '@coracle/backup'
+export { saveBackup } from '@coracle/cluster'
 export type { EmbeddedBackupOptions } from './backups/continuous.ts'
 export { type BackupFile, openBackupFile } from './backups/file.ts'
 export { Forwarding } from './forwarding.ts'

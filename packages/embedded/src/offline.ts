@@ -9,21 +9,22 @@ import {
 import {
   type BackupInfo,
   type BackupSource,
-  checkBumps,
   checkEmpty,
-  raiseRevision,
   recoverMember,
   type RestoreOptions,
   restoreSnapshot,
   unpackBackup,
 } from '@coracle/cluster'
-import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
-import { type Recovery, systemEnvironment } from '@coracle/raft-core'
+import {
+  bumpRevision as bumpKvRevision,
+  encodeSnapshot,
+  type KvContents,
+} from '@coracle/kv-state-machine'
+import { checkBumps, raiseRevision, type Recovery, systemEnvironment } from '@coracle/raft-core'
 import { checkObject } from '@coracle/raft-core/checks'
-import { fileStorage, isFileStorage } from '@coracle/storage-file'
+import { isFileStorage } from '@coracle/storage-file'
 import { openBackupFile } from './backups/file.ts'
-import { skipRevisions } from './backups/skip-revisions.ts'
-import { hasStateDirectory, locateLog, openKeys, resolveLocation } from './directory.ts'
+import { locateLog, openKeys, resolveLocation } from './directory.ts'
 
 export interface RecoverEmbeddedOptions {
   readonly location: string
@@ -132,24 +133,14 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
   checkBumps({ bumpRevision })
   const directory = resolveLocation(options.location)
   const location = await locateLog(directory)
-  const hadState = hasStateDirectory(directory)
-  const recover = async (): Promise<Recovery> => {
-    await using keys = openKeys(directory)
-    return await recoverMember({ ...others, location, stateMachine: keys.stateMachine })
-  }
-  const recovery = await recover()
-  if (bumpRevision === 0) return recovery
-  if (!hadState)
-    process.emitWarning(
-      `the recovered keys are in ${directory}/state: start the member with startEmbedded or durableKvStateMachine, not in memory`,
-      'CoracleWarning',
-    )
   await using keys = openKeys(directory)
-  await using log = fileStorage({ location })
-  await skipRevisions(log, keys.stateMachine, recovery, (revision) =>
-    raiseRevision(revision, bumpRevision, systemEnvironment()),
-  )
-  return recovery
+  const firstCommands = bumpRevision === 0 ? undefined : bumpKvRevision({ by: bumpRevision })
+  return await recoverMember({
+    ...others,
+    location,
+    stateMachine: keys.stateMachine,
+    firstCommands,
+  })
 }
 
 /**

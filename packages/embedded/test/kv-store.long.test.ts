@@ -1,4 +1,4 @@
-/** The key-value store's production guide restores and recovers its data with this package. */
+/** This package can also restore and recover the data of `startKvStore`. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import {
   startKvStore,
 } from '@coracle/kv-state-machine'
 import { fileStateFiles } from '@coracle/storage-file'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { recoverEmbedded, restoreEmbedded } from '../src/index.ts'
 
 async function withStore<Result>(
@@ -47,10 +47,8 @@ test('a store on cluster never reuses a revision after a restore or a recovery',
     })
 })
 
-test('a recovery says where the keys of an in-memory store are, and rejects a subdirectory', async () => {
+test('a recovery accepts the log of an in-memory store, and rejects a subdirectory', async () => {
   const location = await mkdtemp(join(tmpdir(), 'kv-store-'))
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  onTestFinished(() => warn.mockRestore())
   onTestFinished(() => rm(location, { recursive: true }))
   const log = { location: join(location, 'raft') }
   const inMemory = await startKvStore({
@@ -60,6 +58,5 @@ test('a recovery says where the keys of an in-memory store are, and rejects a su
   await inMemory.put('key', 'value').then(() => inMemory.close())
   await expect(recoverEmbedded(log)).rejects.toThrow("is part of a member's data")
   await recoverEmbedded({ location })
-  expect(warn.mock.calls[0]?.[0]).toContain('durableKvStateMachine')
   expect(await withStore(location, (kv) => kv.get('key'))).toMatchObject({ text: 'value' })
 })

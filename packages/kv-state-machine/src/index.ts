@@ -6,6 +6,7 @@
 export { startKvStore } from './store/kv-store.ts'
 export type * from './store/contract.ts'
 export { KvError } from './store/kv-error.ts'
+export { bumpRevision, type BumpRevisionOptions } from './recovery/bump-revision.ts'
 export type { AutoCompaction } from './maintenance/compaction-policy.ts'
 export type { CommandInit } from './commands/inits.ts'
 export type { KvStateMachine, KvStateMachineOptions } from './machine/contract.ts'

@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 export { catchRejection, guardCallback, warnOfFailure, warnOnRejection } from './callbacks.ts'
-export { describeUnknownOption, warnUnknownOptions } from './warnings.ts'
+export { describeUnknownOption, emitWarning, warnUnknownOptions } from './warnings.ts'
 
 /**
  * Creates a TypeError for an argument of the wrong type, such as `id must be a string, not number`.

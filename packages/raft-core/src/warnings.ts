@@ -8,7 +8,11 @@ interface Host {
   readonly console?: { warn(message: string): void }
 }
 
-/** Emits a process warning, or logs to the console in a browser. */
+/**
+ * Emits a process warning, or logs to the console in a browser.
+ *
+ * @internal
+ */
 export function emitWarning(message: string): void {
   const host = globalThis as Host
   if (host.process?.emitWarning === undefined) host.console?.warn(message)

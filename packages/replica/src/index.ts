@@ -11,6 +11,7 @@ export {
   type Leadership,
   recoverMember,
   type RestoreOptions,
+  saveBackup,
   toMetrics,
 } from '@coracle/cluster'
 export type { CallOptions, Calls } from './calls.ts'

@@ -83,16 +83,25 @@ export async function readFully(
   return bytes.subarray(0, filled)
 }
 
-/** Atomically replaces a small file. After a crash, it has either the old or the new content. */
+/**
+ * Atomically replaces a file. After a crash or an error, it has either the old or the new content,
+ * and the file `temporary` may remain.
+ *
+ * @internal
+ */
 export async function replaceFile(
   path: string,
-  bytes: Uint8Array,
-  { fsync: isSynced }: { readonly fsync: boolean },
+  content: Uint8Array | AsyncIterable<Uint8Array>,
+  options: { readonly fsync: boolean; readonly temporary?: string },
 ): Promise<void> {
-  const temporary = `${path}.new`
+  const { fsync: isSynced, temporary = `${path}.new` } = options
   const file = await open(temporary, 'w', 0o600)
   try {
-    await writeFully(file, bytes, 0)
+    let position = 0
+    for await (const chunk of Symbol.asyncIterator in content ? content : [content]) {
+      await writeFully(file, chunk, position)
+      position += chunk.byteLength
+    }
     if (isSynced) await syncFile(file)
   } finally {
     await file.close()

@@ -2,10 +2,14 @@
 import { readdir } from 'node:fs/promises'
 import {
   bootstrapMembership,
+  checkBumps,
+  commitFirstCommands,
   type DurableStateMachine,
   type Environment,
+  type FirstCommands,
   type Position,
   RaftError,
+  raise,
   recoverCluster,
   type Recovery,
   type SnapshotMeta,
@@ -13,12 +17,12 @@ import {
   type Storage,
   systemEnvironment,
 } from '@coracle/raft-core'
+import { checkOptional } from '@coracle/raft-core/checks'
 import { fileStorage } from '@coracle/storage-file'
 import { checkOptionNames, checkLocationOrStorage, NO_ADDRESS } from '../options.ts'
 import { type BackupInfo, BackupReader } from './backup-format.ts'
 import type { BackupSource } from './backup-source.ts'
 import { drawId, MemberData } from './member-data.ts'
-import { checkBumps, raise } from './raise.ts'
 
 /** Identifies a stopped member's data. Set exactly one of `location` and `storage`. */
 export interface DataOptions {
@@ -39,6 +43,11 @@ export interface RestoreOptions extends DataOptions {
    * taken.
    */
   readonly bumpTerm?: number
+  /**
+   * Commands to commit directly after the restore. For a key-value store, pass `bumpRevision()`
+   * from `@coracle/kv-state-machine`.
+   */
+  readonly firstCommands?: FirstCommands | undefined
 }
 
 export interface RecoverOptions extends DataOptions {
@@ -47,9 +56,15 @@ export interface RecoverOptions extends DataOptions {
    * instance to start the member.
    */
   readonly stateMachine?: DurableStateMachine
+  /**
+   * Commands to commit directly after the recovery. For a key-value store, pass `bumpRevision()`
+   * from `@coracle/kv-state-machine`. If the function rejects, the member is recovered without the
+   * commands, and the recovery can be repeated.
+   */
+  readonly firstCommands?: FirstCommands | undefined
 }
 
-const DATA_OPTIONS = ['location', 'storage', 'environment']
+const DATA_OPTIONS = ['location', 'storage', 'environment', 'firstCommands']
 
 /**
  * Verifies a backup offline and loads it into `stateMachine`, which must be empty. Rejects with a
@@ -85,7 +100,8 @@ export async function readBackup(
  * clusters reject each other's members.
  *
  * Rejects with a RangeError if the backup is corrupt, or with `WRONG_STORAGE` if the directory
- * contains data. In both cases nothing is restored.
+ * contains data. In both cases nothing is restored. If `firstCommands` fails, delete the restored
+ * data before you try again.
  *
  * @example
  * await restoreBackup(createReadStream('orders.backup'), { location: './data' })
@@ -111,7 +127,8 @@ export async function restoreSnapshot(
   options: RestoreOptions,
 ): Promise<void> {
   checkOptionNames(options, [...DATA_OPTIONS, 'bumpTerm'])
-  const { environment = systemEnvironment(), bumpTerm } = options
+  checkOptional(options, { firstCommands: 'function' })
+  const { environment = systemEnvironment(), bumpTerm, firstCommands } = options
   checkBumps({ bumpTerm })
   // Use an index of at least 2, because log entries 1 and 2 are reserved for the initial membership
   // and the cluster ID.
@@ -126,6 +143,18 @@ export async function restoreSnapshot(
     await storage.writeSnapshot(meta, chunks)
     const hardState = { term: position.term, votedFor: null, commitIndex: position.index }
     await storage.append({ reset: position, entries: [], hardState })
+    if (!firstCommands) return
+    const data = {
+      storage,
+      snapshot: meta,
+      last: position,
+      stateMachine: undefined,
+      appliedIndex: 0,
+    }
+    await commitFirstCommands(firstCommands, data, hardState).catch((cause: Error) => {
+      const advice = 'delete the restored data, and check that the backup belongs to this service'
+      throw new Error(`the restore is incomplete (${cause.message}): ${advice}`, { cause })
+    })
   })
 }
 
@@ -145,8 +174,8 @@ export async function checkEmpty(options: DataOptions): Promise<void> {
  * directories. The recovered member must start first unless it is listed in `founders`.
  *
  * If the recovered member sees that the removed members have a majority or a newer log, it waits even
- * after they stop. To confirm that their writes may be discarded, call this function again. A
- * repeated call has no other effect until the member starts.
+ * after they stop. To confirm that their writes may be discarded, call this function again. Until
+ * the member starts, a repeated call has no other effect, except that it runs `firstCommands` again.
  *
  * Rejects with `RECOVERY_REFUSED` if the directory has no member data, or with `LOCKED` if it is in
  * use.
@@ -156,7 +185,8 @@ export async function checkEmpty(options: DataOptions): Promise<void> {
  */
 export async function recoverMember(options: RecoverOptions): Promise<Recovery> {
   checkOptionNames(options, [...DATA_OPTIONS, 'stateMachine'])
-  const { environment = systemEnvironment(), stateMachine } = options
+  checkOptional(options, { firstCommands: 'function' })
+  const { environment = systemEnvironment(), stateMachine, firstCommands } = options
   checkLocationOrStorage(options)
   // Check before opening the storage, because opening it creates the directory and its files.
   if (options.location !== undefined && (await isMissingOrEmpty(options.location)))
@@ -167,25 +197,34 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
   return await withData(options, async (data) => {
     if (data.isEmpty) throw new RaftError('RECOVERY_REFUSED', 'the directory has no data')
     const id = await data.identify(environment)
-    const loaded =
-      stateMachine && (await data.loadSnapshot(stateMachine, new AbortController().signal))
+    const { signal } = new AbortController()
+    const loaded = stateMachine && (await data.loadSnapshot(stateMachine, signal))
+    const durable = loaded !== undefined && 'persist' in loaded ? loaded : undefined
+    // `firstCommands` needs the caller's state machine, whereas `durable` is a wrapper.
+    const first: FirstCommands | undefined =
+      firstCommands && ((each) => firstCommands({ ...each, stateMachine: durable && stateMachine }))
     const { membership, membershipIndex } = data.atStart
+    const { termRuns } = await data.storage.load()
     // Skip recovery if it has already run. Running it again would overwrite `recoveredAt`, which
     // startup uses to detect peers with newer logs.
-    if (data.recoveredAt !== null && membershipIndex === data.last.index) {
+    if (data.recoveredAt !== null && termRuns.at(-1)?.from === membershipIndex) {
       await data.confirmRecovery(id)
-      return {
-        membership,
-        previous: membership,
-        position: data.last,
-        knownCommitted: membershipIndex,
+      const { last, storage } = data
+      if (first) {
+        const { snapshot, hardState } = await storage.load()
+        const appliedIndex = (await durable?.loadSnapshot({ signal }))?.position.index ?? 0
+        const recovered = { storage, snapshot, last, stateMachine: durable, appliedIndex }
+        await commitFirstCommands(first, recovered, hardState)
       }
+      const position = { term: last.term, index: membershipIndex }
+      return { membership, previous: membership, position, knownCommitted: membershipIndex }
     }
     return await recoverCluster(data.storage, {
       id,
       members: membership.peers.filter((peer) => peer.id === id),
       commitUncertain: true,
-      ...(loaded !== undefined && 'persist' in loaded ? { stateMachine: loaded } : {}),
+      firstCommands: first,
+      ...(durable && { stateMachine: durable }),
     })
   })
 }

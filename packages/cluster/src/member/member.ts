@@ -71,10 +71,10 @@ export interface Operations {
    * acknowledged before the first chunk is requested. Can be called on any member; without a
    * quorum, pass `consistency: { atLeast: 0 }`. The stream fails with the same errors as
    * `node.read` and `node.snapshot`. It is also a Node.js `Readable`, so web frameworks can send it
-   * directly.
+   * directly. To write a file, use `saveBackup`, which keeps the previous backup on failure.
    *
    * @example
-   * await pipeline(member.backup(), createWriteStream('orders.backup'))
+   * await pipeline(member.backup(), response)
    */
   backup(options?: ReadOptions): AsyncIterable<Uint8Array>
 }

@@ -61,8 +61,9 @@ export function awaitedByMember(
   if (obstacles.length === 0) return 'a leader election'
   return (
     `a majority of ${voters.length} voters${listReasons(obstacles)}. Its log ${describeEnd(last)}. ` +
-    'Start those voters with their data. If the majority is permanently lost, call recoverMember or recoverEmbedded ' +
-    'on the surviving member with the most recent log (highest term, then highest index), and start that member first'
+    'Start those voters with their data. If the majority is permanently lost, call recoverMember ' +
+    'on the surviving member with the most recent log (highest term, then highest index), and start that member first. ' +
+    'With startKvStore, pass firstCommands: bumpRevision(), or fencing tokens repeat. With startEmbedded, call recoverEmbedded instead'
   )
 }
 

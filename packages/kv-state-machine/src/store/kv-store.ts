@@ -16,9 +16,11 @@ import {
   describeUnknownOption,
   omitUndefined,
   warnOnRejection,
+  emitWarning,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
+import { warnOfReusedRevisions } from '../recovery/checked-term.ts'
 import type {
   ClusteredKvStore,
   ClusteredKvStoreOptions,
@@ -106,6 +108,7 @@ async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
     await node.close()
     throw error
   }
+  void warnOfReusedRevisions(node, parts.stateMachine, options.onWarning ?? emitWarning)
   return { node, ...createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, node) }
 }
 
@@ -132,6 +135,7 @@ async function startOnMember<Member extends KvClusterMember>(
     const resolved = await node.reconfigure({})
     const maxPendingWrites = Math.max(1, resolved.maxPendingProposals - MAINTENANCE_PROPOSALS)
     const store = createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, member)
+    void warnOfReusedRevisions(node, parts.stateMachine, emitWarning)
     return { node, member, ...store }
   } catch (error) {
     await member[Symbol.asyncDispose]()

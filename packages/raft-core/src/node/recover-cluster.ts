@@ -15,14 +15,17 @@ import {
   type Position,
 } from '../types.ts'
 import { checkStorage, idFrom, peersFrom } from './arguments.ts'
+import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
 import { checkOwner, checkStateOwner } from './owner.ts'
 import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
 
 /**
  * Recovery increases the term by this amount, to fence off old members that are still running.
  * Their elections will not reach such a high term in practice.
+ *
+ * @internal
  */
-const TERM_STEP = 1_000_000
+export const RECOVERY_TERM_STEP = 1_000_000
 
 export interface RecoveryOptions {
   /** The id of the surviving member that owns the storage. */
@@ -43,6 +46,12 @@ export interface RecoveryOptions {
    * snapshot from this state machine, so reopen the state machine before starting the node.
    */
   readonly stateMachine?: DurableStateMachine
+  /**
+   * Commands to commit directly after the recovery. For a key-value store, pass `bumpRevision()`
+   * from `@coracle/kv-state-machine`. If the function rejects, the node is recovered without the
+   * commands, and the recovery can be repeated.
+   */
+  readonly firstCommands?: FirstCommands | undefined
 }
 
 /** The result of `recoverCluster`. */
@@ -93,7 +102,7 @@ export async function recoverCluster(
   checkObject('options', options)
   idFrom('id', options.id)
   peersFrom('members', options.members)
-  checkOptional(options, { commitUncertain: 'boolean' })
+  checkOptional(options, { commitUncertain: 'boolean', firstCommands: 'function' })
   if (options.stateMachine) checkMethods('stateMachine', options.stateMachine, ['loadSnapshot'])
   const stored = await storage.load()
   checkOwner(stored, options.id)
@@ -108,16 +117,23 @@ export async function recoverCluster(
   const previous = survivor.membership
   check(survivor, options)
   const membership = recoveredMembership(previous, options.members)
-  const position = { term: survivor.term + TERM_STEP, index: survivor.lastIndex + 1 }
+  const position = { term: survivor.term + RECOVERY_TERM_STEP, index: survivor.lastIndex + 1 }
+  // The survivor votes for itself, so that no other node can win this term.
+  const hardState = { term: position.term, votedFor: options.id, commitIndex: position.index }
   const batch: AppendBatch = {
     // The node may have crashed after storing a snapshot but before truncating its log. If so,
     // truncate the log now.
     reset: append?.reset ?? null,
     entries: [{ ...position, type: 'membership', data: encodeMembership(membership) }],
-    // The survivor votes for itself, so that no other node can win this term.
-    hardState: { term: position.term, votedFor: options.id, commitIndex: position.index },
+    hardState,
   }
   await storage.append(batch)
+  const { firstCommands, stateMachine } = options
+  if (firstCommands) {
+    const appliedIndex = own?.position.index ?? 0
+    const data = { storage, snapshot: stored.snapshot, last: position, stateMachine, appliedIndex }
+    await commitFirstCommands(firstCommands, data, hardState)
+  }
   return { membership, previous, position, knownCommitted: survivor.commitIndex }
 }
 

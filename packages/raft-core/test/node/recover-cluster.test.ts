@@ -101,6 +101,19 @@ describe('recoverCluster', () => {
   })
 })
 
+test('recoverCluster commits the first commands in the term of the recovery', async () => {
+  const disk = survivor()
+  const data = Uint8Array.of(7)
+  const { position } = await recover(disk, { firstCommands: async () => [data] })
+  const storage = new TestStorage(disk)
+  const { hardState, lastIndex } = await storage.load()
+  const index = position.index + 1
+  expect([hardState.commitIndex, lastIndex]).toEqual([index, index])
+  expect(await storage.entries(index, index + 1, { maxBytes: 100 })).toEqual([
+    { type: 'command', term: position.term, index, data },
+  ])
+})
+
 describe('recoverCluster validation', () => {
   const cases: [string, () => Disk, Parameters<typeof recover>[1], RegExp][] = [
     ['possibly uncommitted entries', survivor, { commitUncertain: false }, /entries 4 to 5/],

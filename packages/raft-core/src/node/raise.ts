@@ -6,8 +6,8 @@
  * come from a counter based on the wall clock, which grows faster than any cluster can commit
  * writes.
  */
-import type { Environment } from '@coracle/raft-core'
-import { checkInteger } from '@coracle/raft-core/checks'
+import { checkInteger } from '../checks.ts'
+import type { Environment } from '../environment.ts'
 
 /** 2025-01-01T00:00:00Z. */
 const EPOCH_MS = 1_735_689_600_000

@@ -1,6 +1,5 @@
-import { systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
-import { raiseRevision } from '../src/data/raise.ts'
+import { raiseRevision, systemEnvironment } from '../../src/index.ts'
 
 const restore = (date: string, last = 1, bump?: number) =>
   raiseRevision(last, bump, { ...systemEnvironment(), timeOfDay: () => Date.parse(date) })

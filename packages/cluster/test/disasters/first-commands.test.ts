@@ -1,0 +1,71 @@
+import { buffer } from 'node:stream/consumers'
+import { bumpRevision, kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
+import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
+import { virtualTime } from '@coracle/test-clock'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { recoverMember, restoreBackup, startMember } from '../../src/index.ts'
+import { startFleet } from '../machines.ts'
+import { COMMAND, start } from '../support.ts'
+import { count, crashAll, startFive, warns } from './support.ts'
+
+const firstCommands = async () => [COMMAND]
+
+async function startStore(disk: MemoryDisk) {
+  const kv = await startKvStore({
+    stateMachine: kvStateMachine(),
+    environment: virtualTime(),
+    cluster: (parts) => startMember({ ...parts, storage: disk.open(), log() {} }),
+  })
+  onTestFinished(() => kv.close())
+  return kv
+}
+
+test('every member of a recovered cluster applies the first commands', async () => {
+  const [a, b, c] = (await startFleet()).machines
+  await crashAll([a, b, c])
+  const first = await recoverMember({ storage: c.open(), firstCommands })
+  const repeated = await recoverMember({ storage: c.open(), firstCommands })
+  expect(repeated.position).toEqual(first.position)
+  for (const machine of [a, b]) machine.wipe()
+  await Promise.all([c, a, b].map((machine) => machine.start()))
+  expect([await count(a), await count(b), await count(c)]).toEqual([3, 4, 5])
+})
+
+test('a repeated recovery with first commands still detects a peer with a newer log', async () => {
+  const { a, b, c, d, e } = await startFive()
+  await e.member.close()
+  await count(a)
+  await d.member.node.read()
+  await crashAll([a, b, c])
+  for (let calls = 0; calls < 2; calls += 1)
+    await recoverMember({ storage: e.open(), firstCommands })
+  const kill = e.startWaiting()
+  await warns(e, /they have newer logs/)
+  expect(e.warnings).toContain('the log of d ends')
+  await kill()
+})
+
+test.each([true, false])(
+  'a restored store raises its revision or warns (bumpRevision: %s)',
+  async (isBumped) => {
+    using emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const original = await startStore(memoryDisk())
+    await original.put('key', 'saved')
+    const backup = await buffer(original.member.backup())
+    const lost = await original.put('key', 'lost')
+    const disk = memoryDisk()
+    const storage = disk.open()
+    await restoreBackup(backup, { storage, firstCommands: isBumped ? bumpRevision() : undefined })
+    await storage.close()
+    const restored = await startStore(disk)
+    expect(await restored.get('key')).toMatchObject({ text: 'saved' })
+    expect((await restored.put('key', 'new')).revision > lost.revision).toBe(isBumped)
+    expect(emitWarning).toHaveBeenCalledTimes(isBumped ? 0 : 1)
+  },
+)
+
+test('a restore says what to do if its first commands fail', async () => {
+  const backup = await buffer((await start({})).backup())
+  const options = { storage: memoryDisk().open(), firstCommands: bumpRevision() }
+  await expect(restoreBackup(backup, options)).rejects.toThrow('delete the restored data')
+})

@@ -1,0 +1,91 @@
+/** Keeps revisions unique across a recovery or a restore, which can lose acknowledged writes. */
+import {
+  assert,
+  type Environment,
+  type FirstCommands,
+  raiseRevision,
+  type RecoveredData,
+  systemEnvironment,
+} from '@coracle/raft-core'
+import { checkInteger, checkObject, describeUnknownOption } from '@coracle/raft-core/checks'
+import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
+import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
+import { kvStateMachine } from '../machine/state-machine.ts'
+import { decodeSnapshot } from '../snapshot/decode-snapshot.ts'
+import { encodeCheckedTerm } from './checked-term.ts'
+
+export interface BumpRevisionOptions {
+  /**
+   * A non-negative integer to add to the revision. By default, the new revision is derived from the
+   * wall clock, so that it exceeds every lost revision, even after an earlier restore.
+   */
+  readonly by?: number | undefined
+  /** Provides the wall clock. Defaults to the system environment. */
+  readonly environment?: Environment | undefined
+}
+
+const OPTIONS = ['by', 'environment']
+const BATCH = { maxBytes: 1 << 20 }
+
+/**
+ * Returns the `firstCommands` option for `recoverCluster`, and for `recoverMember` and
+ * `restoreBackup` from `@coracle/cluster`. The commands raise the store's revision, so that fencing
+ * tokens never repeat. They also clear alarms, and compact the history unless `by` is 0, so that a
+ * resumed watch fails with `COMPACTED` instead of missing events.
+ *
+ * @example
+ * await recoverMember({ location, stateMachine, firstCommands: bumpRevision() })
+ */
+export function bumpRevision(options: BumpRevisionOptions = {}): FirstCommands {
+  checkObject('options', options)
+  if ('storage' in options)
+    throw new TypeError('pass bumpRevision() as firstCommands, not the function bumpRevision')
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
+  if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, OPTIONS))
+  const { by, environment = systemEnvironment() } = options
+  if (by !== undefined) checkInteger('by', by)
+  return async (data) => {
+    const revision = await findRevision(data)
+    const request = { bumpRevision: raiseRevision(revision, by, environment) - revision }
+    // `new-cluster` deletes all member records, so the term is recorded after it.
+    return [
+      ownCommand(encodeCommand({ type: 'new-cluster', request })),
+      encodeCheckedTerm(data.last.term),
+    ]
+  }
+}
+
+/** Returns the revision at the end of the log. Replays the log as a node does at startup. */
+async function findRevision(data: RecoveredData): Promise<number> {
+  const { storage, snapshot, last } = data
+  // After a restore, avoid loading a store that may not fit in memory.
+  if (snapshot?.position.index === last.index)
+    return (await decodeSnapshot(() => readSnapshot(storage))).revision
+
+  const durable = data.stateMachine as DurableKvStateMachine | undefined
+  const store = durable ?? kvStateMachine()
+  if (typeof store.revision !== 'number')
+    throw new TypeError('stateMachine must be the result of durableKvStateMachine')
+  store.stopAtUnknownCommandByDefault?.()
+  let applied = data.appliedIndex
+  if (snapshot !== null && snapshot.position.index > applied) {
+    if (durable === undefined) await store.restore(readSnapshot(storage))
+    else {
+      await durable.writeSnapshot(snapshot, readSnapshot(storage))
+      await durable.adopt({ signal: new AbortController().signal })
+    }
+    applied = snapshot.position.index
+  }
+  while (applied < last.index) {
+    const entries = await storage.entries(applied + 1, last.index + 1, BATCH)
+    store.apply(entries.filter(({ type }) => type === 'command'))
+    applied += entries.length
+  }
+  return store.revision
+}
+
+async function* readSnapshot(storage: RecoveredData['storage']): AsyncGenerator<Uint8Array> {
+  const snapshot = await storage.readSnapshot()
+  assert(snapshot !== null, 'a stored snapshot is readable')
+  yield* snapshot.chunks
+}

@@ -1,0 +1,51 @@
+/**
+ * Detects a recovery or restore that did not raise the revision.
+ *
+ * Both operations raise the Raft term by far more than elections do. `bumpRevision` records the new
+ * term in the replicated state, so a term far above the recorded term means that it was not used.
+ * The record is stored as a dummy cluster member, which older releases can read.
+ */
+import { RaftError, type RaftNode, RECOVERY_TERM_STEP, type Term } from '@coracle/raft-core'
+import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
+import type { KvStateMachine } from '../machine/contract.ts'
+
+const RECORD_ID = 'checked term'
+/**
+ * Revisions that are derived from the clock exceed this value, and writes alone do not reach it. It
+ * identifies stores that were raised without a record, by `@coracle/embedded`.
+ */
+const MIN_CLOCK_REVISION = 1e12
+
+const WARNING =
+  'this key-value store was recovered or restored without raising its revision, so it may reuse ' +
+  'the revisions of lost writes, and fencing tokens may repeat. To prevent that, stop all members ' +
+  'and repeat the recovery or restore with the option firstCommands: bumpRevision(), from ' +
+  '@coracle/kv-state-machine'
+
+export function encodeCheckedTerm(term: Term): Uint8Array {
+  const request = { id: RECORD_ID, name: String(term), clientUrls: [] }
+  return ownCommand(encodeCommand({ type: 'publish-member', request }))
+}
+
+/** Warns if revisions may be reused, and records the term so that later starts do not warn. */
+export async function warnOfReusedRevisions(
+  node: RaftNode,
+  stateMachine: KvStateMachine,
+  warn: (message: string) => void,
+): Promise<void> {
+  const { term } = node.status()
+  const hasTermJumped = (): boolean =>
+    term - Number(stateMachine.member(RECORD_ID)?.name ?? 0) >= RECOVERY_TERM_STEP
+  if (!hasTermJumped()) return
+  try {
+    // This member may not have applied the record yet.
+    await node.read()
+    if (!hasTermJumped()) return
+    const hasRecord = stateMachine.member(RECORD_ID) !== null
+    if (hasRecord || stateMachine.revision < MIN_CLOCK_REVISION) warn(WARNING)
+    await node.propose(encodeCheckedTerm(term))
+  } catch (error) {
+    // Without a quorum, the term stays unrecorded, and the next start repeats the check.
+    if (!(error instanceof RaftError)) throw error
+  }
+}

@@ -1,0 +1,145 @@
+import {
+  bootstrapMembership,
+  memoryStateDisk,
+  recoverCluster,
+  type RecoveryOptions,
+} from '@coracle/raft-core'
+import { memoryDisk } from '@coracle/storage-memory'
+import { virtualWorld } from '@coracle/test-clock'
+import { memoryNetwork } from '@coracle/transport-memory'
+import { describe, expect, test } from 'vitest'
+import {
+  bumpRevision,
+  durableKvStateMachine,
+  encodeCommand,
+  kvStateMachine,
+  type StartedKvStore,
+  startKvStore,
+} from '../src/index.ts'
+
+const members = [{ id: 'a', address: '' }]
+/** The revision that the clock gives on 1 January 2026. */
+const NEW_YEAR = 31_536_000_000_000
+
+function on(date: string) {
+  const environment = { ...virtualWorld().environment, timeOfDay: () => Date.parse(date) }
+  return bumpRevision({ environment })
+}
+
+/** The disks of a single member, which each operation opens and closes. */
+function createMember(isOnDisk: boolean) {
+  const [log, state] = [memoryDisk(), memoryStateDisk()]
+  const warnings: string[] = []
+  const openState = () => (isOnDisk ? durableKvStateMachine(state.open()) : undefined)
+  async function run<Result>(work: (kv: StartedKvStore) => Promise<Result>): Promise<Result> {
+    const { environment } = virtualWorld()
+    await using storage = log.open()
+    await using durable = openState()
+    await using kv = await startKvStore({
+      id: 'a',
+      membership: bootstrapMembership(members),
+      storage,
+      transport: memoryNetwork({ environment }).transport('a'),
+      stateMachine: durable ?? kvStateMachine(),
+      environment,
+      keepEntries: 0,
+      onWarning: (message) => warnings.push(message),
+    })
+    return await work(kv)
+  }
+  async function recover(firstCommands?: RecoveryOptions['firstCommands']): Promise<void> {
+    await using storage = log.open()
+    await using stateMachine = openState()
+    const options = { id: 'a', members, commitUncertain: true, firstCommands }
+    await recoverCluster(storage, { ...options, ...(stateMachine && { stateMachine }) })
+  }
+  const put = async () => (await run((kv) => kv.put('other', ''))).revision
+  return { run, recover, put, warnings }
+}
+
+describe.each([false, true])('recovering a store (on disk: %s)', (isOnDisk) => {
+  test('keeps keys and leases, raises the revision and compacts the history', async () => {
+    const { run, recover, warnings } = createMember(isOnDisk)
+    const lease = await run(async (kv) => {
+      const granted = await kv.leases.grant(100)
+      await kv.put('in the snapshot', '1', { lease: granted })
+      await kv.node.snapshot()
+      await kv.put('in the log', '2')
+      return granted.id
+    })
+    await recover(on('2026'))
+    await run(async (kv) => {
+      expect(await kv.range({ prefix: '' })).toMatchObject({
+        pairs: [
+          { text: '2', modRevision: 3 },
+          { text: '1', lease },
+        ],
+        revision: NEW_YEAR,
+      })
+      const resumed = kv.watch('in the log', { startRevision: 4 })
+      await expect(resumed.next()).rejects.toMatchObject({ code: 'COMPACTED' })
+    })
+    expect(warnings).toEqual([])
+  })
+
+  test('takes the revision from the clock, regardless of earlier recoveries', async () => {
+    const { recover, put } = createMember(isOnDisk)
+    await put()
+    await recover(on('2025-06'))
+    await put()
+    await recover(on('2025-07'))
+    await recover(on('2026'))
+    expect(await put()).toBe(NEW_YEAR + 1)
+  })
+
+  test('adds a given amount to the revision', async () => {
+    const { recover, put, warnings } = createMember(isOnDisk)
+    const before = await put()
+    await recover(bumpRevision({ by: 100 }))
+    expect(await put()).toBe(before + 101)
+    expect(warnings).toEqual([])
+  })
+
+  test('warns once for each recovery that did not raise the revision', async () => {
+    const { recover, put, warnings } = createMember(isOnDisk)
+    await put()
+    await recover()
+    await put()
+    await put()
+    expect(warnings).toEqual([expect.stringContaining('firstCommands: bumpRevision()')])
+    await recover(on('2026'))
+    await put()
+    expect(warnings).toHaveLength(1)
+    await recover()
+    await put()
+    expect(warnings).toHaveLength(2)
+  })
+})
+
+test('a revision that an older release raised causes no warning until the next recovery', async () => {
+  const { recover, put, warnings } = createMember(false)
+  await put()
+  const request = { bumpRevision: NEW_YEAR }
+  await recover(async () => [encodeCommand({ type: 'new-cluster', request })])
+  await put()
+  expect(warnings).toEqual([])
+  await recover()
+  await put()
+  expect(warnings).toHaveLength(1)
+})
+
+test('a recovery can be repeated after a bump that is too large', async () => {
+  const { recover, put } = createMember(true)
+  await put()
+  await expect(recover(bumpRevision({ by: Number.MAX_SAFE_INTEGER }))).rejects.toThrow(RangeError)
+  await recover(on('2026'))
+  expect(await put()).toBe(NEW_YEAR + 1)
+})
+
+test('bumpRevision rejects invalid options, and being passed without a call', async () => {
+  expect(() => bumpRevision({ by: -1 })).toThrow(RangeError)
+  expect(() => bumpRevision({ bye: 1 } as object)).toThrow('unknown option bye')
+  const { recover, put } = createMember(false)
+  await put()
+  await expect(recover(bumpRevision as never)).rejects.toThrow('pass bumpRevision()')
+})

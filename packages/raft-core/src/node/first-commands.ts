@@ -1,0 +1,47 @@
+/** Lets a state machine's package commit commands offline, after a recovery or a restore. */
+import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
+import type { Storage } from '../contracts/storage.ts'
+import type { Entry, HardState, LogIndex, Position, SnapshotMeta } from '../types.ts'
+
+/**
+ * Returns the commands that a recovered or restored cluster applies before any client's command.
+ * Use it to advance counters that must not repeat, as `bumpRevision` from
+ * `@coracle/kv-state-machine` does.
+ */
+export type FirstCommands = (data: RecoveredData) => Promise<readonly Uint8Array[]>
+
+/** The data of a stopped node, directly after its recovery or restore. */
+export interface RecoveredData {
+  readonly storage: Pick<Storage, 'entries' | 'readSnapshot'>
+  /** The metadata of the snapshot in `storage`, or null if there is none. */
+  readonly snapshot: SnapshotMeta | null
+  /** The position of the last log entry. The entire log is committed. */
+  readonly last: Position
+  /** The node's durable state machine, if one was passed. Its snapshot is already loaded. */
+  readonly stateMachine: DurableStateMachine | undefined
+  /** The last index in the snapshot of `stateMachine`, or 0 if there is none. */
+  readonly appliedIndex: LogIndex
+}
+
+/**
+ * Appends and commits the first commands. This is safe only in the term of a recovery or restore,
+ * in which no other node has entries.
+ *
+ * @internal
+ */
+export async function commitFirstCommands(
+  firstCommands: FirstCommands,
+  data: RecoveredData & { readonly storage: Storage },
+  hardState: HardState,
+): Promise<void> {
+  const { term, index } = data.last
+  const commands = await firstCommands(data)
+  const entries = commands.map((command, at): Entry => ({
+    type: 'command',
+    term,
+    index: index + 1 + at,
+    data: command,
+  }))
+  const commitIndex = index + entries.length
+  await data.storage.append({ reset: null, entries, hardState: { ...hardState, commitIndex } })
+}
