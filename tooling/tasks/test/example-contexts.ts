@@ -60,8 +60,6 @@ const NODE_LAYERS = `
   declare const membership: Membership, storage: Storage, transport: Transport`
 
 const GUIDES = {
-  'apps/docs/operate/key-value-store.md': `
-    declare const kv: { member: { backup(): AsyncIterable<Uint8Array> } }`,
   'apps/docs/build/jobs.md': HELP_DESK,
   'apps/docs/build/observing-tables.md': HELP_DESK,
   'apps/docs/build/tables.md': SHOP,
@@ -76,9 +74,8 @@ const READMES = {
   coordination: `${firstExample('coordination')}
     declare const signal: AbortSignal`,
   embedded: `${firstExample('embedded')}
-    import { createReadStream, createWriteStream } from 'node:fs'
-    import { pipeline } from 'node:stream/promises'
-    import { restoreEmbedded, restoreEmbeddedAt } from '@coracle/embedded'
+    import { createReadStream } from 'node:fs'
+    import { restoreEmbedded, restoreEmbeddedAt, saveBackup } from '@coracle/embedded'
     declare const app: import('fastify').FastifyInstance`,
   'etcd-api': `${NODE_LAYERS}
     import { kvStateMachine } from '@coracle/kv-state-machine'
@@ -87,7 +84,8 @@ const READMES = {
     const node = await startNode({ id: 'a', stateMachine, storage, transport })`,
   'etcd-client': `${firstExample('etcd-client')}
     declare const endpoints: string[]`,
-  'kv-state-machine': NODE_LAYERS,
+  'kv-state-machine': `${NODE_LAYERS}
+    declare const kv: import('@coracle/kv-state-machine').StartedKvStore`,
   'raft-core': firstExample('raft-core'),
   replica: `${firstExample('replica')}
     ${firstExample('replica', 'const jobs =')}

@@ -19,14 +19,26 @@ const COLLECT_GARBAGE = [
 ]
 const PATIENCE = { timeout: 90_000, interval: 200 }
 
-async function compileService(): Promise<string> {
+/** Compiles the guide's files. The second version of `data.mts` stores the log in LevelDB. */
+async function compileService(storage: 'file' | 'LevelDB'): Promise<string> {
   const page = readPage('apps/docs/operate/key-value-store.md')
   const cwd = await projectWith([...installedBy(page), '@types/node'])
-  await writeFile(join(cwd, 'service.mts'), findBlocks(page, ['ts'])[0] as string)
-  const flags = '--strict --module nodenext --target es2022 --types node service.mts'.split(' ')
-  await run(join(root, 'node_modules/.bin/tsc'), flags, { cwd })
+  for (const code of findBlocks(page, ['ts']) as string[]) {
+    const [, file = '', variant] = /^\/\/ (\w+\.mts)(?:, with (\w+))?\n/.exec(code) ?? []
+    if (variant === undefined || variant === storage) await writeFile(join(cwd, file), code)
+  }
+  const flags = '--strict --module nodenext --target es2022 --types node'.split(' ')
+  const files = ['--rewriteRelativeImportExtensions', 'service.mts', 'rescue.mts']
+  await run(join(root, 'node_modules/.bin/tsc'), [...flags, ...files], { cwd })
   return cwd
 }
+
+interface Pair {
+  readonly keyText: string
+  readonly text: string
+  readonly modRevision: number
+}
+type Machine = Awaited<ReturnType<typeof createMachines>>[number]
 
 async function createMachines(project: string) {
   const [addresses, ports] = [await freeAddresses(3), await freePorts(3)]
@@ -39,15 +51,22 @@ async function createMachines(project: string) {
         await writeFile(join(cwd, `tls/${name}.pem`), pem)
       const request = (path: string, init?: RequestInit) =>
         fetch(`http://127.0.0.1:${ports[at]}${path}`, init)
+      const pairs = async () => (await (await request('/')).json()) as Pair[]
       const machine = {
         address,
         request,
-        async state() {
-          const pairs = (await (await request('/')).json()) as { keyText: string; text: string }[]
-          return Object.fromEntries(pairs.map(({ keyText, text }) => [keyText, text]))
+        state: async () =>
+          Object.fromEntries((await pairs()).map(({ keyText, text }) => [keyText, text])),
+        /** Returns the revision of the write. */
+        async setFlag(name: string): Promise<number> {
+          const put = async () =>
+            (await request(`/flags/${name}`, { method: 'PUT', body: 'on' })).ok
+          await expect.poll(put, PATIENCE).toBe(true)
+          return (await pairs()).find(({ keyText }) => keyText === `app/flags/${name}`)!.modRevision
         },
+        rescue: (...args: string[]) => run(process.execPath, ['../rescue.mjs', ...args], { cwd }),
         metrics: async () => await (await request('/metrics')).text(),
-        wipe: () => rm(join(cwd, 'data'), { recursive: true }),
+        wipe: () => rm(join(cwd, 'data'), { recursive: true, force: true }),
         stop: (_signal: NodeJS.Signals): Promise<unknown[]> => Promise.resolve([]),
         start(founders: readonly string[]) {
           const env = { ADDRESS: address, FOUNDERS: founders.join(), PORT: `${ports[at]}` }
@@ -70,13 +89,11 @@ test(
   'the service grows from one member to three, and survives a killed leader and a wiped disk',
   { timeout: 400_000 },
   async () => {
-    const machines = await createMachines(await compileService())
+    const machines = await createMachines(await compileService('file'))
     const addresses = machines.map(({ address }) => address)
-    type Machine = (typeof machines)[number]
     const flags: Record<string, string> = {}
-    async function setFlag({ request }: Machine, name: string): Promise<void> {
-      const put = async () => (await request(`/flags/${name}`, { method: 'PUT', body: 'on' })).ok
-      await expect.poll(put, PATIENCE).toBe(true)
+    async function setFlag(machine: Machine, name: string): Promise<void> {
+      await machine.setFlag(name)
       flags[`app/flags/${name}`] = 'on'
     }
     async function expectServing(running: readonly Machine[]): Promise<void> {
@@ -114,5 +131,45 @@ test(
     expect(await others[0].stop('SIGTERM')).toEqual([0, null])
     await setFlag(first, 'after-wipe')
     await expectServing([first, others[1]])
+  },
+)
+
+test.each(['file', 'LevelDB'] as const)(
+  'the service is recovered and restored after quorum loss, without reusing revisions (%s storage)',
+  { timeout: 400_000 },
+  async (storage) => {
+    const machines = await createMachines(await compileService(storage))
+    const [first, ...others] = machines as [Machine, Machine, Machine]
+    const addresses = machines.map(({ address }) => address)
+    const startAll = () => machines.forEach((machine) => machine.start(addresses))
+    const killAll = (all: Machine[]) => Promise.all(all.map((machine) => machine.stop('SIGKILL')))
+    const backUp = async () => (await first.request('/backup', { method: 'POST' })).status
+
+    startAll()
+    for (const machine of machines) await machine.setFlag('saved')
+    expect(await backUp()).toBe(200)
+    const original = await first.setFlag('later')
+
+    // A member that restarts without a quorum serves its flags. Its backup fails harmlessly.
+    await killAll(machines)
+    await Promise.all(others.map(({ wipe }) => wipe()))
+    first.start(addresses)
+    await expect.poll(first.state, PATIENCE).toHaveProperty(['app/flags/saved'])
+    expect(await backUp()).toBe(503)
+    expect(await first.stop('SIGTERM')).toEqual([0, null])
+
+    await first.rescue('recover')
+    startAll()
+    const recovered = await others[0].setFlag('recovered')
+    expect(recovered).toBeGreaterThan(original + 1e9)
+    expect(await others[0].state()).toHaveProperty(['app/flags/later'])
+
+    await killAll(machines)
+    await Promise.all(machines.map(({ wipe }) => wipe()))
+    await first.rescue('restore', 'kv.backup')
+    startAll()
+    expect(await others[0].setFlag('restored')).toBeGreaterThan(recovered)
+    const flags = Object.keys(await others[0].state()).filter((key) => key.includes('/flags/'))
+    expect(flags.toSorted()).toEqual(['app/flags/restored', 'app/flags/saved'])
   },
 )
