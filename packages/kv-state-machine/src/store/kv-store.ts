@@ -17,6 +17,8 @@ import {
   omitUndefined,
   warnOnRejection,
   emitWarning,
+  guardCallback,
+  warnOfFailure,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
@@ -108,7 +110,8 @@ async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
     await node.close()
     throw error
   }
-  void warnOfReusedRevisions(node, parts.stateMachine, options.onWarning ?? emitWarning)
+  const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
+  void warnOfReusedRevisions(node, parts.stateMachine, warn)
   return { node, ...createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, node) }
 }
 
