@@ -1,4 +1,4 @@
-import { until, virtualWorld } from '@coracle/test-clock'
+import { virtualWorld } from '@coracle/test-clock'
 import { expect, test } from 'vitest'
 import { register } from '../src/index.ts'
 import { startStores } from './kv-stores.ts'
@@ -53,14 +53,11 @@ test('a key is registered again after it is deleted, or its lease is revoked', a
 test('an outage delays the end of a registration by at most one second', async () => {
   const { network, stop, outcome } = await startRegistered()
   network.partition(['a'], ['b', 'c'])
-  let isDone = false
-  void outcome.then(() => (isDone = true))
   const { environment } = virtualWorld()
   const startMs = environment.now()
   stop.abort()
-  await until('register resolves', () => isDone)
-  expect(environment.now() - startMs).toBeLessThan(1_500)
   expect(await outcome).toBeUndefined()
+  expect(environment.now() - startMs).toBeLessThan(1_500)
 })
 
 test('register rejects when its store closes', async () => {

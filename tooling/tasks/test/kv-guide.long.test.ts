@@ -23,7 +23,7 @@ const PATIENCE = { timeout: 90_000, interval: 200 }
 async function compileService(storage: 'file' | 'LevelDB'): Promise<string> {
   const page = readPage('apps/docs/operate/key-value-store.md')
   const cwd = await projectWith([...installedBy(page), '@types/node'])
-  for (const code of findBlocks(page, ['ts']) as string[]) {
+  for (const code of findBlocks(page, ['ts'])) {
     const [, file = '', variant] = /^\/\/ (\w+\.mts)(?:, with (\w+))?\n/.exec(code) ?? []
     if (variant === undefined || variant === storage) await writeFile(join(cwd, file), code)
   }

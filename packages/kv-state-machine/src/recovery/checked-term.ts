@@ -27,25 +27,31 @@ export function encodeCheckedTerm(term: Term): Uint8Array {
   return ownCommand(encodeCommand({ type: 'publish-member', request }))
 }
 
-/** Warns if revisions may be reused, and records the term so that later starts do not warn. */
-export async function warnOfReusedRevisions(
+/**
+ * Checks in the background whether revisions may be reused, and warns if so. Records the term, so
+ * that later starts do not warn again. `warn` must not throw.
+ */
+export function warnOfReusedRevisions(
   node: RaftNode,
   stateMachine: KvStateMachine,
   warn: (message: string) => void,
-): Promise<void> {
+): void {
   const { term } = node.status()
   const hasTermJumped = (): boolean =>
     term - Number(stateMachine.member(RECORD_ID)?.name ?? 0) >= RECOVERY_TERM_STEP
-  if (!hasTermJumped()) return
-  try {
+
+  async function check(): Promise<void> {
+    if (!hasTermJumped()) return
     // This member may not have applied the record yet.
     await node.read()
     if (!hasTermJumped()) return
     const hasRecord = stateMachine.member(RECORD_ID) !== null
     if (hasRecord || stateMachine.revision < MIN_CLOCK_REVISION) warn(WARNING)
     await node.propose(encodeCheckedTerm(term))
-  } catch (error) {
-    // Without a quorum, the term stays unrecorded, and the next start repeats the check.
-    if (!(error instanceof RaftError)) throw error
   }
+
+  check().catch((error: unknown) => {
+    // Without a quorum, the term stays unrecorded, and the next start repeats the check.
+    if (!(error instanceof RaftError)) warn(`cannot check for reused revisions: ${String(error)}`)
+  })
 }

@@ -111,7 +111,7 @@ async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
     throw error
   }
   const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
-  void warnOfReusedRevisions(node, parts.stateMachine, warn)
+  warnOfReusedRevisions(node, parts.stateMachine, warn)
   return { node, ...createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, node) }
 }
 
@@ -138,7 +138,7 @@ async function startOnMember<Member extends KvClusterMember>(
     const resolved = await node.reconfigure({})
     const maxPendingWrites = Math.max(1, resolved.maxPendingProposals - MAINTENANCE_PROPOSALS)
     const store = createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, member)
-    void warnOfReusedRevisions(node, parts.stateMachine, emitWarning)
+    warnOfReusedRevisions(node, parts.stateMachine, emitWarning)
     return { node, member, ...store }
   } catch (error) {
     await member[Symbol.asyncDispose]()
