@@ -3,7 +3,7 @@ import type { Storage } from '../contracts/storage.ts'
 import { assert, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
-import type { Entry, LogIndex } from '../types.ts'
+import type { Entry, LogIndex, Term } from '../types.ts'
 import type { Proposals } from './proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 
@@ -23,6 +23,7 @@ export class Applier<Result> {
   #restoreUpTo: LogIndex | null = null
   #isRestoring = false
   #bytesApplied = 0
+  #appliedTerm: Term
 
   constructor(parts: {
     readonly raft: Raft
@@ -38,6 +39,7 @@ export class Applier<Result> {
     this.#snapshots = parts.snapshots
     this.#proposals = parts.proposals
     this.#options = parts.options
+    this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
   }
 
   /** True if no state machine call is in progress and no snapshot restore is pending. */
@@ -58,6 +60,14 @@ export class Applier<Result> {
   /** The size of all commands applied since the node started. */
   get bytesApplied(): number {
     return this.#bytesApplied
+  }
+
+  /**
+   * The term of the last applied entry. The log cannot supply it, because a received snapshot
+   * replaces the log before the state machine is restored.
+   */
+  get appliedTerm(): Term {
+    return this.#appliedTerm
   }
 
   /**
@@ -92,7 +102,8 @@ export class Applier<Result> {
     await this.#snapshots.restore()
     return () => {
       this.#isRestoring = false
-      this.#proposals.restored({ index, term: this.#raft.termAt(index) })
+      this.#appliedTerm = this.#raft.termAt(index)
+      this.#proposals.restored({ index, term: this.#appliedTerm })
       this.#raft.applied(index)
     }
   }
@@ -131,6 +142,7 @@ export class Applier<Result> {
       const result = entry.type === 'command' ? results[answered++] : undefined
       if (this.#proposals.hasPlaced) this.#proposals.applied(entry.index, entry.term, result)
     }
+    this.#appliedTerm = last.term
     this.#proposals.appliedTerm(last.term)
     this.#raft.applied(last.index)
   }

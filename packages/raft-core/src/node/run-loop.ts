@@ -169,7 +169,7 @@ export class RunLoop<Result> {
   }
 
   status(): NodeStatus {
-    return statusOf(this.#raft, this.#snapshots)
+    return statusOf(this.#raft, this.#snapshots, this.#applier.appliedTerm)
   }
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {

@@ -25,6 +25,11 @@ export interface NodeStatus {
   readonly commitIndex: LogIndex
   /** The last entry that the state machine has applied. */
   readonly appliedIndex: LogIndex
+  /**
+   * The term of the entry at `appliedIndex`. It is lower than `term` until this node has applied an
+   * entry of the current term. Only custom `RaftNode` implementations can omit it.
+   */
+  readonly appliedTerm?: Term
   /** The last index of the latest stored snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
   /** The latest membership in this node's log, which may not be committed yet (§6). */
@@ -58,7 +63,7 @@ interface SnapshotStatus {
   sendingTo(peer: NodeId): SnapshotProgress | null
 }
 
-export function statusOf(raft: Raft, snapshots: SnapshotStatus): NodeStatus {
+export function statusOf(raft: Raft, snapshots: SnapshotStatus, appliedTerm: Term): NodeStatus {
   return {
     id: raft.id,
     role: raft.role,
@@ -69,6 +74,7 @@ export function statusOf(raft: Raft, snapshots: SnapshotStatus): NodeStatus {
     durableIndex: raft.durableIndex,
     commitIndex: raft.commitIndex,
     appliedIndex: raft.appliedIndex,
+    appliedTerm,
     snapshotIndex: snapshots.index,
     membership: copyMembership(raft.membership),
     membershipIndex: raft.membershipIndex,
