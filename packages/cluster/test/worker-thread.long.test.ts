@@ -76,6 +76,46 @@ test('status().appliedIndex never lags behind the state machine', async () => {
   expect(Math.max(...(await Promise.all(Array.from({ length: 20 }, measureLag))))).toBe(0)
 })
 
+test('status().appliedTerm advances with the state machine, and not with the term', async () => {
+  const [first, second, third] = await plan(3)
+  let release!: () => void
+  const released = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  const lags: number[] = []
+  const stateMachine = machine({
+    async apply(commands) {
+      await released
+      // Measure before the worker can learn that this batch is applied.
+      const { term } = commands.at(-1)!
+      process.nextTick(() => lags.push(term - lagging.node.status().appliedTerm!))
+      return commands.map(({ index }) => index)
+    },
+  })
+  const [a, b, lagging] = await Promise.all([
+    start(first),
+    start(second),
+    start({ ...third, stateMachine }),
+  ])
+  onTestFinished(release)
+  const elect = ({ node }: typeof a) =>
+    eventually(async () => {
+      const leader = [a, b, lagging].find((each) => each.node.status().role === 'leader')
+      await leader?.node.transferLeadership(node.id)
+      expect(node.status().role).toBe('leader')
+    })
+  await elect(a)
+  const before = await a.node.propose(COMMAND)
+  await until('the command is committed', () => lagging.node.status().commitIndex >= before.index)
+  await elect(b)
+  const after = await b.node.propose(COMMAND)
+  await until('the command is committed', () => lagging.node.status().commitIndex >= after.index)
+  expect(lagging.node.status().appliedTerm).toBeLessThan(after.term)
+  release()
+  await until('both commands are applied', () => lags.length === 2)
+  expect(lags).toEqual([0, 0])
+})
+
 test.each([
   ['has no prototype', Object.create(null) as unknown],
   ['cannot be cloned', { message: 'cancelled', name() {}, stack: [() => {}] }],

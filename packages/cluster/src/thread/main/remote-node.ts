@@ -33,9 +33,10 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
   const status = (): NodeStatus => {
     const shared = parts.status.read()
     // Commands are applied on the main thread, so the worker's `appliedIndex` can lag behind.
-    // Report the higher of the two indexes.
-    const { appliedIndex } = machine
-    const known = appliedIndex > shared.appliedIndex ? { ...shared, appliedIndex } : shared
+    // Report the later of the two positions.
+    const { appliedIndex, appliedTerm } = machine
+    const known =
+      appliedIndex > shared.appliedIndex ? { ...shared, appliedIndex, appliedTerm } : shared
     // A stalled worker cannot learn of an election, so its view of the leader expires.
     return stalls.isStalled ? { ...known, role: 'follower', leader: null, peers: [] } : known
   }

@@ -6,6 +6,7 @@ import {
   type DurableStateMachine,
   type LogIndex,
   type StateMachine,
+  type Term,
   type Waiting,
 } from '@coracle/raft-core'
 import type { MainCalls, ToWorker } from '../shared/calls.ts'
@@ -18,6 +19,8 @@ import type { Streams } from '../shared/streams.ts'
 export class StateMachineHost<Result> implements AsyncDisposable {
   /** The index of the last applied command. */
   appliedIndex: LogIndex = 0
+  /** The term of the last applied command. */
+  appliedTerm: Term = 0
   readonly #worker: ToWorker
   readonly #streams: Streams
   readonly #running = new Set<Promise<unknown>>()
@@ -75,6 +78,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     const batch = new Map(commands.map(({ index }, at) => [index, results[at] as Result]))
     this.#results = [batch, ...this.#results.slice(0, 1)]
     this.appliedIndex = commands.at(-1)?.index ?? this.appliedIndex
+    this.appliedTerm = commands.at(-1)?.term ?? this.appliedTerm
   }
 
   async #beginSnapshot(
