@@ -38,3 +38,19 @@ test('members with worker threads transfer state files, forward requests and exp
     expect(metrics).toMatch(/^coracle_raft_messages_sent_total\S* [1-9]/m)
   })
 })
+
+test('responses report the term of the last applied entry after a snapshot and a restart', async () => {
+  const options = { ...QUIET, workerThread: true, location: await newDirectory() }
+  const terms: number[] = []
+  for (const key of ['before', 'after']) {
+    await using server = await startEmbedded(options)
+    const { client, member } = server
+    const { header } = await client.raw.call('etcdserverpb.KV/Put', { key: Buffer.from(key) })
+    const { term } = member.node.status()
+    expect(header?.raft_term).toMatchObject({ low: term, high: 0 })
+    expect((await client.status()).raftTerm).toBe(term)
+    terms.push(term)
+    await member.node.snapshot()
+  }
+  expect(terms[1]).toBeGreaterThan(terms[0]!)
+})

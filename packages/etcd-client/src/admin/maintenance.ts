@@ -17,7 +17,9 @@ export interface Status {
   readonly isLearner: boolean
   readonly version: string
   readonly revision: number
+  /** The term of the last applied entry. On a lagging member, it is below the current term. */
   readonly raftTerm: number
+  /** The highest log index that the member knows to be committed. */
   readonly raftIndex: number
   readonly raftAppliedIndex: number
   readonly dbSizeBytes: number

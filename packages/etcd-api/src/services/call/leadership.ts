@@ -3,7 +3,8 @@ import type { Environment, NodeId, NodeStatus, Term } from '@coracle/raft-core'
 import type { EtcdNode } from '../options/node.ts'
 
 export interface Leadership extends AsyncDisposable {
-  readonly term: Term
+  /** The term of the last applied entry, which responses report as the Raft term. */
+  readonly appliedTerm: Term
   readonly leader: NodeId | null
   /**
    * Whether there is no leader. Stays false for a short grace period while an election is in
@@ -45,22 +46,32 @@ export function followLeadership(
 }
 
 class LeadershipCache implements Leadership {
-  term: Term = 0
   leader: NodeId | null = null
   learner = false
   changes = 0
   readonly recentChanges: LeaderChange[] = []
+  #term: Term = 0
+  #appliedTerm: Term = 0
   #electingUntil = Number.NEGATIVE_INFINITY
+  readonly #node: EtcdNode
   readonly #clock: Clock
   readonly #electionTimeoutMs: number
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
 
   constructor(node: EtcdNode, clock: Clock, electionTimeoutMs: number) {
+    this.#node = node
     this.#clock = clock
     this.#electionTimeoutMs = electionTimeoutMs
     this.observe(node.status())
-    this.#following = this.#follow(node)
+    this.#following = this.#follow()
+  }
+
+  get appliedTerm(): Term {
+    // The node does not announce applied entries, so query it until it has applied an entry of the
+    // current term.
+    if (this.#appliedTerm < this.#term) this.#observeAppliedTerm(this.#node.status())
+    return this.#appliedTerm
   }
 
   get isLeaderless(): boolean {
@@ -68,14 +79,15 @@ class LeadershipCache implements Leadership {
   }
 
   observe(status: NodeStatus): void {
-    if (status.term < this.term) return
+    if (status.term < this.#term) return
     // Start the grace period only if an election is likely, because the leader is known to be down
     // or the term has increased. Otherwise this member is probably partitioned, and reports "no
     // leader" immediately.
-    const isElecting = status.isLeaderDown === true || status.term > this.term
+    const isElecting = status.isLeaderDown === true || status.term > this.#term
     if (this.leader !== null && status.leader === null)
       this.#electingUntil = isElecting ? this.#clock.now() + this.#electionTimeoutMs : -Infinity
-    this.term = status.term
+    this.#term = status.term
+    this.#observeAppliedTerm(status)
     this.leader = status.leader
     this.learner = status.membership.learners.includes(status.id)
     const { leader, term } = status
@@ -86,10 +98,15 @@ class LeadershipCache implements Leadership {
     this.changes += 1
   }
 
+  #observeAppliedTerm({ term, appliedTerm = term }: NodeStatus): void {
+    this.#appliedTerm = Math.max(this.#appliedTerm, appliedTerm)
+  }
+
   /** Applies status updates until the node stops. */
-  async #follow(node: EtcdNode): Promise<void> {
+  async #follow(): Promise<void> {
     try {
-      for await (const status of node.watch({ signal: this.#stop.signal })) this.observe(status)
+      for await (const status of this.#node.watch({ signal: this.#stop.signal }))
+        this.observe(status)
     } catch {
       // The node has failed. Later requests will report the error.
     }

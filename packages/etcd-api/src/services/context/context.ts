@@ -2,6 +2,7 @@
 import { fromBigInt, type Int64 } from '@coracle/etcd-protocol'
 import type { ResponseHeader } from '@coracle/etcd-protocol/wire'
 import { attributeCommand, type KvResult, ownCommand } from '@coracle/kv-state-machine'
+import type { Term } from '@coracle/raft-core'
 import { type Authorizer, authorizer } from '../access/authorization.ts'
 import { jwtTokens } from '../access/jwt-tokens.ts'
 import { simpleTokens } from '../access/simple-tokens.ts'
@@ -46,8 +47,12 @@ export interface ServiceContext extends AsyncDisposable {
   /** Counts of proposals and of linearizable reads. */
   readonly proposals: Readonly<RequestCounts>
   readonly reads: Readonly<RequestCounts>
-  /** Creates a response header for the given revision. */
-  header(revision: number): ResponseHeader
+  /**
+   * Creates a response header for the given revision. As in etcd, the term is that of the last
+   * applied entry, because clients such as Patroni use it to detect a lagging member. A read that
+   * can yield must pass the term from before it began.
+   */
+  header(revision: number, term?: Term): ResponseHeader
   /**
    * Proposes a command on behalf of the calling user, and resolves once this member has applied it.
    * Rejects with an EtcdError.
@@ -113,13 +118,13 @@ class Context implements ServiceContext {
     return this.leadership.learner && this.options.servesAsLearner !== true
   }
 
-  header(revision: number): ResponseHeader {
+  header(revision: number, term = this.leadership.appliedTerm): ResponseHeader {
     this.#foundClusterId ??= this.options.cluster.findId?.() ?? undefined
     return {
       cluster_id: this.#foundClusterId ?? this.#clusterId,
       member_id: this.#memberId,
       revision,
-      raft_term: this.leadership.term,
+      raft_term: term,
     }
   }
 

@@ -59,11 +59,13 @@ function range(
 ): Handler<'etcdserverpb.KV/Range'> {
   return (request, call) => {
     const converted = rangeRequest(request)
-    const respond = (): Init<wire.RangeResponse> | Promise<Init<wire.RangeResponse>> =>
-      whenRead(store.range(converted, call), (read) => {
+    const respond = (): Init<wire.RangeResponse> | Promise<Init<wire.RangeResponse>> => {
+      const { appliedTerm } = context.leadership
+      return whenRead(store.range(converted, call), (read) => {
         const result = succeeded(read)
-        return rangeResponse(context.header(result.revision), result)
+        return rangeResponse(context.header(result.revision, appliedTerm), result)
       })
+    }
     return request.serializable ? respond() : context.readBarrier(call).then(respond)
   }
 }
@@ -88,8 +90,10 @@ function rangeStream(context: ServiceContext, store: CooperativeKvStateMachine) 
     const converted = rangeRequest(request)
     checkStreamable(converted)
     if (!request.serializable) await context.readBarrier(call)
+    const { appliedTerm } = context.leadership
     const result = succeeded(await store.range(converted, call))
-    const chunks = rangeChunks(context.header(result.revision), result, limits.maxRequestBytes)
+    const header = context.header(result.revision, appliedTerm)
+    const chunks = rangeChunks(header, result, limits.maxRequestBytes)
     for await (const chunk of chunks) {
       yield chunk
       await nextTurn(environment)
@@ -152,11 +156,13 @@ function txn(
     call: Call,
   ): ReturnType<Handler<'etcdserverpb.KV/Txn'>> {
     if (isReadOnly(converted)) {
-      const respond = (): Init<wire.TxnResponse> | Promise<Init<wire.TxnResponse>> =>
-        whenRead(store.readTxn(converted, call), (read) => {
+      const respond = (): Init<wire.TxnResponse> | Promise<Init<wire.TxnResponse>> => {
+        const { appliedTerm } = context.leadership
+        return whenRead(store.readTxn(converted, call), (read) => {
           const result = succeeded(read)
-          return txnResponse(context.header(result.revision), result)
+          return txnResponse(context.header(result.revision, appliedTerm), result)
         })
+      }
       return isSerializable(request) ? respond() : context.readBarrier(call).then(respond)
     }
     checkWritable(context, call)

@@ -69,7 +69,7 @@ export function readStatus(context: ServiceContext): Init<StatusResponse> {
     dbSize: reportedSize(stateMachine.size),
     leader: status.leader === null ? 0 : fromBigInt(memberIdOf(status.leader)),
     raftIndex: status.commitIndex,
-    raftTerm: status.term,
+    raftTerm: context.leadership.appliedTerm,
     raftAppliedIndex: status.appliedIndex,
     errors: [...noLeader, ...catchingUp, ...diskFull, ...alarms].concat(migration),
     dbSizeInUse: reportedSize(stateMachine.sizeInUse),
