@@ -1,5 +1,6 @@
 /** Members with different leader priorities. */
 import { setTimeout } from 'node:timers/promises'
+import type { Status } from '@coracle/etcd-client'
 import type { Member } from './member.ts'
 import type { Report } from './report.ts'
 import { until } from './until.ts'
@@ -30,8 +31,13 @@ export async function expectPreferredLeader(
   report: Report,
 ): Promise<void> {
   const findTerm = async (): Promise<number | false> => {
-    const { leader, memberId, raftTerm } = await client.status()
-    return leader === memberId && raftTerm
+    const isLeader = ({ leader, memberId }: Status): boolean => leader === memberId
+    if (!isLeader(await client.status())) return false
+    // A status has the term of the last applied entry. A linearizable read waits until a new leader
+    // has applied an entry of its own term.
+    await client.get('term')
+    const status = await client.status()
+    return isLeader(status) && status.raftTerm
   }
   const term = await until(`${name} leads`, findTerm, RETURN_MS)
   await setTimeout(STAY_MS)

@@ -30,6 +30,7 @@ export interface MemberFacts {
 
 export interface StatusFacts {
   readonly leaderId: string | null
+  /** The term of the last applied entry. */
   readonly term: number
   /** The Raft applied index, or 0 if the member does not report it. */
   readonly appliedIndex: number
