@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 import { until } from '@coracle/tooling-test-support'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { formatTimeline, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
 import { verifyBackups } from '../src/index.ts'
@@ -43,7 +43,23 @@ async function newLeader(existing?: { readonly client: EtcdClient; readonly to: 
 test('an agent cannot write the status after losing leadership', async () => {
   const { client, key, status } = await newLeader()
   await client.put('rival', '')
-  await expect(key.write(status, NEVER)).rejects.toThrow('taken over')
+  await expect(key.write(status, NEVER)).rejects.toThrow('no longer active')
+})
+
+test('a concurrent write to the status key is not reported as a lost lease', async () => {
+  const { client, key, status } = await newLeader()
+  const txn = client.txn.bind(client)
+  vi.spyOn(client, 'txn').mockImplementationOnce(async (request) => {
+    await client.put(BACKUP_KEYS.status, JSON.stringify(status))
+    return await txn(request)
+  })
+  await expect(key.write(status, NEVER)).rejects.toThrow('concurrent write')
+})
+
+test('an agent with a short interval has a lease of ten seconds', async () => {
+  const { client } = await newBackedUp({ intervalMs: 20 })
+  const { pairs } = await client.range({ prefix: `${BACKUP_KEYS.prefix}${BACKUP_KEYS.election}/` })
+  expect(await client.leases.get(pairs[0]!.lease)).toMatchObject({ ttl: 10 })
 })
 
 test('an agent does not overwrite the status after the cluster is restored', async () => {

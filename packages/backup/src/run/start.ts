@@ -45,6 +45,13 @@ const ABORT_WAIT_MS = 2_000
  * writes to the cluster twice, to join and leave the election.
  */
 const MAX_RESTART_BACKOFF = 6
+/**
+ * The election lease lasts one backup interval, within these limits. The minimum lets an agent
+ * survive a pause on a busy machine. It delays failover after a crash, but the standby then reads
+ * the missed changes from the cluster's history.
+ */
+const MIN_LEASE_SECONDS = 10
+const MAX_LEASE_SECONDS = 60
 
 /**
  * Starts a continuous backup agent. Only one agent per cluster is active at a time. The client must
@@ -185,9 +192,7 @@ async function campaign(context: AgentContext, state: State): Promise<void> {
   const { client, archive, log, intervalMs } = context
   const { lead, leader } = coordination(client, {
     prefix: BACKUP_KEYS.prefix,
-    // Match the lease TTL to the backup interval, so that failover after a crash takes about one
-    // interval.
-    ttl: Math.min(Math.max(Math.ceil(intervalMs / 1_000), 2), 60),
+    ttl: Math.min(Math.max(Math.ceil(intervalMs / 1_000), MIN_LEASE_SECONDS), MAX_LEASE_SECONDS),
     // Log errors at info level during shutdown. If the lease cannot be revoked, it expires on its
     // own.
     onError: ({ message }) =>

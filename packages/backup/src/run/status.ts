@@ -11,7 +11,6 @@ export const STATUS_KEY: Buffer = Buffer.from(BACKUP_KEYS.status)
 
 const REQUEST_KEY = `${BACKUP_KEYS.prefix}request`
 const POLL_MS = 100
-const TAKEN_OVER = 'another agent has taken over'
 
 export async function fetchStatus(
   client: EtcdClient,
@@ -81,7 +80,10 @@ export class StatusKey {
       },
       { signal },
     )
-    if (!succeeded) throw new Error(TAKEN_OVER)
+    if (!succeeded) {
+      await this.#checkLease(signal)
+      throw new Error('the backup status was not updated, because of a concurrent write to its key')
+    }
     this.#known = { modRevision: revision, timeline: next.timeline }
     return toWriteSample(STATUS_KEY, revision, value)
   }
@@ -92,8 +94,7 @@ export class StatusKey {
    */
   async checkHeld(signal: AbortSignal): Promise<void> {
     await this.#checkHistory(signal)
-    const { succeeded } = await this.#context.client.txn({ compare: [this.#held] }, { signal })
-    if (!succeeded) throw new Error(TAKEN_OVER)
+    await this.#checkLease(signal)
   }
 
   /** Makes the next session start a new timeline. */
@@ -102,6 +103,12 @@ export class StatusKey {
     const { timeline, revision } = status
     const parent = timeline === null ? status.parent : { timeline, revision }
     await this.write({ ...status, parent, timeline: null, revision: 0, fullRevision: 0 }, signal)
+  }
+
+  async #checkLease(signal: AbortSignal): Promise<void> {
+    const { succeeded } = await this.#context.client.txn({ compare: [this.#held] }, { signal })
+    if (!succeeded)
+      throw new Error('this agent is no longer active: its lease expired, or a standby replaced it')
   }
 
   /**
