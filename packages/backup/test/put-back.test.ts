@@ -1,7 +1,7 @@
 import type { EtcdClient } from '@coracle/etcd-client'
 import { expect, test, vi } from 'vitest'
 import { openBackup, planPutBack, type PutBack } from '../src/index.ts'
-import { newBackedUp, saved } from './support.ts'
+import { newAgent, newBackedUp, newDirectory, newServer, saved } from './support.ts'
 
 const CATALOG = JSON.stringify({ format: 1, indexes: [{ table: 'users', name: 'byMail' }] })
 const CLOSED = '{"format":"put-back"}'
@@ -142,6 +142,39 @@ test('the database stays locked when a second restore interrupts the first', asy
 test('rejects a backup that was taken during another in-place restore', async () => {
   const { plan } = await withSaved({ 'db/.catalog': CLOSED })
   await expect(plan('db/')).rejects.toThrow('another in-place restore')
+})
+
+test('a restore point inside an in-place restore has a warning for the locked database', async () => {
+  const { client, to: from } = await newBackedUp()
+  const put = async (key: string, value: string) => (await client.put(key, value)).revision
+  await put('db/.catalog', CATALOG)
+  const before = await put('not-a-catalog', CLOSED)
+  const locked = await put('db/.catalog', CLOSED)
+  await put('db/users/1', 'row')
+  const lockedAgain = await put('db/.catalog', CLOSED)
+  await put('bare/.catalog', CLOSED)
+  const bothLocked = await put('db/users/2', 'row')
+  await put('db/.catalog', CATALOG)
+  await client.delete('bare/.catalog')
+  const after = await saved(client)
+  const warningsAt = async (revision: number) => {
+    await using state = await openBackup({ from, revision })
+    return state.warnings
+  }
+  const warning = expect.stringMatching(`database db/ is locked.* before revision ${locked} `)
+  expect(await warningsAt(before)).toEqual([])
+  expect(await warningsAt(locked)).toEqual([warning])
+  expect(await warningsAt(lockedAgain)).toEqual([warning])
+  expect(await warningsAt(bothLocked)).toEqual([warning, expect.stringContaining('bare/ is')])
+  expect(await warningsAt(after)).toEqual([])
+})
+
+test('a restore warns about a database that was locked before the full backup', async () => {
+  const [{ client }, from] = [await newServer(), await newDirectory()]
+  await client.put('db/.catalog', CLOSED)
+  await (await newAgent(client, { to: from })).saved()
+  await using state = await openBackup({ from, revision: await saved(client) })
+  expect(state.warnings).toEqual([expect.stringContaining('database db/ is locked')])
 })
 
 test('rejects restoring a single queue if the database uses job keys or job groups', async () => {

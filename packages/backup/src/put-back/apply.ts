@@ -8,7 +8,8 @@ import {
 } from '@coracle/etcd-client'
 import { BACKUP_KEYS, CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
 import { BackupError, describe } from '../base/error.ts'
-import { isLocked, toText } from './databases.ts'
+import { isLocked } from '../restore/locked-databases.ts'
+import { toText } from './databases.ts'
 
 export interface ApplyOptions {
   /** Aborts the restore after the current transaction. */

@@ -3,8 +3,9 @@
  * indexes, `TABLE/` holds rows and `TABLE.INDEX/` holds index entries. Keys in this module are
  * Latin-1 strings.
  */
-import { CLOSED_CATALOG, TablesLayout } from '@coracle/etcd-protocol'
+import { TablesLayout } from '@coracle/etcd-protocol'
 import { BackupError } from '../base/error.ts'
+import { isLocked } from '../restore/locked-databases.ts'
 
 interface Catalog {
   readonly format: unknown
@@ -31,10 +32,6 @@ export function findDatabase(key: string, value: Uint8Array | undefined): string
   // Check for a session key too, because some databases have no catalog. Every client that writes
   // to a database creates a session key.
   return TablesLayout.parseSessionKey(key) ?? null
-}
-
-export function isLocked(catalog: Uint8Array | undefined): boolean {
-  return catalog !== undefined && Buffer.from(catalog).toString() === CLOSED_CATALOG
 }
 
 /**

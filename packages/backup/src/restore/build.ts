@@ -20,6 +20,8 @@ import type { Target } from './target.ts'
 export interface RebuiltState extends AsyncDisposable {
   readonly replay: Replay
   readonly contents: KvContents
+  /** Like `contents.changes`, but reports its progress under the name `phase`. */
+  changes(phase: string): AsyncIterable<readonly KvChange[]>
 }
 
 /** Approximate database overhead per change, excluding the key and value. */
@@ -45,8 +47,8 @@ export async function build(
     }
   }
   const file = await reader.archive.platform.spool(readBodies(), reader.scratch)
-  async function* changes(): AsyncGenerator<readonly KvChange[]> {
-    const count = reader.progress('restoring', full.sizeBytes + file.sizeBytes)
+  async function* changes(phase = 'restoring'): AsyncGenerator<readonly KvChange[]> {
+    const count = reader.progress(phase, full.sizeBytes + file.sizeBytes)
     for await (const batch of full.contents.changes()) {
       reader.callerSignal?.throwIfAborted()
       count(batch.reduce((sum, { kv }) => sum + CHANGE_BYTES + kv.key.length + kv.value.length, 0))
@@ -64,6 +66,7 @@ export async function build(
   const leases = leaseAuth.leases()
   return {
     replay,
+    changes,
     contents: { ...full.contents, revision, auth: leaseAuth.auth, leases: () => leases, changes },
     [Symbol.asyncDispose]: file[Symbol.asyncDispose],
   }

@@ -19,6 +19,7 @@ import {
 import { dropCompacted } from './compact.ts'
 import { catchFileError, type Full, readFull, type Reader } from './files.ts'
 import { findSafeRevision, markRestored, toFirstContents } from './first-contents.ts'
+import { describeLockedDatabases } from './locked-databases.ts'
 import { describeForeign, withReader } from './reader.ts'
 import { RevisionConflict } from './replay.ts'
 import { seekFull } from './seek.ts'
@@ -38,8 +39,8 @@ export interface BumpOptions {
 export interface BackupState extends AsyncDisposable {
   readonly moment: Moment
   /**
-   * Problems that did not prevent the restore. For example, recent writes may be missing, or an
-   * unneeded file may be corrupt.
+   * Problems that did not prevent the restore. For example, recent writes may be missing, an
+   * unneeded file may be corrupt, or an in-place restore may have locked a database.
    */
   readonly warnings: readonly string[]
   /** True if the state may be missing writes from before the requested time. */
@@ -94,15 +95,11 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
       )
     const isByTime = !isNamed && target.revision === Infinity
     const { timeline, full, fileErrors } = await findBase(reader, chosen, target)
+    let built: RebuiltState | undefined
     try {
-      const built = await buildToTarget(reader, { timeline, full, fileErrors }, target)
+      built = await buildToTarget(reader, { timeline, full, fileErrors }, target)
       const staleness = [
-        ...(await describeStaleness(reader, timeline, built, target).catch(
-          async (error: unknown) => {
-            await built[Symbol.asyncDispose]()
-            throw error
-          },
-        )),
+        ...(await describeStaleness(reader, timeline, built, target)),
         ...(isByTime ? describeLostTimelines(listing, target.time) : []),
       ]
       const warnings = [
@@ -112,6 +109,7 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
         ...staleness,
         ...mixed,
         ...describeClock(timeline, target),
+        ...(await describeLockedDatabases(built.changes('checking for locked databases'))),
       ]
       const safeRevision = findSafeRevision(timelines)
       return {
@@ -122,7 +120,8 @@ export async function openBackup(options: MomentOptions): Promise<BackupState> {
           : [],
       }
     } catch (error) {
-      await full[Symbol.asyncDispose]()
+      await using _ = full
+      await built?.[Symbol.asyncDispose]()
       throw error
     }
   })
