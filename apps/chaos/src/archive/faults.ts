@@ -75,7 +75,7 @@ interface Victims {
 
 const BUCKET_FAULTS: readonly BucketFault[] = ['fail', 'lose', 'cut', 'slow']
 /** Longer than the backup agent's lease TTL. */
-const PAUSE_MS = 3_500
+const PAUSE_MS = 11_500
 
 /**
  * Injects independent faults into members, backup agents and the bucket. Returns a summary of the

@@ -22,7 +22,7 @@ const DETECTION_MS = 2 * 12 * INTERVAL_MS
  * Grace period for slow requests and agent failover on a busy machine. The summary reports how
  * often it was needed.
  */
-const GRACE_MS = 10_000
+const GRACE_MS = 18_000
 
 /**
  * Waits until the backup status is "up to date" and a restore matches the cluster. Returns true if

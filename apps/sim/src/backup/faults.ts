@@ -41,7 +41,7 @@ export const CLUSTER_FAULTS: Faults = {
       writers.add(3)
       await clock.sleep(2 * ELECTION_MS)
       if (random.chance(0.5)) await compact(deployment)
-      for (let polls = 200; polls > 0 && deployment.active === null; polls--) await clock.sleep(50)
+      for (let polls = 400; polls > 0 && deployment.active === null; polls--) await clock.sleep(50)
       writers.add(5)
       await clock.sleep(random.exponential(500))
     }
@@ -134,8 +134,9 @@ function pickVictims({ world: { random }, services, active }: Deployment): reado
   return [...new Set([...first, ...random.shuffle(services)])].slice(0, random.pick([1, 1, 2, 3]))
 }
 
+/** The longest durations outlast the backup agent's lease. */
 function drawDuration({ world }: Deployment): number {
-  return world.random.whole(0, world.random.pick([1, 4, 10]) * ELECTION_MS)
+  return world.random.whole(0, world.random.pick([1, 4, 20]) * ELECTION_MS)
 }
 
 function waitRandomly(deployment: Deployment): Promise<void> {
