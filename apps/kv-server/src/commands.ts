@@ -19,6 +19,7 @@ export const COMMANDS: ReadonlyMap<string, Entry> = new Map(
       mayFollowFlags: true,
     },
     cluster: { load: async () => (await import('./tools/cluster/command.ts')).runLocalCluster },
+    inspect: { load: async () => (await import('./tools/snapshot/inspect.ts')).runInspectCommand },
     migrate: { load: async () => (await import('./tools/migrate/command.ts')).runMigrateCommand },
     prepare: { load: async () => (await import('./tools/prepare/command.ts')).runPrepareCommand },
     repair: { load: async () => (await import('./tools/repair/command.ts')).runRepairCommand },

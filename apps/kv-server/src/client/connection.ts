@@ -12,6 +12,8 @@ import { promptLogin } from '../base/terminal/login.ts'
 import { UsageError } from '../base/arguments/usage.ts'
 import { blameFlags, readAuthorities, readPair } from '../base/certificates/files.ts'
 import { reloadingTls, type ReloadLog } from '../base/certificates/reloading.ts'
+import { explain } from '../base/log/explain.ts'
+import { readPasswordFile } from '../base/text/text-file.ts'
 import { duration, toggle, withVariable } from './flags.ts'
 
 /** The parsed connection flags. Durations are in milliseconds. */
@@ -24,6 +26,7 @@ export interface ConnectionFlags {
   readonly insecureSkipTlsVerify?: boolean
   readonly user?: string
   readonly password?: string
+  readonly passwordFile?: string
   readonly authJwtToken?: string
   readonly dialTimeout: number
   readonly commandTimeout: number
@@ -50,6 +53,10 @@ export function addConnectionFlags(command: Command): Command {
     toggle('insecure-skip-tls-verify', 'skip server certificate verification'),
     new Option('--user <name[:password]>', 'user name; prompts for the password if omitted'),
     new Option('--password <password>', 'password of --user'),
+    new Option(
+      '--password-file <file>',
+      'file with the password of --user; overrides other passwords',
+    ),
     new Option('--auth-jwt-token <token>', 'authenticate with a token instead of --user'),
     duration('dial-timeout', 'connection timeout per endpoint', '2s'),
     duration('command-timeout', 'request timeout, including retries', '5s'),
@@ -118,10 +125,16 @@ async function readTls(flags: ConnectionFlags): Promise<ClientTls | undefined> {
 }
 
 async function readUser(
-  { user, password }: ConnectionFlags,
+  { user, password, passwordFile }: ConnectionFlags,
   options: EtcdClientOptions,
 ): Promise<User | undefined> {
   if (!user) return undefined
+  if (passwordFile) {
+    const fromFile = await readPasswordFile(passwordFile).catch((error: unknown) => {
+      throw new UsageError(`--password-file ${passwordFile} cannot be used: ${explain(error)}`)
+    })
+    return { name: user.replace(/:.*/s, ''), password: fromFile }
+  }
   if (password) return { name: user, password }
   const colon = user.indexOf(':')
   if (colon < 0) return await promptLogin(user, () => openClient(options))

@@ -1,4 +1,5 @@
 /** Runs `coracle prepare` with a member's own flags, as the Helm chart does. */
+import { execFileSync } from 'node:child_process'
 import { rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Child } from '@coracle/tooling-processes'
@@ -36,11 +37,23 @@ async function expectExit(child: Child, code: number, message: string): Promise<
   expect([exit.code, child.output]).toEqual([code, expect.stringContaining(message)])
 }
 
-async function writeSnapshot({ directory }: TestCluster): Promise<string> {
+/** Returns the last term, last index, revision and number of keys. */
+function inspect({ plan }: TestMember): number[] {
+  const table = execFileSync(process.execPath, [builtProgram('main'), 'inspect', plan.dataDir])
+  return [...String(table).matchAll(/ (\d+) \|/g)].map(([, cell]) => Number(cell))
+}
+
+/** Starts a member without its peers, and stops it again. */
+async function waitInVain(member: TestMember): Promise<void> {
+  await member.start().logged(({ text }) => text.includes('started member'))
+  await member.kill()
+}
+
+async function writeSnapshot({ directory }: TestCluster, value = 'value'): Promise<string> {
   const path = join(directory, 'snapshot.db')
   await using source = await startCluster({ size: 1 })
   const [{ client, address }] = source.members as [TestMember]
-  await client.put('old', 'value')
+  await client.put('old', value)
   using admin = adminOf(address)
   await writeFile(path, await admin.snapshot())
   return `--snapshot=${path}`
@@ -51,6 +64,7 @@ test('a snapshot starts a new cluster, and never replaces an existing one', asyn
   const [first, second] = cluster.members as [TestMember, TestMember]
   const snapshot = await writeSnapshot(cluster)
   await expectExit(prepare(second, snapshot), 0, 'only the first')
+  await waitInVain(first)
   second.start()
   await expectExit(prepare(first, snapshot, '--bump-revision=100'), 0, 'restored the snapshot')
   await Promise.all([first.restart(), second.ready()])
@@ -60,6 +74,10 @@ test('a snapshot starts a new cluster, and never replaces an existing one', asyn
 
   await Promise.all([first.kill(), second.kill()])
   await expectExit(prepare(first, snapshot), 0, 'already has data')
+  await writeSnapshot(cluster, 'newer')
+  for (const member of cluster.members)
+    await expectExit(prepare(member, snapshot), 1, 'did not start from the snapshot')
+  await expectExit(prepare(second, '--snapshot=deleted.db'), 0, 'already has data')
   await rm(first.plan.dataDir, { recursive: true })
   await expectExit(prepare(first, snapshot, '--initial-cluster-state=existing'), 0, 'is existing')
   await using waiting = prepare(first, snapshot)
@@ -89,6 +107,12 @@ test('forcing a new cluster needs a stopped member with data, and can be repeate
   const [survivor, lost] = cluster.members as [TestMember, TestMember]
   const force = (): Child => prepare(survivor, '--force-new-cluster')
   await expectExit(force(), 1, 'no member has run')
+  await waitInVain(survivor)
+  expect(inspect(survivor).at(-1)).toBe(0)
+  await expectExit(force(), 1, 'never received any data')
+  await expect(survivor.restart({ flags: ['--force-new-cluster'] })).rejects.toThrow(
+    'never received',
+  )
   await Promise.all([survivor.restart(), lost.restart()])
   await survivor.client.put('new', 'value')
   await expectExit(force(), 1, 'not prepared')
@@ -97,4 +121,52 @@ test('forcing a new cluster needs a stopped member with data, and can be repeate
   await expectExit(force(), 0, 'one-member cluster')
   await survivor.restart()
   await expectAllHold([survivor], 'new', WRITTEN)
+})
+
+test('a snapshot is rejected if the member has data that did not come from one', async () => {
+  await using cluster = await startCluster({ size: 1 })
+  const [member] = cluster.members as [TestMember]
+  await member.stop()
+  const run = (...more: string[]): Child =>
+    prepare(member, '--snapshot=any.db', '--auto-join', ...more)
+  await expectExit(run(), 1, 'did not start from the snapshot')
+  await expectExit(run('--initial-cluster-state=existing'), 0, 'is existing')
+})
+
+test('old members are fenced, but keep their data and can still be chosen', async () => {
+  await using cluster = await startCluster({ size: 3, flags: SHORT_TIMEOUTS })
+  const [stale, latest, other] = cluster.members as [TestMember, TestMember, TestMember]
+  const check = (member: TestMember, { plan }: TestMember): Child =>
+    prepare(member, `--survivor=${plan.name}`)
+  await stale.stop()
+  await latest.client.put('new', 'value')
+  await Promise.all([latest.kill(), other.kill()])
+  const [[, staleIndex, ...staleData], [, latestIndex, ...latestData]] = [
+    inspect(stale),
+    inspect(latest),
+  ]
+  expect([staleData, latestData]).toEqual([
+    [1, 0],
+    [2, 1],
+  ])
+  expect(latestIndex).toBeGreaterThan(staleIndex!)
+
+  await expectExit(prepare(stale, '--force-new-cluster'), 0, 'one-member cluster')
+  await expectExit(check(stale, stale), 0, '')
+  await using waiting = check(latest, stale)
+  await until('the old member waits', () => waiting.output.includes('waiting for the') || null)
+  await stale.restart()
+  await expectExit(waiting, 1, 'must not start')
+  await stale.stop()
+  await expect(latest.restart()).rejects.toThrow('must not start')
+
+  await expectExit(prepare(latest, '--force-new-cluster'), 0, 'one-member cluster')
+  await latest.restart()
+  await expectExit(check(stale, latest), 1, 'must not start')
+  await rm(other.plan.dataDir, { recursive: true })
+  await expectExit(check(other, latest), 0, '')
+  await other.restart({ flags: ['--auto-join'] })
+  await until('the learner is promoted', () => other.client.put('new', 'value').catch(() => null))
+  await other.stop()
+  await expectExit(check(other, latest), 0, '')
 })

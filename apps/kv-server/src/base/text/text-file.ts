@@ -1,4 +1,5 @@
 /** Decodes UTF-8 and UTF-16 text files. */
+import { readFile } from 'node:fs/promises'
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
@@ -17,6 +18,11 @@ export function decodeText(bytes: Uint8Array): string {
       cause,
     })
   }
+}
+
+/** Reads a password, without the line ending and any blank lines after it. */
+export async function readPasswordFile(path: string): Promise<string> {
+  return decodeText(await readFile(path)).replace(/\n\s*$/, '')
 }
 
 /**

@@ -53,6 +53,8 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly origin?: string | undefined
   /** The root password for a new cluster, or null to start without authentication. */
   readonly rootPassword: RootPassword | null
+  /** Whether to exit, instead of warning, if existing data has left `rootPassword` unused. */
+  readonly isRootPasswordStrict: boolean
   /** Seed peers, used by a joining member until it receives the cluster membership. */
   readonly contacts: readonly Peer[]
   /** Whether to force a new single-member cluster, keeping this member's data. */
@@ -146,6 +148,7 @@ export function resolveConfig(
     srvDomain,
     discovery,
     rootPassword: findRootPassword(settings['initial-root-password-file'], process.env),
+    isRootPasswordStrict: settings['strict-root-password'],
     contacts: [],
     forceNewCluster: settings['force-new-cluster'],
     corruptCheckMs: settings['corrupt-check-time'],

@@ -33,6 +33,16 @@ export class RemovedError extends Error {
   }
 }
 
+/** The member's cluster was replaced by a recovery or a restore, and its data is kept as a copy. */
+export class FencedError extends DirectoryError {
+  constructor(dataDir: string) {
+    super(
+      `data directory ${dataDir} belongs to a cluster that a recovery or restore has replaced, so this member must not start. Its data is intact. ` +
+        "Check the new cluster's data. Then delete this member's data (in Kubernetes, its volume claim and pod), so that it joins the new cluster",
+    )
+  }
+}
+
 export interface Identity {
   readonly format: 1
   readonly name: string
@@ -52,7 +62,9 @@ export interface Identity {
   /** Whether the member joined an existing cluster. */
   readonly joined?: boolean
   /** Whether the member was removed from the cluster. */
-  readonly removed?: boolean
+  readonly removed?: boolean | undefined
+  /** Whether {@link recordFence} has set `removed`. */
+  readonly isFenced?: boolean | undefined
 }
 
 /** The configuration that identifies a member. */
@@ -298,6 +310,15 @@ export function recordRemoval(
   return amendIdentity(dataDir, { removed: true }, files)
 }
 
+/**
+ * Prevents the member from starting, until a new cluster is forced from it and the fence is lifted.
+ * Also sets `removed`, because older releases check only that field.
+ */
+export function recordFence(dataDir: string, isFenced: boolean): Promise<void> {
+  const value = isFenced || undefined
+  return amendIdentity(dataDir, { removed: value, isFenced: value }, localFiles)
+}
+
 /** Call this before advertising new peer URLs, because the member may never see them commit. */
 export function recordMoving({ dataDir }: ServerConfig, files: Files): Promise<void> {
   return amendIdentity(dataDir, { isMoving: true }, files)
@@ -366,7 +387,8 @@ function checkIdentity(config: ServerConfig, found: Identity): void {
     throw new DirectoryError(
       `${belongs}, but this member is named ${name}: use a separate --data-dir for each`,
     )
-  if (found.removed === true) throw new RemovedError()
+  if (found.isFenced === true && !config.forceNewCluster) throw new FencedError(dataDir)
+  if (found.removed === true && found.isFenced !== true) throw new RemovedError()
   if (!isNewCluster) return
   // Treat the default token as unset, so that it matches any stored token.
   const tokens = [found.token, CLUSTER_FLAGS['initial-cluster-token'].default]

@@ -11,6 +11,7 @@ export interface ClusterSettings {
   readonly 'auto-join': boolean
   readonly 'initial-cluster-token': string
   readonly 'initial-root-password-file': string
+  readonly 'strict-root-password': boolean
   /** The DNS discovery domain. Empty if not set. */
   readonly 'discovery-srv': string
   readonly 'discovery-srv-name': string
@@ -53,6 +54,10 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
     'path',
     '',
     "start a new cluster with authentication enabled, and root's password from this file",
+  ),
+  'strict-root-password': onOff(
+    false,
+    'exit if a root password is set, but the cluster was created without it and has authentication disabled',
   ),
   'discovery-srv': text('domain', '', "DNS domain to query for the initial members' SRV records"),
   'discovery-srv-name': text('SUFFIX', '', 'SRV service name suffix: _etcd-server-SUFFIX._tcp'),

@@ -33,6 +33,7 @@ const USAGE = `[flags]                start a member of the distributed key-valu
        coracle console|du             open the web console, or show storage usage by prefix
        coracle backup|snapshot        create and restore continuous backups or snapshot files
        coracle migrate [flags]        migrate data and clients from or to etcd
+       coracle inspect DATA_DIR       show the last index, revision and number of keys of a stopped member
        coracle repair|prepare [flags] repair a corrupted store, or prepare a data directory for a new cluster`
 
 const EXAMPLES = `Quick start (run put and get in another terminal):

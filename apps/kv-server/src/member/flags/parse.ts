@@ -5,7 +5,11 @@
 import { Command, Option } from 'commander'
 import { didYouMean } from '../../base/arguments/suggestions.ts'
 import { ConfigFileError, firstLine, toUsageError, UsageError } from '../../base/arguments/usage.ts'
-import { ROOT_PASSWORD_FLAG, ROOT_PASSWORD_VARIABLES } from './root-password.ts'
+import {
+  emptyPasswordWarnings,
+  ROOT_PASSWORD_FLAG,
+  ROOT_PASSWORD_VARIABLES,
+} from './root-password.ts'
 import { CLUSTER_FLAGS, type ClusterSettings } from './clustering.ts'
 import { readConfigFile, type ValueKind } from './config-file.ts'
 import { DISCOVERY_FLAGS, type DiscoverySettings } from './discovery.ts'
@@ -136,6 +140,7 @@ export function parseCommandLine(
   for (const name of NAMES) settings[name] = parseSetting(name, given, warnings)
   const { 'feature-gates': gates } = settings as unknown as Settings
   warnings.push(...ignoredGates(gates).map((gate) => `feature gate ${gate} has no effect`))
+  warnings.push(...emptyPasswordWarnings(given.get(ROOT_PASSWORD_FLAG)?.text, env))
   warnings.push(...unknownVariables(env))
   return { type: 'run', settings: settings as unknown as Settings, warnings }
 }

@@ -1,8 +1,7 @@
 /** Finds and reads the root password of a new cluster. */
-import { readFile } from 'node:fs/promises'
 import { explain } from '../../base/log/explain.ts'
 import { OperatorError } from '../../base/operator-error.ts'
-import { decodeText } from '../../base/text/text-file.ts'
+import { readPasswordFile } from '../../base/text/text-file.ts'
 
 export const ROOT_PASSWORD_FLAG = 'initial-root-password-file'
 const FILE_VARIABLES = ['ETCD_INITIAL_ROOT_PASSWORD_FILE', 'ETCD_ROOT_PASSWORD_FILE']
@@ -24,13 +23,26 @@ export function findRootPassword(
   env: Readonly<Record<string, string | undefined>>,
 ): RootPassword | null {
   const path = [file, ...FILE_VARIABLES.map((name) => env[name])].find(Boolean)
-  if (path !== undefined) return () => readPassword(`root password file ${path}`, readLine(path))
+  if (path !== undefined)
+    return () => readPassword(`root password file ${path}`, readPasswordFile(path))
   const value = env[VALUE_VARIABLE]
   return value ? () => readPassword(VALUE_VARIABLE, value) : null
 }
 
-async function readLine(path: string): Promise<string> {
-  return decodeText(await readFile(path)).replace(/\n\s*$/, '')
+/**
+ * Returns a warning if a password setting is empty and no other provides a password. An undefined
+ * shell or Compose variable causes this. `file` is undefined if the flag is absent.
+ */
+export function emptyPasswordWarnings(
+  file: string | undefined,
+  env: Readonly<Record<string, string | undefined>>,
+): readonly string[] {
+  if (findRootPassword(file ?? '', env) !== null) return []
+  const variables = ROOT_PASSWORD_VARIABLES.filter((name) => env[name] === '')
+  return [...(file === '' ? [`--${ROOT_PASSWORD_FLAG}`] : []), ...variables].map(
+    (name) =>
+      `${name} is empty, so no root password is set: a new cluster starts without authentication, and is open to every client`,
+  )
 }
 
 async function readPassword(source: string, text: string | Promise<string>): Promise<string> {

@@ -3,7 +3,7 @@
  */
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import { isPasswordOrigin } from './origin.ts'
+import { isRestoredOrigin } from './origin.ts'
 import type { PeerView, PeerViews } from './peer-views.ts'
 import { type ClusterView, hasStarted, isEstablished } from './protocol.ts'
 
@@ -49,8 +49,7 @@ function isOtherCluster(config: ServerConfig, view: ClusterView): boolean {
   const isOther = view.clusterId !== config.clusterId.toString(16)
   // Allow a restored member to bootstrap even if the old cluster is still running, because the
   // restore is meant to replace that cluster.
-  const isRestored = config.origin !== undefined && !isPasswordOrigin(config.origin)
-  return isOther && isEstablished(view) && !isRestored
+  return isOther && isEstablished(view) && !isRestoredOrigin(config.origin)
 }
 
 function describeOtherCluster({ address, view }: PeerView): string {

@@ -18,8 +18,17 @@ const INTERVAL_MS = 500
 /** Older releases print this after "was restored from". */
 const PASSWORD_ORIGIN = 'an empty store with root password fingerprint '
 
-export function formatOrigin(checksum: string, revision: number): string {
-  return `snapshot ${fingerprint(checksum)} at revision ${revision}`
+const FILE_PREFIX = ' of file '
+
+/** `fileDigest` identifies the snapshot file for {@link isFromOtherFile}. */
+export function formatOrigin(checksum: string, revision: number, fileDigest?: string): string {
+  const file = fileDigest === undefined ? '' : FILE_PREFIX + fingerprint(fileDigest)
+  return `snapshot ${fingerprint(checksum)} at revision ${revision}${file}`
+}
+
+/** Whether the origin names a snapshot file, and that file had another digest. */
+export function isFromOtherFile(origin: string, fileDigest: string): boolean {
+  return origin.includes(FILE_PREFIX) && !origin.endsWith(fingerprint(fileDigest))
 }
 
 export function formatPasswordOrigin(passwordHash: string): string {
@@ -33,6 +42,10 @@ function fingerprint(text: string): string {
 /** Whether the cluster was bootstrapped with a root password, rather than restored. */
 export function isPasswordOrigin(origin: string | undefined): boolean {
   return origin?.startsWith(PASSWORD_ORIGIN) === true
+}
+
+export function isRestoredOrigin(origin: string | undefined): origin is string {
+  return origin !== undefined && !isPasswordOrigin(origin)
 }
 
 /** Returns a phrase for error messages, such as "was restored from snapshot 1a2b at revision 7". */

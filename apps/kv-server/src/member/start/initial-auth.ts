@@ -4,6 +4,8 @@
  * open. As after a restore, the origin identifies this snapshot. Members with another password, or
  * with none, therefore cannot connect to each other.
  */
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { encodeSnapshot, kvStateMachine } from '@coracle/kv-state-machine'
 import type { Storage, Stored } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
@@ -15,6 +17,7 @@ import { forgetRestored, readRestored, type Restored, writeRestored } from '../d
 import { ROOT_PASSWORD_FLAG } from '../flags/root-password.ts'
 import { toInitialMembership } from '../peers/addresses.ts'
 import { formatPasswordOrigin, isPasswordOrigin } from '../peers/origin.ts'
+import { openState } from './state.ts'
 import { openStorage } from './storage.ts'
 
 interface FirstStartParts {
@@ -31,15 +34,13 @@ export async function applyRootPassword(
 ): Promise<string | undefined> {
   const { dataDir, rootPassword } = config
   if (rootPassword === null) return config.origin
-  if (restored !== null && restored.hasAuth !== true)
+  if (restored !== null && !(restored.hasAuth ?? (await snapshotHasAuth(config, storage))))
     throw new DirectoryError(
       `data directory ${dataDir} was restored without authentication, but a root password is set: ` +
         `restore again into an empty directory with --${ROOT_PASSWORD_FLAG}, or start without the password and run \`coracle auth enable\``,
     )
-  if (!config.isNewCluster || stored.snapshot !== null || stored.hardState.term > 0) {
-    logIgnoredPassword(config, log)
+  if (!config.isNewCluster || stored.snapshot !== null || stored.hardState.term > 0)
     return config.origin
-  }
   const hash = await hashRootPassword(await rootPassword(), config.clusterId.toString(16))
   const origin = formatPasswordOrigin(hash)
   // `restored.json` marks the snapshot as unfinished until `member.json` records its origin.
@@ -51,6 +52,28 @@ export async function applyRootPassword(
   await writeRestored(dataDir, { ...marker, isWhole: true })
   log.info('bootstrapping with authentication enabled and the initial root password')
   return origin
+}
+
+/**
+ * Reads the restored snapshot, because releases before 0.6 did not record whether it has
+ * authentication enabled. Loads it into a temporary store, because it may not fit in memory.
+ */
+async function snapshotHasAuth({ dataDir }: ServerConfig, storage: Storage): Promise<boolean> {
+  const snapshot = await storage.readSnapshot()
+  if (snapshot === null) return false
+  const location = join(dataDir, '.auth-check')
+  const remove = (): Promise<void> => rm(location, { recursive: true, force: true })
+  await remove()
+  try {
+    await using state = openState({ dataDir, fsync: false }, { location })
+    const { stateMachine } = state
+    await stateMachine.loadSnapshot(new AbortController())
+    await stateMachine.writeSnapshot(snapshot.meta, snapshot.chunks)
+    await stateMachine.adopt(new AbortController())
+    return stateMachine.auth.enabled
+  } finally {
+    await remove()
+  }
 }
 
 /** Undoes an interrupted {@link applyRootPassword}, because the flags may have changed since. */
@@ -65,11 +88,4 @@ export async function discardUnfinishedAuth(config: ServerConfig, files: Files):
   if (isInitialized(dataDir)) return
   await clearParts(dataDir, files)
   await forgetRestored(dataDir, files)
-}
-
-export function logIgnoredPassword({ rootPassword, origin }: ServerConfig, log: Log): void {
-  if (rootPassword === null) return
-  log[isPasswordOrigin(origin) ? 'info' : 'warn'](
-    'the initial root password is ignored: the cluster already has data, and keeps its authentication settings; see `coracle auth status`',
-  )
 }

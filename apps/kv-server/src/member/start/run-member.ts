@@ -9,6 +9,8 @@ import { loggedDiskSpace } from '../data-dir/disk-space.ts'
 import { localFiles } from '../data-dir/files.ts'
 import {
   claimDirectory,
+  DirectoryError,
+  recordFence,
   recordRemoval,
   RemovedError,
   addIdentityChecksum,
@@ -29,7 +31,7 @@ import { openSecurity } from '../tls/security.ts'
 import { type DiskFaults, diskFaults } from './disk-faults.ts'
 import { firstSteps } from './first-steps.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
-import { logIgnoredPassword } from './initial-auth.ts'
+import { hasData } from './has-data.ts'
 import { prepareMember, untilStopped, withRejoin } from './lifecycle.ts'
 import { howToReplace } from './replacement.ts'
 import { type Server, startServer } from './server.ts'
@@ -130,7 +132,6 @@ async function runUntil(
     signal: stop,
   }
   const { config, address } = await prepareMember(flags, claimed, context)
-  if (claimed !== null) logIgnoredPassword(config, log)
   if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
   await clearSockets(config)
   using peers = peerServer()
@@ -207,10 +208,12 @@ async function announceReady(
  * Forces a single-member cluster, as a last resort after permanent quorum loss. Entries that were
  * not replicated to this member are lost. The removed members' IDs are never reused.
  */
-export async function forceNewCluster(
-  { member, ...config }: ServerConfig,
-  log: Log,
-): Promise<void> {
+export async function forceNewCluster(config: ServerConfig, log: Log): Promise<void> {
+  const { member, dataDir } = config
+  if (!(await hasData(config)))
+    throw new DirectoryError(
+      `cannot force a new cluster from ${dataDir}, because this member has never received any data. Nothing was changed. Compare the other members with \`coracle inspect\``,
+    )
   await using storage = await openStorage(config)
   await using state = openState(config)
   const members = [{ id: member.nodeId, address: joinPeerUrls(member.peerUrls) }]
@@ -220,6 +223,7 @@ export async function forceNewCluster(
     commitUncertain: true,
     stateMachine: state.stateMachine,
   })
+  await recordFence(dataDir, false)
   log.warn(
     {
       'previous-voters': previous.voters,

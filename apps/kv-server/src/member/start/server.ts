@@ -21,6 +21,7 @@ import { httpPeerClient } from '../peers/peer-client.ts'
 import type { PeerServer } from '../peers/peer-server.ts'
 import { hashClusterToken } from '../peers/protocol.ts'
 import type { Security } from '../tls/security.ts'
+import { checkRootPassword, logRootPassword } from './auth-check.ts'
 import { remindOfMigration } from './migration-reminder.ts'
 import { startMemberNode } from './node.ts'
 import {
@@ -94,6 +95,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     },
   })
   try {
+    await checkRootPassword(config, { node, stateMachine, log, signal })
     if (config.initialCorruptCheck)
       await checkInitialCorruption(node, {
         ...toPeerRequestOptions(config, parts.security),
@@ -251,6 +253,7 @@ class Member implements Server {
     if (!(await publishAfterBootstrap(this, config, { signal }))) return false
     this.isReady = true
     this.#api.endInitialSync()
+    logRootPassword(config, this.#stateMachine, this.#log)
     this.#logCompaction(config.autoCompaction)
     const addresses = config.listenClients.map(formatEndpoint)
     this.#log.info({ addresses }, 'ready to serve client requests')

@@ -13,21 +13,26 @@ import { claimDirectory, isInitialized, withIdentity } from '../../member/data-d
 import { parseCommandLine } from '../../member/flags/parse.ts'
 import { forceNewCluster } from '../../member/start/run-member.ts'
 import { restoreIfNew } from './initial-snapshot.ts'
+import { checkSurvivor } from './survivor.ts'
 
 const OK = 0
 const FAILED = 1
 
 const HELP = `Usage: coracle prepare --snapshot FILE [--bump-revision N] [member flags]
        coracle prepare --force-new-cluster [member flags]
+       coracle prepare --survivor NAME [member flags]
 
 Prepares the data directory of a stopped member, and exits. Pass the member's own flags or variables.
 
 Flags:
   --snapshot <file>         start a new cluster from a snapshot. Safe to run before every start of every member:
                             only the first member in --initial-cluster restores it, and only after all others
-                            report that no cluster exists. Requires --auto-join
+                            report that no cluster exists. Fails if the member has data from another source.
+                            Requires --auto-join
   --bump-revision <number>  increase the snapshot's revision, and mark earlier revisions as compacted
-  --force-new-cluster       remove all other members, after permanent quorum loss
+  --force-new-cluster       remove all other members, after permanent quorum loss. Fails if the member has no data
+  --survivor <name>         fail if this member has data but is not in the cluster of the named member, which was
+                            recovered or restored. Waits until that member responds
 `
 
 /**
@@ -38,25 +43,28 @@ export async function runPrepareCommand(
   args: readonly string[],
   { commands }: CommandContext,
 ): Promise<number> {
-  const { taken, rest } = takeFlags(args, ['snapshot', 'bump-revision'])
+  const { taken, rest } = takeFlags(args, ['snapshot', 'bump-revision', 'survivor'])
   const parsed = parseCommandLine(rest, process.env, { isTerminal: false, commands })
   if (parsed.type !== 'run') {
     process.stdout.write(HELP)
     return OK
   }
   const { settings } = parsed
-  const { snapshot, 'bump-revision': bump = '0' } = taken
-  if ((snapshot !== undefined) === settings['force-new-cluster'])
-    throw new UsageError('prepare needs either --snapshot or --force-new-cluster; see --help')
+  const { snapshot, survivor, 'bump-revision': bump = '0' } = taken
+  if ([snapshot, survivor, settings['force-new-cluster']].filter(Boolean).length !== 1)
+    throw new UsageError(
+      'prepare needs one of --snapshot, --force-new-cluster and --survivor; see --help',
+    )
   if (snapshot !== undefined && !settings['auto-join'])
     throw new UsageError('--snapshot needs --auto-join, or the other members could start empty')
   if (!/^\d{1,15}$/.test(bump)) throw new UsageError('--bump-revision must be a whole number')
   const config = resolveConfig(settings, { isInitialized: isInitialized(resolveDataDir(settings)) })
   const log = createLog('info', process.stderr)
-  // A container's first process ignores signals that it does not handle. Both steps can be retried.
+  // A container's first process ignores signals that it does not handle. Every step can be retried.
   process.once('SIGTERM', () => process.exit(FAILED))
   try {
-    if (snapshot === undefined) await removeOtherMembers(config, log)
+    if (survivor !== undefined) await checkSurvivor(config, survivor, log)
+    else if (snapshot === undefined) await removeOtherMembers(config, log)
     else await restoreIfNew(config, { snapshot, bumpRevision: Number(bump), log })
     return OK
   } catch (error) {

@@ -3,6 +3,9 @@
  * cluster. The others wait for that member, because `--auto-join` bootstraps only with all initial
  * members, and then join it.
  */
+import { createHash } from 'node:crypto'
+import { createReadStream, statSync } from 'node:fs'
+import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemEnvironment } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
@@ -10,11 +13,18 @@ import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../../member/config/config.ts'
 import { durableDirectory } from '../../member/data-dir/durable.ts'
 import { localFiles } from '../../member/data-dir/files.ts'
-import { isInitialized } from '../../member/data-dir/identity.ts'
+import {
+  claimDirectory,
+  discardIdentity,
+  isInitialized,
+  withIdentity,
+} from '../../member/data-dir/identity.ts'
 import { readRestored } from '../../member/data-dir/restored.ts'
+import { isFromOtherFile, isRestoredOrigin } from '../../member/peers/origin.ts'
 import { httpPeerClient } from '../../member/peers/peer-client.ts'
 import { PATIENT, PeerViews } from '../../member/peers/peer-views.ts'
 import { isEstablished } from '../../member/peers/protocol.ts'
+import { hasData } from '../../member/start/has-data.ts'
 import { openSecurity } from '../../member/tls/security.ts'
 import { MissingHashError } from '../snapshot/file.ts'
 import { restoreSnapshot } from '../snapshot/restore.ts'
@@ -32,7 +42,7 @@ export async function restoreIfNew(
   config: ServerConfig,
   { snapshot, bumpRevision, log }: Options,
 ): Promise<void> {
-  const reason = await findReasonToSkip(config, log)
+  const reason = await findReasonToSkip(config, snapshot, log)
   if (reason !== null) return log.info({ reason }, 'not restoring the snapshot')
   const { name, dataDir, storage, member, clusterToken, rootPassword } = config
   const beginning = {
@@ -47,6 +57,7 @@ export async function restoreIfNew(
     beginning,
     bumpRevision,
     rootPassword,
+    fileDigest: await hashFile(snapshot),
     skipHashCheck: false,
     onCorruption: (damage) => log.warn(damage),
   }).catch((error: unknown) => {
@@ -59,11 +70,34 @@ export async function restoreIfNew(
   log.info({ snapshot, revision }, 'restored the snapshot')
 }
 
-async function findReasonToSkip(config: ServerConfig, log: Log): Promise<string | null> {
+/** Returns where the member's data came from, or null if it has none. */
+async function findData(
+  config: ServerConfig,
+  log: Log,
+): Promise<Pick<ServerConfig, 'origin'> | null> {
+  if (!isInitialized(config.dataDir)) return null
+  const identity = await claimDirectory(config, log)
+  if (identity !== null) return (await hasData(withIdentity(config, identity))) ? identity : null
+  const restored = readRestored(config.dataDir)
+  return restored?.isWhole === true ? restored : null
+}
+
+async function findReasonToSkip(
+  config: ServerConfig,
+  snapshot: string,
+  log: Log,
+): Promise<string | null> {
   const { dataDir, initialMembers, member, peerTls } = config
-  const isInterrupted = readRestored(dataDir)?.isWhole === false
-  if (isInitialized(dataDir) && !isInterrupted) return 'this member already has data'
   if (!config.isNewCluster) return '--initial-cluster-state is existing'
+  const data = await findData(config, log)
+  if (data !== null) {
+    if (await mayBeFrom(data.origin, snapshot)) return 'this member already has data'
+    throw new OperatorError(
+      `${dataDir} belongs to a cluster that did not start from the snapshot that is now at ${snapshot}. Nothing was changed. ` +
+        'To start from this snapshot, delete the data of all members (in Kubernetes, their volume claims). ' +
+        'To keep the data, set --initial-cluster-state=existing (in the Helm chart, initialClusterState)',
+    )
+  }
   if (initialMembers[0]?.id !== member.id) return 'only the first initial member restores it'
   using security = await openSecurity({ clientTls: null, peerTls }, log)
   await durableDirectory(dataDir)
@@ -78,9 +112,29 @@ async function findReasonToSkip(config: ServerConfig, log: Log): Promise<string 
     if (views.latest.some(({ view }) => isEstablished(view))) return 'the cluster already exists'
     // An unresponsive member might hold the data of an existing cluster.
     const unreachable = views.failures
-    if (unreachable.length === 0) return null
+    if (unreachable.length === 0) break
     if (attempt % ATTEMPTS_PER_WARNING === 0)
       log.warn({ unreachable }, 'waiting for all initial members before restoring the snapshot')
     await sleep(RETRY_MS)
   }
+  // An earlier installation may have started this member, which then only waited for its peers.
+  if ((await claimDirectory(config, log)) !== null) await discardIdentity(config, localFiles)
+  return null
+}
+
+/**
+ * Whether a cluster may have started from this file. Compares the contents, because a rehearsal and
+ * the real migration often use the same path. The file may be deleted once it is restored.
+ */
+async function mayBeFrom(origin: string | undefined, snapshot: string): Promise<boolean> {
+  if (!isRestoredOrigin(origin)) return false
+  const digest = await hashFile(snapshot)
+  return digest === undefined || !isFromOtherFile(origin, digest)
+}
+
+async function hashFile(path: string): Promise<string | undefined> {
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return undefined
+  const hash = createHash('sha256')
+  await pipeline(createReadStream(path), hash)
+  return hash.digest('hex')
 }

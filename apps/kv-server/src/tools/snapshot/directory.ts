@@ -21,13 +21,16 @@ import {
 import { openState } from '../../member/start/state.ts'
 import type { SnapshotSource, SnapshotStatus } from './content.ts'
 import type { Scratch } from './scratch.ts'
-import { stripAdvice, openStoppedLog } from './stopped-log.ts'
+import { stripAdvice, openStoppedLog, type StoppedLog } from './stopped-log.ts'
 
 /**
  * Opens a data directory. `path` may also point to the `state` or `raft` subdirectory. Rejects if
  * the directory is in use or unreadable.
  */
-export async function openDirectory(path: string, scratch: Scratch): Promise<SnapshotSource> {
+export async function openDirectory(
+  path: string,
+  scratch: Scratch,
+): Promise<SnapshotSource & Pick<StoppedLog, 'lastEntry'>> {
   const dataDir = findDataDir(resolve(path))
   for (const part of listPartDirectories(dataDir))
     if (await isDirectoryInUse(part))
@@ -45,6 +48,8 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
     })
     const damage = [...(await checkIdentityFile(dataDir)), ...state.damage]
     if (log.damage !== null) damage.push(log.damage)
+    if (contents === null && damage.length === 0 && log.lastEntry?.index === 0)
+      throw new Error('its member has never received any data')
     if (contents === null)
       throw new Error(
         [...damage, 'it has no checkpoint, no index and no log from the first write on'].join('; '),
@@ -53,6 +58,7 @@ export async function openDirectory(path: string, scratch: Scratch): Promise<Sna
       damage.push(`writes after revision ${contents.revision} are lost, if there were any`)
     return {
       damage: [...damage, ...lostKeys.map((key) => `the key ${formatKey(key)} is lost`)],
+      lastEntry: log.lastEntry,
       lacksDigest: false,
       // No-op: record checksums were already verified while reading.
       checkDigest: () => Promise.resolve(),

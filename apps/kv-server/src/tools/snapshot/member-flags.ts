@@ -4,6 +4,7 @@ import { resolveDataDir } from '../../member/config/config.ts'
 import { resolveInitialCluster } from '../../member/config/initial-cluster.ts'
 import { CLUSTER_FLAGS } from '../../member/flags/clustering.ts'
 import {
+  emptyPasswordWarnings,
   findRootPassword,
   ROOT_PASSWORD_FLAG,
   type RootPassword,
@@ -66,6 +67,8 @@ export function addRootPasswordFlag(command: Command): Command {
 }
 
 export function resolveRootPassword(flags: RootPasswordFlags): RootPassword | null {
+  for (const warning of emptyPasswordWarnings(flags.initialRootPasswordFile, process.env))
+    process.stderr.write(`warning: ${warning}\n`)
   return findRootPassword(flags.initialRootPasswordFile ?? '', process.env)
 }
 

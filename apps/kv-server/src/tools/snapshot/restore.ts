@@ -51,13 +51,15 @@ export interface RestoreOptions {
   readonly onCorruption?: (damage: string) => void
   /** Enables authentication with this password, unless the snapshot has it enabled. */
   readonly rootPassword?: RootPassword | null
+  /** The digest of the snapshot file, to record in the cluster's origin. Default: none. */
+  readonly fileDigest?: string | undefined
   /** Existing files to allow and preserve in the directory. Default: none. */
   readonly besides?: readonly string[]
 }
 
 type Destination = Pick<
   RestoreOptions,
-  'dataDir' | 'beginning' | 'storage' | 'besides' | 'rootPassword'
+  'dataDir' | 'beginning' | 'storage' | 'besides' | 'rootPassword' | 'fileDigest'
 >
 
 /** Downloads a snapshot to `path`. Called after the data directory is locked. */
@@ -172,7 +174,7 @@ export async function restoreInto(
   await writeRestored(dataDir, {
     beginning,
     state,
-    origin: formatOrigin(checksum, revision),
+    origin: formatOrigin(checksum, revision, options.fileDigest),
     hasAuth: contents.auth.enabled,
     isWhole: true,
   })

@@ -19,6 +19,8 @@ const BATCH_BYTES = 1 << 20
 export interface StoppedLog extends SalvagedLog, AsyncDisposable {
   /** The error message if the Raft log failed to load, otherwise null. */
   readonly damage: string | null
+  /** The position of the last entry, or null if the Raft log failed to load. */
+  readonly lastEntry: Position | null
 }
 
 /** Opens a copy of the Raft log, because loading the original would modify it. */
@@ -38,6 +40,7 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
     return {
       ...disposable,
       damage: null,
+      lastEntry: await readLastPosition(storage, stored),
       stored,
       snapshot,
       entriesAfter: (position) => entriesAfter(position, storage, stored),
@@ -48,6 +51,7 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
     return {
       ...disposable,
       damage: stripAdvice(error).replaceAll(to, from),
+      lastEntry: null,
       stored: null,
       snapshot: null,
       async *entriesAfter(position) {
@@ -55,6 +59,15 @@ export async function openStoppedLog(dataDir: string, scratch: Scratch): Promise
       },
     }
   }
+}
+
+async function readLastPosition(
+  storage: Storage,
+  { compacted, lastIndex }: Stored,
+): Promise<Position> {
+  if (lastIndex === compacted.index) return compacted
+  const [last] = await storage.entries(lastIndex, lastIndex + 1, { maxBytes: BATCH_BYTES })
+  return last ?? compacted
 }
 
 /**

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { writeRestored } from '../../../src/member/data-dir/restored.ts'
+import { readRestored, writeRestored } from '../../../src/member/data-dir/restored.ts'
 import { formatPasswordOrigin } from '../../../src/member/peers/origin.ts'
 import {
   builtProgram,
@@ -23,6 +23,14 @@ const ANONYMOUS = 'user name is empty'
 
 function withPassword(password = PASSWORD, ...flags: string[]): StartOptions {
   return { through: ['env', `ETCD_ROOT_PASSWORD=${password}`], flags }
+}
+
+const STRICT = withPassword(PASSWORD, '--strict-root-password')
+
+/** Makes a restored directory look like one from release 0.5. */
+async function forgetHasAuth(dataDir: string): Promise<void> {
+  const { hasAuth: _, ...restored } = readRestored(dataDir)!
+  await writeRestored(dataDir, restored)
 }
 
 async function wipe(member: TestMember): Promise<void> {
@@ -86,7 +94,6 @@ test('a cluster requires the password before its first election, and on members 
   // The leader cannot reach this listen URL, so the member joins but receives no data.
   odd.start(withPassword('other', '--auto-join', '--listen-peer-urls=http://127.0.0.1:0'))
   await logged(odd, 'started member')
-  await logged(odd, 'root password is ignored')
   await expect(odd.client.status({ timeoutMs: 500 })).rejects.toThrow('deadline exceeded')
   await odd.kill()
   odd.start()
@@ -142,9 +149,20 @@ test('an existing cluster ignores the password, and a restore applies it', async
   await writeFile(file, `${PASSWORD}\n`)
   await restore()
   await expect(member.restart({ flags: [flag] })).rejects.toThrow('restored without authentication')
+  await forgetHasAuth(dataDir)
+  await expect(member.restart({ flags: [flag] })).rejects.toThrow('restored without authentication')
   expect(await restore(flag)).toContain('enabling authentication')
   await member.restart({ flags: [flag] })
   await expectProtected(member)
+  expect(JSON.stringify(member.log)).not.toContain('is ignored')
+  await writeFile(file, Buffer.from(`\uFEFF${PASSWORD}\r\n`, 'utf16le'))
+  coracle(
+    `--endpoints=${member.address}`,
+    '--user=root:other',
+    `--password-file=${file}`,
+    'get',
+    'key',
+  )
   const health = [builtProgram('main'), `--endpoints=${member.address}`, 'endpoint', 'health']
   expect(spawnSync(process.execPath, health, { encoding: 'utf8' }).stderr).toContain('--user')
 
@@ -152,8 +170,48 @@ test('an existing cluster ignores the password, and a restore applies it', async
   await save(restoredRoot)
   await writeFile(file, 'other')
   expect(await restore(flag)).toContain('root password is ignored')
+  await forgetHasAuth(dataDir)
   await member.restart({ flags: [flag] })
   await expectProtected(member)
+
+  await using lastRoot = asRoot(member)
+  await lastRoot.auth.disable()
+  await member.stop()
+  await member.restart(STRICT)
+  expect((await member.client.get('key'))?.text).toBe('value')
+})
+
+test('--strict-root-password rejects data that never had authentication', async () => {
+  await using cluster = await createStoppedCluster(1)
+  const [member] = cluster.members as [TestMember]
+  const endpoint = `--endpoints=${member.address}`
+  await member.restart()
+  await member.client.put('key', 'value')
+  coracle(endpoint, 'user', 'add', `root:${PASSWORD}`)
+  await member.stop()
+  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
+
+  await member.restart()
+  coracle(endpoint, 'auth', 'enable')
+  await member.kill()
+  await member.restart(STRICT)
+  await expectProtected(member)
+
+  await wipe(member)
+  await member.restart(STRICT)
+  await using root = asRoot(member)
+  await root.auth.disable()
+  await member.stop()
+  await member.restart(STRICT)
+  await member.client.put('key', 'open on purpose')
+})
+
+test('--strict-root-password rejects a member that began to bootstrap without it', async () => {
+  await using cluster = await createStoppedCluster(2)
+  const [member] = cluster.members as [TestMember]
+  await logged(member.start(), 'started member')
+  await member.kill()
+  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
 })
 
 test('a first start that crashed before recording its identity is repeated', async () => {

@@ -41,6 +41,19 @@ test('a file takes precedence over ETCD_ROOT_PASSWORD, and empty variables are u
   expect(findRootPassword('', { ETCD_ROOT_PASSWORD: '' })).toBeNull()
 })
 
+test.each([
+  ['ETCD_ROOT_PASSWORD', [], { ETCD_ROOT_PASSWORD: '' }],
+  ['ETCD_ROOT_PASSWORD_FILE', [], { ETCD_ROOT_PASSWORD_FILE: '' }],
+  ['ETCD_INITIAL_ROOT_PASSWORD_FILE', [], { ETCD_INITIAL_ROOT_PASSWORD_FILE: '' }],
+  ['--initial-root-password-file', ['--initial-root-password-file='], {}],
+])('warns if %s is empty, unless another setting has a password', (name, args, env) => {
+  expect(parseCommandLine(args, env)).toMatchObject({
+    warnings: [expect.stringMatching(`^${name} is empty.*without authentication`)],
+  })
+  const other = name === 'ETCD_ROOT_PASSWORD' ? 'ETCD_ROOT_PASSWORD_FILE' : 'ETCD_ROOT_PASSWORD'
+  expect(parseCommandLine(args, { ...env, [other]: 'set' })).toMatchObject({ warnings: [] })
+})
+
 test('names a Windows line ending in ETCD_ROOT_PASSWORD', async () => {
   const read = findRootPassword('', { ETCD_ROOT_PASSWORD: 'secret\r' })
   await expect(read?.()).rejects.toThrow('Windows line ending')
