@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 1d02c11e803872b44349f7bc7de55a5475000f2885738dba9d00b11629a32e1e
+# ab6e7bec9a90f419800759bfd3e57fd6de06ebe4d68cb18f1b7aafa37be7fc72
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

@@ -11,22 +11,42 @@ autoJoin: true
 updateStrategy: RollingUpdate
 # Stops all pods, keeps their volumes, and disables bootstrapping. Used for restores and after quorum loss.
 stopped: false
+# While `stopped`, runs a pod for each volume that logs its last index, revision and number of keys.
+inspect: false
 # After quorum loss, the pod whose data survives, such as coracle-1. See "Quorum loss" in the Kubernetes guide.
+# While `stopped`, it becomes a single-member cluster. Otherwise, pods with data of the old cluster do not start.
 forceNewCluster: ''
 
+# Restores a backup with the `backup` settings. See "Backup and restore" in the Kubernetes guide.
+restore:
+  # While `stopped`, restores into a new volume for pod 0. Otherwise, pods with data of the old cluster do not start.
+  enabled: false
+  # The archive URL. Default: backup.to.
+  from: ''
+  # Additional flags for `coracle backup restore`, such as ['--at=2026-12-24T17:59Z'].
+  args: []
+
 # Starts a new cluster with authentication enabled. Changing the Secret later does not change the password.
+# Pods do not start on the volumes of a cluster that never had authentication.
 auth:
   rootPasswordSecret: ''
   rootPasswordKey: password
 
-# Starts a new cluster from an etcd or Coracle snapshot. An existing cluster is never overwritten.
+# Starts a new cluster from an etcd or Coracle snapshot. Pods do not start on the volumes of another cluster.
 initialSnapshot:
-  # A PersistentVolumeClaim that all pods can mount until the first upgrade.
+  # A PersistentVolumeClaim that all pods can mount until the first upgrade. A rollback to the first revision needs it too.
   claim: ''
   # The file in that volume. It must be readable by the pods' user.
   path: snapshot.db
   # Added to the revision, so that clients with caches reload. Use 1000000000 if the snapshot is outdated.
   bumpRevision: 0
+
+# Shared with a parent chart.
+global:
+  # Replaces the registry in image.repository, or is prepended if it has none.
+  imageRegistry: ''
+  # Names of Secrets, in addition to image.pullSecrets.
+  imagePullSecrets: []
 
 image:
   # Build the image with apps/kv-server/deploy/Dockerfile and push it to a registry that your nodes can pull from.
@@ -42,6 +62,7 @@ image:
 env: {}
 
 persistence:
+  # It cannot be changed by an upgrade alone. See "Growing the volumes" in the Kubernetes guide.
   size: 8Gi
   # Default: the default storage class. `-` disables dynamic provisioning.
   # The disks' fsync latency limits write throughput.
@@ -83,6 +104,18 @@ backup:
     requests:
       cpu: 100m
       memory: 256Mi
+
+# Additional volumes and mounts for all pods, in the format of a pod's `volumes` and a container's `volumeMounts`.
+extraVolumes: []
+extraVolumeMounts: []
+
+# Restricts connections to the members. Only pods of this cluster can reach the peer port.
+networkPolicy:
+  enabled: false
+  # The sources that can reach the client port and the metrics port, in the format of an ingress rule's `from`.
+  # Default: all. The backup agent can always reach the client port.
+  clientsFrom: []
+  metricsFrom: []
 
 podSecurityContext:
   # If false, the three IDs are left to the platform, as OpenShift requires. The default is the image's `node` user.

@@ -156,7 +156,8 @@ test.runIf(isInstalled('helm'))('a backup pod with a service account needs no se
 
 test.runIf(isInstalled('helm'))('the chart renders with Helm values from release 0.3', () => {
   const added = 'backup autoJoin updateStrategy podSecurityContext auth initialSnapshot podLabels'
-  expect(render(added.split(' ').map((name) => `${name}=null`))).toBe(render())
+  const later = 'inspect restore global extraVolumes extraVolumeMounts networkPolicy'
+  expect(render(`${added} ${later}`.split(' ').map((name) => `${name}=null`))).toBe(render())
   const pod = renderBackupPod('backup.envSecret=aws', 'backup.keep=null')
   expect(pod.containers[0].args).toContain('--keep=14d')
 })
@@ -218,9 +219,74 @@ test.runIf(isInstalled('helm'))('only a new cluster with auto-join mounts the sn
 test.runIf(isInstalled('helm'))('no member runs while a new cluster is forced', () => {
   const force = 'forceNewCluster=coracle-1'
   expect(renderKind('StatefulSet', force, 'stopped=true').spec.replicas).toBe(0)
-  expect(() => render([force])).toThrow('requires stopped=true')
+  expect(() => render([force, 'stopped=true,image.tag=0.5.0'])).toThrow('later image')
   expect(() => render(['forceNewCluster=coracle-3', 'stopped=true'])).toThrow('must be one of')
   expect(() => render(['env.ETCD_FORCE_NEW_CLUSTER=true'])).toThrow('separate cluster')
+})
+
+test.runIf(isInstalled('helm')).each([
+  ['forceNewCluster=coracle-1', 'coracle-1'],
+  ['restore.enabled=true,restore.from=s3://bucket/prod', 'coracle-0'],
+])('with %s, pods start only in the cluster of %s', (setting, survivor) => {
+  const { initContainers } = renderKind('StatefulSet', setting).spec.template.spec
+  expect(initContainers).toMatchObject([{ args: ['prepare', `--survivor=${survivor}`] }])
+  expect(render([setting])).toContain('STATE: existing')
+  expect(render([setting])).not.toContain('kind: Pod\n')
+  expect(() => render([setting, 'image.tag=0.6.0'])).toThrow('requires Coracle 0.7')
+})
+
+test.runIf(isInstalled('helm'))('a restore writes to the claim of pod 0 in any release', () => {
+  const manifests = render([...BACKUP, 'stopped=true,restore.enabled=true'], 'shop')
+  const find = (kind: string) =>
+    parseAllDocuments(manifests)
+      .find((each) => each.get('kind') === kind)!
+      .toJS()
+  const { selector, volumeClaimTemplates } = find('StatefulSet').spec
+  const claimName = 'data-shop-coracle-0'
+  expect(find('PersistentVolumeClaim')).toMatchObject({
+    metadata: { name: claimName, labels: selector.matchLabels },
+    spec: volumeClaimTemplates[0].spec,
+  })
+  const { volumes, containers } = find('Pod').spec
+  expect(volumes).toEqual([{ name: 'data', persistentVolumeClaim: { claimName } }])
+  expect(containers[0].envFrom).toContainEqual({ secretRef: { name: 'aws' } })
+})
+
+test.runIf(isInstalled('helm')).each([
+  ['StatefulSet', 'replicas=3'],
+  ['Deployment', 'replicas=3'],
+  ['Pod', 'stopped=true,inspect=true'],
+  ['Pod', 'stopped=true,forceNewCluster=coracle-1'],
+  ['Pod', 'stopped=true,restore.enabled=true'],
+])('annotations, global values and extra volumes apply to the %s with %s', (kind, setting) => {
+  const object = renderKind(
+    kind,
+    ...BACKUP,
+    setting,
+    'podAnnotations.mesh=off,extraVolumes[0].name=ca,extraVolumeMounts[0].name=ca',
+    'global.imageRegistry=mirror.test,image.repository=origin.test:5000/team/coracle,image.tag=v',
+    'image.pullSecrets[0].name=a,global.imagePullSecrets[0]=b,global.imagePullSecrets[1].name=c',
+  )
+  const { metadata, spec } = object.spec.template ?? object
+  expect(metadata.annotations.mesh).toBe('off')
+  expect(spec.imagePullSecrets).toEqual([{ name: 'a' }, { name: 'b' }, { name: 'c' }])
+  expect(spec.volumes).toContainEqual({ name: 'ca' })
+  expect(spec.containers[0].volumeMounts).toContainEqual({ name: 'ca' })
+  expect(spec.containers[0].image).toBe('mirror.test/team/coracle:v')
+})
+
+test.runIf(isInstalled('helm'))('the network policy admits only members to the peer port', () => {
+  const settings = [...BACKUP, 'networkPolicy.enabled=true']
+  const [members, backup] = ['StatefulSet', 'Deployment'].map((kind) => ({
+    podSelector: renderKind(kind, ...settings).spec.selector,
+  }))
+  const client = 'networkPolicy.clientsFrom[0].ipBlock.cidr=10.0.0.0/8'
+  expect(renderKind('NetworkPolicy', ...settings, client).spec.ingress).toEqual([
+    { ports: [{ port: 2379 }, { port: 2380 }], from: [members] },
+    { ports: [{ port: 2379 }], from: [backup, { ipBlock: { cidr: '10.0.0.0/8' } }] },
+    { ports: [{ port: 2381 }] },
+  ])
+  expect(render()).not.toContain('NetworkPolicy')
 })
 
 test.runIf(isInstalled('helm'))('an image that ignores the root password cannot bootstrap', () => {

@@ -52,12 +52,18 @@ export async function runAsDependency(operator: Operator): Promise<void> {
   )
   await operator.stepUnderLoad('roll back', 5, () => api.run('helm', 'rollback', 'coracle'))
   await operator.stepUnderLoad('roll back to three pods, and scale back', 5, async () => {
-    await api.run('helm', 'rollback', 'coracle', '1')
+    await operator.kubectl('delete pvc/snapshot')
+    const rollback = api.run('helm', 'rollback', 'coracle', '1')
+    await operator.kubectl('wait pod/coracle-needs-pvc --for=create --timeout=5m')
+    await release.verify(5)
+    // An empty volume is enough.
+    await api.call('persistentvolumeclaims', 'POST', claimNamed('snapshot'))
+    await rollback
     await operator.kubectl('rollout status statefulset/coracle')
     await release.awaitWrites()
     await release.upgrade('replicas=5')
   })
-  await operator.step('back up and restore', 5, () => backUpAndRestore(operator, 'http'))
+  await operator.step('back up and restore', 5, () => backUpAndRestore(operator, 5))
   assert.doesNotMatch(await operator.kubectl('get pvc/app -o yaml'), /deletionTimestamp/)
 }
 
@@ -79,7 +85,7 @@ function claimNamed(name: string): object {
 }
 
 /** Writes a chart that has a volume of its own. */
-async function writeParent(directory: string): Promise<string> {
+export async function writeParent(directory: string): Promise<string> {
   const dependencies = [{ name: 'coracle', version: '*', condition: 'coracle.enabled' }]
   const chart = { apiVersion: 'v2', name: 'app', version: '1.0.0', dependencies }
   await cp(CHART, join(directory, 'charts/coracle'), { recursive: true })

@@ -45,6 +45,11 @@ export class Kubelet implements AsyncDisposable {
     return [...latest].map(([name, child]) => `--- ${name}\n${child?.output ?? ''}`).join('\n')
   }
 
+  /** Returns the tail of the log of the latest pod with this name. */
+  logOf(pod: string): string {
+    return [...this.#workers.values()].findLast(({ name }) => name === pod)?.child?.output ?? ''
+  }
+
   /** Writes a file into the volume of a PersistentVolumeClaim. */
   async upload(claim: string, file: string, content: Uint8Array): Promise<void> {
     const { metadata } = await this.#api.call<Pick<Pod, 'metadata'>>(
@@ -99,17 +104,18 @@ export class Kubelet implements AsyncDisposable {
       if (exit.code !== 0) console.log(`  ${name} failed: ${describeExit(exit)}`)
       worker.exit = exit
       worker.failedProbes = Infinity
+      const isFinal = { Always: false, OnFailure: exit.code === 0, Never: true }
       if (init !== undefined && exit.code === 0) worker.isInitialized = true
-      else if (pod.spec.restartPolicy === 'Never') worker.restartAtMs = Infinity
+      else if (isFinal[pod.spec.restartPolicy]) worker.restartAtMs = Infinity
       else worker.restartAtMs = performance.now() + RESTART_DELAY_MS
     }
     worker.child.exited.then(onExit, console.error)
   }
 
-  /** Returns a directory with the image's `coracle` command. */
+  /** Returns a directory with the image's `coracle` command. All its output goes to the log. */
   async #install(image: string, uid: string): Promise<string> {
     const bin = join(this.#directory, `${uid}-bin`)
-    const script = `#!/bin/sh\nexec '${process.execPath}' '${this.#programOf(image)}' "$@"\n`
+    const script = `#!/bin/sh\nexec '${process.execPath}' '${this.#programOf(image)}' "$@" >&2\n`
     await mkdir(bin, { recursive: true })
     await writeFile(join(bin, 'coracle'), script, { mode: 0o700 })
     return bin

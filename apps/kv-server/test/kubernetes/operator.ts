@@ -58,8 +58,34 @@ export class Operator {
     await this.kubectl(`wait pod/${pod} --for=condition=Ready=${isReady} --timeout=5m`)
   }
 
-  awaitLog(text: string): Promise<void> {
-    return waitFor(`a pod logs "${text}"`, () => this.kubelet.logs().includes(text))
+  /** Waits until the given pod, or any pod, logs the text. */
+  awaitLog(text: string, pod?: string): Promise<void> {
+    return waitFor(`${pod ?? 'a pod'} logs "${text}"`, () =>
+      (pod === undefined ? this.kubelet.logs() : this.kubelet.logOf(pod)).includes(text),
+    )
+  }
+
+  async awaitPhase(pod: string, phase: 'Succeeded' | 'Failed'): Promise<void> {
+    await this.kubectl(`wait pod/${pod} --for=jsonpath={.status.phase}=${phase} --timeout=5m`)
+  }
+
+  /** Returns the number of keys that each inspection pod reports. */
+  async countKeys(replicas: number): Promise<number[]> {
+    const counts = []
+    for (let ordinal = 0; ordinal < replicas; ordinal++) {
+      const pod = `coracle-${ordinal}-inspect`
+      await this.awaitPhase(pod, 'Succeeded')
+      counts.push(Number(/(\d+) \|\n/.exec(this.kubelet.logOf(pod))?.[1]))
+    }
+    return counts
+  }
+
+  async awaitFenced(...pods: string[]): Promise<void> {
+    for (const pod of pods) await this.awaitLog('must not start', pod)
+  }
+
+  async replaceVolumes(...pods: string[]): Promise<void> {
+    await this.kubectl(`delete ${pods.map((pod) => `pvc/data-${pod} pod/${pod}`).join(' ')}`)
   }
 
   async takeDown(pod: string): Promise<void> {

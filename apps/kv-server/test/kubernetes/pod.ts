@@ -19,7 +19,7 @@ export interface Container extends Named {
   readonly env?: readonly (Named & { readonly value?: string })[]
   readonly envFrom?: readonly { readonly configMapRef?: Named; readonly secretRef?: Named }[]
   readonly ports?: readonly (Named & { readonly containerPort: number })[]
-  readonly volumeMounts: readonly (Named & { readonly mountPath: string })[]
+  readonly volumeMounts?: readonly (Named & { readonly mountPath: string })[]
   readonly readinessProbe?: {
     readonly httpGet: { readonly path: string; readonly port: string }
     readonly timeoutSeconds: number
@@ -38,7 +38,7 @@ interface Volume extends Named {
 export interface Pod extends Resource {
   readonly spec: {
     readonly nodeName?: string
-    readonly restartPolicy: 'Always' | 'Never'
+    readonly restartPolicy: 'Always' | 'OnFailure' | 'Never'
     readonly initContainers?: readonly [Container]
     readonly containers: readonly [Container]
     readonly volumes: readonly Volume[]
@@ -84,13 +84,14 @@ export async function prepareProcess(
     if (secretRef) Object.assign(env, await readSecret(api, secretRef.name))
     else Object.assign(env, (await api.call<Resource>(`configmaps/${configMapRef!.name}`)).data)
   }
+  const expand = (text: string): string =>
+    text.replaceAll(/\$\((\w+)\)/g, (_, key: string) => env[key]!)
   // The chart's only `valueFrom` is the pod name.
-  for (const each of container.env ?? [])
-    env[each.name] = each.value?.replaceAll(/\$\((\w+)\)/g, (_, key: string) => env[key]!) ?? name
+  for (const each of container.env ?? []) env[each.name] = expand(each.value ?? name)
   const { command, args = [] } = container
   return {
     command: command?.map(localize),
-    args: args.map(localize),
+    args: args.map(expand).map(localize),
     env: mapValues(env, localize),
   }
 }
@@ -101,8 +102,11 @@ async function mountVolumes(
   container: Container,
   directory: string,
 ): Promise<ReadonlyMap<string, string>> {
+  // Like the scheduler, require every claim, even if the container does not mount it.
+  for (const { persistentVolumeClaim: claim } of spec.volumes)
+    if (claim) await api.call(`persistentvolumeclaims/${claim.claimName}`)
   const mounts = new Map<string, string>()
-  for (const { name, mountPath } of container.volumeMounts) {
+  for (const { name, mountPath } of container.volumeMounts ?? []) {
     const { persistentVolumeClaim: claim, secret } = spec.volumes.find(
       (each) => each.name === name,
     )!
@@ -122,7 +126,9 @@ async function mountVolumes(
 }
 
 async function readSecret(api: ControlPlane, name: string): Promise<Record<string, string>> {
-  return mapValues((await api.call<Resource>(`secrets/${name}`)).data ?? {}, atob)
+  return mapValues((await api.call<Resource>(`secrets/${name}`)).data ?? {}, (value) =>
+    Buffer.from(value, 'base64').toString(),
+  )
 }
 
 function mapValues(

@@ -1,11 +1,7 @@
 /** The procedures of the Kubernetes guide, with the rejections that guard them. */
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { startBucket } from '@coracle/tooling-processes'
-import { parseAllDocuments } from 'yaml'
 import type { Operator } from './operator.ts'
-import { DEPLOY } from './release.ts'
 import { waitFor } from './wait.ts'
 
 /** Removes the pods, which must be listed from the highest ordinal. */
@@ -60,23 +56,33 @@ export async function recoverFromQuorumLoss(operator: Operator): Promise<void> {
   await release.awaitNoPods()
   // From here on, the failed pods start whenever Kubernetes creates them.
   kubelet.down.clear()
-  await assert.rejects(release.upgrade(force), /delete pvc data-coracle-0 data-coracle-2/)
-  await operator.kubectl('delete pvc data-coracle-0 data-coracle-2')
-  await assert.rejects(release.upgrade('forceNewCluster=coracle-2'), /has no volume/)
-  await release.upgrade(force)
-  await release.upgrade(force)
-  await assert.rejects(release.upgrade('stopped=false'), /requires stopped=true/)
-  // The empty pods start first, and must wait for the survivor.
-  kubelet.down.add('coracle-1')
-  await release.upgrade('forceNewCluster=,stopped=false,autoJoin=true')
-  await operator.awaitLog('no member of an existing cluster responds')
+  await release.upgrade('inspect=true')
+  const [stale, latest] = await operator.countKeys(3)
+  assert.ok(stale! < latest!)
+  // The operator first recovers from the stale member, sees its data, and then corrects the choice.
+  await release.upgrade('inspect=false,forceNewCluster=coracle-0')
+  await release.upgrade('forceNewCluster=coracle-0')
+  await assert.rejects(release.upgrade('forceNewCluster=,stopped=false'), /cannot end the recovery/)
+  // The old members start first, and must wait for the survivor.
+  kubelet.down.add('coracle-0')
+  await release.upgrade('stopped=false,autoJoin=true')
+  await operator.awaitLog('waiting for the survivor')
   kubelet.down.clear()
+  await operator.awaitFenced('coracle-1', 'coracle-2')
+  await release.upgrade('stopped=true,forceNewCluster=')
+  await release.awaitNoPods()
+  await release.upgrade(force)
+  await release.upgrade('stopped=false')
+  await operator.awaitFenced('coracle-0', 'coracle-2')
+  await release.verifyMember(1, 1)
+  await operator.replaceVolumes('coracle-0', 'coracle-2')
+  await release.verify(3)
+  await release.upgrade('forceNewCluster=')
 }
 
-/** Backs up and restores a release whose peer URLs have the given scheme. */
 export async function backUpAndRestore(
   operator: Operator,
-  scheme: 'http' | 'https',
+  replicas: number,
   more: readonly string[] = [],
 ): Promise<void> {
   const { release, api } = operator
@@ -87,19 +93,17 @@ export async function backUpAndRestore(
   await release.upgrade([`backup.to=${archive}`, 'backup.envSecret=coracle-backup', ...more].join())
   await waitFor('a backup is saved', () => release.coracle('backup', 'full'))
   await release.upgrade('stopped=true')
-  await operator.kubectl(
-    'delete pvc -l app.kubernetes.io/name=coracle,app.kubernetes.io/instance=coracle',
-  )
-  const manifest = (await readFile(join(DEPLOY, 'restore.yaml'), 'utf8'))
-    .replace('s3://bucket/prod', archive)
-    .replaceAll('http://', `${scheme}://`)
-  for (const document of parseAllDocuments(manifest))
-    await api.call(`${String(document.get('kind')).toLowerCase()}s`, 'POST', document.toJS())
-  await operator.kubectl(
-    'wait pod/coracle-restore --for=jsonpath={.status.phase}=Succeeded --timeout=5m',
-  )
-  await operator.kubectl('delete pod/coracle-restore')
+  await operator.kubectl('delete pvc data-coracle-0')
+  await release.upgrade('restore.enabled=true')
+  await operator.awaitPhase('coracle-restore', 'Succeeded')
   await release.upgrade('stopped=false,autoJoin=true')
+  const others = Array.from({ length: replicas - 1 }, (_, i) => `coracle-${i + 1}`)
+  await operator.awaitFenced(...others)
+  await release.verifyMember(0, 1)
+  await operator.replaceVolumes(...others)
+  await release.verify(replicas)
+  await release.upgrade('restore.enabled=false')
+  await release.verify(replicas)
   await waitFor('the backup resumes', () => release.coracle('backup', 'full'))
   assert.match(await release.coracle('auth', 'status'), /Status: true/)
   await release.upgrade('backup.to=')

@@ -12,8 +12,7 @@ import type { ControlPlane } from './control-plane.ts'
 import { addressOf } from './pod.ts'
 import { waitFor } from './wait.ts'
 
-export const DEPLOY: string = join(import.meta.dirname, '../../deploy')
-export const CHART: string = join(DEPLOY, 'chart')
+export const CHART: string = join(import.meta.dirname, '../../deploy/chart')
 const HOSTS = [0, 1, 2, 3, 4].map((ordinal) => addressOf(`coracle-${ordinal}`))
 const PASSWORD = 'a "secret": $HOME'
 
@@ -43,7 +42,8 @@ export class Release implements AsyncDisposable {
       const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': this.#authority.ca }
       await this.#api.call('secrets', 'POST', { metadata: { name }, stringData })
     }
-    const stringData = { root: `${PASSWORD}\n` }
+    // As saved on Windows. The members and the backup agent must read the same password.
+    const stringData = { root: `\uFEFF${PASSWORD}\r\n` }
     await this.#api.call('secrets', 'POST', { metadata: { name: 'password' }, stringData })
   }
 
@@ -83,7 +83,7 @@ export class Release implements AsyncDisposable {
   }
 
   async uninstall(): Promise<void> {
-    await this.#api.run('helm', 'uninstall', 'coracle')
+    await this.#api.run('helm', 'uninstall', 'coracle', '--ignore-not-found')
     await this.#api.run('kubectl', 'delete', 'pvc', '--all')
     await this.awaitNoPods()
     this.acknowledged.clear()
@@ -127,17 +127,20 @@ export class Release implements AsyncDisposable {
    */
   async verify(replicas: number): Promise<void> {
     await this.#api.run('kubectl', 'rollout', 'status', 'statefulset/coracle')
-    for (const client of this.#clients.slice(0, replicas)) {
-      const expected = [...this.acknowledged]
-      let found: ReadonlyMap<string, string> = new Map()
-      await waitFor(`a member serves reads, and lists ${replicas} voters`, async () => {
-        found = await listTexts(client, 'load/')
-        const { members } = await client.raw.call('etcdserverpb.Cluster/MemberList', {})
-        return members.length === replicas && members.every(({ isLearner }) => !isLearner)
-      })
-      const lost = expected.filter((key) => found.get(key) !== key)
-      assert.deepEqual(lost, [], 'acknowledged writes were lost')
-    }
+    for (let ordinal = 0; ordinal < replicas; ordinal++) await this.verifyMember(ordinal, replicas)
+  }
+
+  async verifyMember(ordinal: number, voters: number): Promise<void> {
+    const client = this.#clients[ordinal]!
+    const expected = [...this.acknowledged]
+    let found: ReadonlyMap<string, string> = new Map()
+    await waitFor(`a member serves reads, and lists ${voters} voters`, async () => {
+      found = await listTexts(client, 'load/')
+      const { members } = await client.raw.call('etcdserverpb.Cluster/MemberList', {})
+      return members.length === voters && members.every(({ isLearner }) => !isLearner)
+    })
+    const lost = expected.filter((key) => found.get(key) !== key)
+    assert.deepEqual(lost, [], 'acknowledged writes were lost')
   }
 
   /**

@@ -1,6 +1,7 @@
 /** Each scenario installs its own release, so it can run alone. */
 import assert from 'node:assert/strict'
 import { runAsDependency } from './dependency.ts'
+import { runFromTemplate } from './gitops.ts'
 import { MUTUAL_TLS, type Operator } from './operator.ts'
 import {
   backUpAndRestore,
@@ -36,7 +37,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await operator.installSecurely(3, ['autoJoin=false'])
     await operator.stepUnderLoad('write data', 3, () => operator.release.awaitWrites())
     await operator.step('back up and restore', 3, () =>
-      backUpAndRestore(operator, 'https', ['backup.tlsSecret=root']),
+      backUpAndRestore(operator, 3, ['backup.tlsSecret=root']),
     )
     await operator.step('reinstall on the restored volume', 3, async () => {
       await operator.api.run('helm', 'uninstall', 'coracle')
@@ -59,15 +60,23 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await operator.awaitLog('no leader responds')
       kubelet.down.clear()
     })
+    await operator.stepUnderLoad('enlarge the claim template', 3, async () => {
+      await operator.kubectl('delete statefulset coracle --cascade=orphan')
+      await release.upgrade('persistence.size=16Gi,initialClusterState=existing')
+    })
   },
 
   async 'lost-quorum'(operator) {
     await operator.installSecurely(3, ['autoJoin=false'])
-    await operator.stepUnderLoad('recover from pod 1', 3, async () => {
-      await operator.takeDown('coracle-0')
-      // Every earlier write reaches pod 1 before any later one is acknowledged.
-      await operator.release.awaitWrites()
-      await operator.takeDown('coracle-2')
+    await operator.step('recover from pod 1', 3, async () => {
+      {
+        // The load ends here, because writes to a rejected survivor are lost.
+        await using _ = operator.release.startLoad()
+        await operator.takeDown('coracle-0')
+        // Every earlier write reaches pod 1 before any later one is acknowledged.
+        await operator.release.awaitWrites()
+        await operator.takeDown('coracle-2')
+      }
       await recoverFromQuorumLoss(operator)
     })
     await operator.stepUnderLoad('restart the survivor twice', 3, async () => {
@@ -97,6 +106,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 
   dependency: runAsDependency,
+
+  gitops: runFromTemplate,
 
   async 'repair-upgrade'(operator, previousChart) {
     await operator.installSecurely(3, ['image.tag=previous'], previousChart)

@@ -85,34 +85,60 @@ after an accidental scale-down.
 {{- end }}
 {{- end }}
 
-{{/* The other members must be unable to return, because they could regain a quorum without the survivor. */}}
-{{- define "coracle.checkForceNewCluster" -}}
-{{- $name := include "coracle.name" . }}
-{{- $survivor := .Values.forceNewCluster }}
-{{- if not .Values.stopped }}
-{{- fail "forceNewCluster requires stopped=true. Nothing was changed. After the recovery, clear both values together" }}
-{{- end }}
+{{- define "coracle.checkSurvivor" -}}
 {{- $pods := list }}
 {{- range until (int .Values.replicas) }}
-{{- $pods = append $pods (printf "%s-%d" $name .) }}
+{{- $pods = append $pods (printf "%s-%d" (include "coracle.name" $) .) }}
 {{- end }}
-{{- if not (has $survivor $pods) }}
+{{- if and .Values.forceNewCluster (not (has .Values.forceNewCluster $pods)) }}
 {{- fail (printf "forceNewCluster must be one of %s. Nothing was changed" (join ", " $pods)) }}
 {{- end }}
+{{- if and .Values.forceNewCluster (include "coracle.isRestoring" .) }}
+{{- fail "forceNewCluster and restore.enabled cannot be combined. Nothing was changed" }}
+{{- end }}
+{{- $survivor := include "coracle.survivor" . }}
+{{- $tag := toString .Values.image.tag }}
+{{- if and .Values.forceNewCluster (regexMatch "^v?0[.][0-5]([^0-9]|$)" $tag) }}
+{{- fail "forceNewCluster requires a later image. Nothing was changed. Set image.tag to 0.7 or later, which is safe while the cluster is stopped" }}
+{{- end }}
+{{- if and (empty .Values.stopped | ternary $survivor .Values.inspect) (regexMatch "^v?0[.][0-6]([^0-9]|$)" $tag) }}
+{{- fail "this step of the recovery requires Coracle 0.7 or later. Nothing was changed. Change image.tag, which is safe while the cluster is stopped" }}
+{{- end }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .) }}
+{{- if and $live $survivor (not .Values.stopped) (ne $survivor (include "coracle.liveSurvivor" .)) }}
+{{- fail "a recovery or restore requires stopped=true at first. Nothing was changed" }}
+{{- end }}
+{{- end }}
+
+{{/* Without the survivor check in their pods, the old members could regain a quorum. */}}
+{{- define "coracle.checkRecoveryEnd" -}}
+{{- $name := include "coracle.name" . }}
+{{- $survivor := include "coracle.liveSurvivor" . }}
+{{- if and $survivor (not .Values.stopped) (not (include "coracle.survivor" .)) }}
+{{- $old := list }}
+{{- range until (int .Values.replicas) }}
+{{- $pod := printf "%s-%d" $name . }}
+{{- if and (ne $pod $survivor) (include "coracle.hasVolume" (list $ .)) (not (include "coracle.isReady" (lookup "v1" "Pod" $.Release.Namespace $pod))) }}
+{{- $old = append $old $pod }}
+{{- end }}
+{{- end }}
+{{- if $old }}
+{{- fail (printf "cannot end the recovery, because these pods may have data of the old cluster: %s. Nothing was changed. Keep forceNewCluster or restore.enabled set while you start the cluster, check the data of %s, replace the volumes of those pods, and wait until they are ready. If the recovery failed and changed nothing, `helm rollback` cancels it" (join ", " $old) $survivor) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "coracle.checkForceNewCluster" -}}
+{{- $name := include "coracle.name" . }}
 {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $others := list }}
-{{- range $ordinal, $pod := $pods }}
+{{- range $ordinal := until (int .Values.replicas) }}
+{{- $pod := printf "%s-%d" $name $ordinal }}
 {{- if lookup "v1" "Pod" $.Release.Namespace $pod }}
 {{- fail (printf "cannot force a new cluster while pod %s exists. Nothing was changed. First upgrade with only stopped=true, and wait until all pods are deleted" $pod) }}
 {{- end }}
-{{- if include "coracle.hasVolume" (list $ $ordinal) }}
-{{- if ne $pod $survivor }}{{ $others = append $others (printf "data-%s" $pod) }}{{ end }}
-{{- else if eq $pod $survivor }}
+{{- if and (eq $pod $.Values.forceNewCluster) (not (include "coracle.hasVolume" (list $ $ordinal))) }}
 {{- fail (printf "cannot force a new cluster from %s, because it has no volume. Nothing was changed" $pod) }}
 {{- end }}
-{{- end }}
-{{- if $others }}
-{{- fail (printf "cannot force a new cluster while other members have volumes. Nothing was changed. If %s has the latest data, run `kubectl -n %s delete pvc %s`, and retry" $survivor .Release.Namespace (join " " $others)) }}
 {{- end }}
 {{- end }}
 {{- end }}

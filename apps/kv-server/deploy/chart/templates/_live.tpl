@@ -39,10 +39,15 @@ install can still be repaired.
 {{- end }}
 
 {{- define "coracle.clusterState" -}}
-{{ if or .Values.stopped (include "coracle.exists" .) }}existing{{ else }}{{ .Values.initialClusterState }}{{ end }}
+{{ if or .Values.stopped (include "coracle.survivor" .) (include "coracle.exists" .) }}existing{{ else }}{{ .Values.initialClusterState }}{{ end }}
 {{- end }}
 
 {{/* Non-empty if the pods mount the snapshot. Once the cluster exists, they no longer depend on its volume. */}}
 {{- define "coracle.mountsSnapshot" -}}
 {{ if and (include "coracle.snapshot" .) (eq (include "coracle.clusterState" .) "new") }}true{{ end }}
+{{- end }}
+
+{{/* The survivor of the last recovery or restore, until the cluster has started without it. */}}
+{{- define "coracle.liveSurvivor" -}}
+{{ dig "metadata" "annotations" "coracle/survivor" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .)) }}
 {{- end }}

@@ -28,6 +28,12 @@ app.kubernetes.io/name: coracle-backup
 app.kubernetes.io/instance: {{ include "coracle.instance" . }}
 {{- end }}
 
+{{/* The pods that inspect, recover or restore a volume. */}}
+{{- define "coracle.recoverySelector" -}}
+app.kubernetes.io/name: coracle-recovery
+app.kubernetes.io/instance: {{ include "coracle.instance" . }}
+{{- end }}
+
 {{- define "coracle.labels" -}}
 {{ include "coracle.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
@@ -64,4 +70,13 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{- define "coracle.rootPasswordSecret" -}}
 {{ (.Values.auth | default dict).rootPasswordSecret | default "" }}
+{{- end }}
+
+{{- define "coracle.isRestoring" -}}
+{{ if (.Values.restore | default dict).enabled }}true{{ end }}
+{{- end }}
+
+{{/* During a recovery or restore, the pod whose data replaces the cluster's. */}}
+{{- define "coracle.survivor" -}}
+{{ if include "coracle.isRestoring" . }}{{ include "coracle.name" . }}-0{{ else }}{{ .Values.forceNewCluster | default "" }}{{ end }}
 {{- end }}

@@ -18,6 +18,12 @@ spec:
         - --bump-revision={{ int64 .Values.initialSnapshot.bumpRevision }}
       {{- include "coracle.member" (list . "") | nindent 6 }}
         - { name: snapshot, mountPath: /snapshot, readOnly: true }
+  {{- else if include "coracle.survivor" . }}
+  initContainers:
+    # Fails on a volume of the old cluster, whose members could otherwise regain a quorum.
+    - name: survivor
+      args: [prepare, --survivor={{ include "coracle.survivor" . }}]
+      {{- include "coracle.member" (list . "") | nindent 6 }}
   {{- end }}
   containers:
     - name: coracle
@@ -57,15 +63,19 @@ spec:
 {{- end }}
 
 {{/*
-A container with a member's configuration. Takes the root context and the member name (default: the pod name).
-Ends with `volumeMounts`, so that callers can add to the list.
+A container with a member's configuration. Takes the root context, the member name (default: the pod name), and
+optionally a Secret with more variables. Ends with `volumeMounts`, so that callers can add to the list.
 */}}
 {{- define "coracle.member" -}}
-{{- $member := last . }}
+{{- $member := index . 1 }}
+{{- $secrets := slice . 2 | compact }}
 {{- with first . }}
 {{- include "coracle.containerSettings" . }}
 envFrom:
   - configMapRef: { name: {{ include "coracle.name" . }}-initial }
+  {{- range $secrets }}
+  - secretRef: { name: {{ . }} }
+  {{- end }}
 env:
   {{- $env := .Values.env | default dict }}
   {{- if kindIs "invalid" $env.ETCD_NAME }}
@@ -104,6 +114,7 @@ volumeMounts:
   {{- if include "coracle.rootPasswordSecret" . }}
   - { name: root-password, mountPath: /etc/coracle/root, readOnly: true }
   {{- end }}
+  {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -133,6 +144,7 @@ ETCD_PEER_CLIENT_CERT_AUTH: true
 {{- end }}
 {{- if include "coracle.rootPasswordSecret" . }}
 ETCD_INITIAL_ROOT_PASSWORD_FILE: /etc/coracle/root/password
+ETCD_STRICT_ROOT_PASSWORD: true
 {{- end }}
 {{- end }}
 
@@ -149,4 +161,5 @@ ETCD_INITIAL_ROOT_PASSWORD_FILE: /etc/coracle/root/password
 {{- if include "coracle.mountsSnapshot" . }}
 - { name: snapshot, persistentVolumeClaim: { claimName: {{ quote .Values.initialSnapshot.claim }}, readOnly: true } }
 {{- end }}
+{{- with .Values.extraVolumes }}{{ toYaml . | nindent 0 }}{{ end }}
 {{- end }}

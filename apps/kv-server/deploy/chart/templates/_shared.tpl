@@ -10,6 +10,15 @@
 {{- end }}
 {{- end }}
 
+{{/* The labels and annotations of a recovery pod. Takes the root context and the chart's own annotations. */}}
+{{- define "coracle.recoveryMetadata" -}}
+{{- $root := first . -}}
+labels: {{- include "coracle.podLabels" (list $root (include "coracle.recoverySelector" $root)) | nindent 2 }}
+{{- with merge (last .) ($root.Values.podAnnotations | default dict) }}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
 {{- define "coracle.podSettings" -}}
 {{- /* The reused values of older charts lack `podSecurityContext.enabled`, but their volumes belong to these IDs. */}}
 {{- $context := dict "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 }}
@@ -23,7 +32,11 @@
 {{- if eq (toString $context.enabled) "false" }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end -}}
 automountServiceAccountToken: false
 securityContext: {{- toYaml (omit $context "enabled") | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+{{- $pullSecrets := .Values.image.pullSecrets | default list }}
+{{- range (.Values.global | default dict).imagePullSecrets }}
+{{- $pullSecrets = append $pullSecrets (kindIs "string" . | ternary (dict "name" .) .) }}
+{{- end }}
+{{- with uniq $pullSecrets }}
 imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- with .Values.priorityClassName }}
@@ -37,9 +50,18 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
 
+{{/* As in Docker, the first component of a repository is a registry if it looks like a host. */}}
+{{- define "coracle.repository" -}}
+{{- with (.Values.global | default dict).imageRegistry -}}
+{{ trimSuffix "/" . }}/{{ regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $.Values.image.repository "" }}
+{{- else -}}
+{{ .Values.image.repository }}
+{{- end }}
+{{- end }}
+
 {{- define "coracle.containerSettings" -}}
 {{- with .Values.image -}}
-image: {{ printf "%s%s" .repository (empty .digest | ternary (print ":" (.tag | default $.Chart.AppVersion)) (print "@" .digest)) | quote }}
+image: {{ printf "%s%s" (include "coracle.repository" $) (empty .digest | ternary (print ":" (.tag | default $.Chart.AppVersion)) (print "@" .digest)) | quote }}
 imagePullPolicy: {{ .pullPolicy }}
 {{- end }}
 securityContext:
@@ -53,4 +75,13 @@ securityContext:
   secret:
     secretName: {{ .Values.auth.rootPasswordSecret | quote }}
     items: [{ key: {{ .Values.auth.rootPasswordKey | default "password" | quote }}, path: password }]
+{{- end }}
+
+{{/* The spec of a member's volume claim. */}}
+{{- define "coracle.claimSpec" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.persistence.storageClass }}
+storageClassName: {{ eq . "-" | ternary "" . | quote }}
+{{- end }}
+resources: { requests: { storage: {{ .Values.persistence.size }} } }
 {{- end }}

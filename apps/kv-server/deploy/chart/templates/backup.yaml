@@ -22,6 +22,9 @@ spec:
   template:
     metadata:
       labels: {{- include "coracle.podLabels" (list . (include "coracle.backupSelector" .)) | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       {{- include "coracle.podSettings" . | nindent 6 }}
       {{- with .Values.backup.serviceAccountName }}
@@ -31,11 +34,15 @@ spec:
         - name: backup
           {{- include "coracle.containerSettings" . | nindent 10 }}
           {{- if $usesRootPassword }}
-          # The shell lets a user in backup.envSecret take precedence. Like the server, it drops trailing newlines.
+          # The shell lets a user in backup.envSecret take precedence. Images before 0.7 ignore the file
+          # variable, and use the password in ETCDCTL_USER.
           command:
             - sh
             - -c
-            - export ETCDCTL_USER="${ETCDCTL_USER:-root:`cat /etc/coracle/root/password`}"; exec coracle "$@"
+            - |
+              file=/etc/coracle/root/password
+              [ -n "$ETCDCTL_USER" ] || export ETCDCTL_PASSWORD_FILE="$file" ETCDCTL_USER="root:`cat "$file"`"
+              exec coracle "$@"
             - sh
           {{- end }}
           args:
@@ -83,6 +90,7 @@ spec:
             {{- if $usesRootPassword }}
             - { name: root-password, mountPath: /etc/coracle/root, readOnly: true }
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - { name: scratch, emptyDir: {} }
         {{- with .Values.backup.keySecret }}
@@ -94,4 +102,5 @@ spec:
         {{- if $usesRootPassword }}
         {{- include "coracle.rootPasswordVolume" . | nindent 8 }}
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- if .Values.forceNewCluster }}
+{{- if and .Values.forceNewCluster .Values.stopped }}
 {{- include "coracle.checkForceNewCluster" . }}
 # Runs while all members are stopped, so no member ever starts with --force-new-cluster. It is an upgrade hook, so
 # that a rollback to this revision does not run it again.
@@ -6,11 +6,8 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "coracle.name" . }}-recovery
-  {{- $labels := printf "app.kubernetes.io/name: coracle-recovery\napp.kubernetes.io/instance: %s" (include "coracle.instance" .) }}
-  labels: {{- include "coracle.podLabels" (list . $labels) | nindent 4 }}
-  annotations:
-    helm.sh/hook: post-upgrade
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- $hook := dict "helm.sh/hook" "post-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+  {{- include "coracle.recoveryMetadata" (list . $hook) | nindent 2 }}
 spec:
   {{- include "coracle.podSettings" . | nindent 2 }}
   restartPolicy: Never

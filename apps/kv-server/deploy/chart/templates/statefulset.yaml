@@ -2,6 +2,8 @@
 {{- include "coracle.checkValues" . }}
 {{- include "coracle.checkRename" . }}
 {{- include "coracle.checkInitialSettings" . }}
+{{- include "coracle.checkSurvivor" . }}
+{{- include "coracle.checkRecoveryEnd" . }}
 {{- include "coracle.checkPeerTls" . }}
 {{- include "coracle.checkScaleDown" . }}
 {{- include "coracle.checkScaleUp" . }}
@@ -22,6 +24,9 @@ metadata:
     {{- with include "coracle.rootPasswordSecret" . }}
     coracle/root-password: {{ . | quote }}
     {{- end }}
+    {{- with include "coracle.survivor" . | default (and .Values.stopped (include "coracle.liveSurvivor" .)) }}
+    coracle/survivor: {{ . | quote }}
+    {{- end }}
 spec:
   replicas: {{ if .Values.stopped }}0{{ else }}{{ .Values.replicas }}{{ end }}
   serviceName: {{ $name }}-members
@@ -38,9 +43,4 @@ spec:
   volumeClaimTemplates:
     - metadata:
         name: data
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ eq . "-" | ternary "" . | quote }}
-        {{- end }}
-        resources: { requests: { storage: {{ .Values.persistence.size }} } }
+      spec: {{- include "coracle.claimSpec" . | nindent 8 }}

@@ -1,0 +1,25 @@
+{{- /* Not during the next step, because a pod keeps its volume attached and prevents its deletion. */}}
+{{- if and .Values.inspect .Values.stopped (not (include "coracle.survivor" .)) }}
+{{- range until (int .Values.replicas) }}
+{{- $member := printf "%s-%d" (include "coracle.name" $) . }}
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: {{ $member }}-inspect
+  {{- include "coracle.recoveryMetadata" (list $ dict) | nindent 2 }}
+spec:
+  {{- include "coracle.podSettings" $ | nindent 2 }}
+  # The command fails until the member has stopped.
+  restartPolicy: OnFailure
+  containers:
+    - name: inspect
+      args: [inspect, $(ETCD_DATA_DIR)]
+      {{- include "coracle.member" (list $ $member) | nindent 6 }}
+        - { name: scratch, mountPath: /tmp }
+  volumes:
+    - { name: data, persistentVolumeClaim: { claimName: data-{{ $member }} } }
+    - { name: scratch, emptyDir: {} }
+    {{- with include "coracle.memberVolumes" $ }}{{ trim . | nindent 4 }}{{ end }}
+{{- end }}
+{{- end }}
