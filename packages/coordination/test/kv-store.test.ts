@@ -1,6 +1,6 @@
 import type { StartedKvStore } from '@coracle/kv-state-machine'
 import { until, virtualWorld } from '@coracle/test-clock'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { coordination, type KeyCondition } from '../src/index.ts'
 import { startStores } from './kv-stores.ts'
 

@@ -6,6 +6,7 @@ import {
 } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { virtualWorld } from '@coracle/test-clock'
+import { withUndefined } from '@coracle/tooling-test-support/options'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { describe, expect, test } from 'vitest'
 import {
@@ -137,6 +138,7 @@ test('a recovery can be repeated after a bump that is too large', async () => {
 })
 
 test('bumpRevision rejects invalid options, and being passed without a call', async () => {
+  expect(bumpRevision(withUndefined())).toBeInstanceOf(Function)
   expect(() => bumpRevision({ by: -1 })).toThrow(RangeError)
   expect(() => bumpRevision({ bye: 1 } as object)).toThrow('unknown option bye')
   const { recover, put } = createMember(false)

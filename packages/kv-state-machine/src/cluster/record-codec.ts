@@ -74,6 +74,11 @@ const CODECS: { readonly [Name in RecordName]: Codec<Values[Name]> } = {
     encode: ({ revision, at }) => ({ name: JSON.stringify({ revision, at }), clientUrls: [] }),
     decode: ({ name }) => parseTimestamp(name),
   },
+  checkedTerm: {
+    id: 'checked term',
+    encode: ({ term }) => ({ name: String(term), clientUrls: [] }),
+    decode: ({ name }) => ({ term: Number(name) }),
+  },
 }
 
 const NAMES = Object.keys(NO_RECORDS) as readonly RecordName[]

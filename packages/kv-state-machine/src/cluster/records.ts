@@ -15,6 +15,8 @@ export interface ClusterRecords {
   /** Present if the cluster was restored from etcd data. */
   readonly fromEtcd: ClusterRecord | null
   readonly revisionTimestamp: (RevisionTimestamp & ClusterRecord) | null
+  /** The last Raft term that was checked for a recovery (see checked-term.ts). */
+  readonly checkedTerm: ({ readonly term: number } & ClusterRecord) | null
 }
 
 export interface ClusterRecord {
@@ -34,6 +36,7 @@ export const NO_RECORDS: ClusterRecords = {
   migrationParts: null,
   fromEtcd: null,
   revisionTimestamp: null,
+  checkedTerm: null,
 }
 
 /**

@@ -7,7 +7,12 @@ import {
   type RecoveredData,
   systemEnvironment,
 } from '@coracle/raft-core'
-import { checkInteger, checkObject, describeUnknownOption } from '@coracle/raft-core/checks'
+import {
+  checkInteger,
+  checkObject,
+  describeUnknownOption,
+  omitUndefined,
+} from '@coracle/raft-core/checks'
 import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import { kvStateMachine } from '../machine/state-machine.ts'
@@ -38,16 +43,17 @@ const BATCH = { maxBytes: 1 << 20 }
  */
 export function bumpRevision(options: BumpRevisionOptions = {}): FirstCommands {
   checkObject('options', options)
-  if ('storage' in options)
+  const given = omitUndefined(options)
+  if ('storage' in given)
     throw new TypeError('pass bumpRevision() as firstCommands, not the function bumpRevision')
-  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
+  const unknown = Object.keys(given).find((name) => !OPTIONS.includes(name))
   if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, OPTIONS))
   const { by, environment = systemEnvironment() } = options
   if (by !== undefined) checkInteger('by', by)
   return async (data) => {
     const revision = await findRevision(data)
     const request = { bumpRevision: raiseRevision(revision, by, environment) - revision }
-    // `new-cluster` deletes all member records, so the term is recorded after it.
+    // `new-cluster` deletes all cluster records, so the term is recorded after it.
     return [
       ownCommand(encodeCommand({ type: 'new-cluster', request })),
       encodeCheckedTerm(data.last.term),

@@ -3,13 +3,12 @@
  *
  * Both operations raise the Raft term by far more than elections do. `bumpRevision` records the new
  * term in the replicated state, so a term far above the recorded term means that it was not used.
- * The record is stored as a dummy cluster member, which older releases can read.
  */
 import { RaftError, type RaftNode, RECOVERY_TERM_STEP, type Term } from '@coracle/raft-core'
-import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
+import { encodeRecordCommand, readRecord } from '../cluster/record-codec.ts'
+import { ownCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 
-const RECORD_ID = 'checked term'
 /**
  * Revisions that are derived from the clock exceed this value, and writes alone do not reach it. It
  * identifies stores that were raised without a record, by `@coracle/embedded`.
@@ -23,8 +22,7 @@ const WARNING =
   '@coracle/kv-state-machine'
 
 export function encodeCheckedTerm(term: Term): Uint8Array {
-  const request = { id: RECORD_ID, name: String(term), clientUrls: [] }
-  return ownCommand(encodeCommand({ type: 'publish-member', request }))
+  return ownCommand(encodeRecordCommand('checkedTerm', { term }))
 }
 
 /**
@@ -38,14 +36,14 @@ export function warnOfReusedRevisions(
 ): void {
   const { term } = node.status()
   const hasTermJumped = (): boolean =>
-    term - Number(stateMachine.member(RECORD_ID)?.name ?? 0) >= RECOVERY_TERM_STEP
+    term - (readRecord(stateMachine, 'checkedTerm')?.term ?? 0) >= RECOVERY_TERM_STEP
 
   async function check(): Promise<void> {
     if (!hasTermJumped()) return
     // This member may not have applied the record yet.
     await node.read()
     if (!hasTermJumped()) return
-    const hasRecord = stateMachine.member(RECORD_ID) !== null
+    const hasRecord = readRecord(stateMachine, 'checkedTerm') !== null
     if (hasRecord || stateMachine.revision < MIN_CLOCK_REVISION) warn(WARNING)
     await node.propose(encodeCheckedTerm(term))
   }

@@ -14,11 +14,11 @@ import {
   checkObject,
   checkOptional,
   describeUnknownOption,
-  omitUndefined,
-  warnOnRejection,
   emitWarning,
   guardCallback,
+  omitUndefined,
   warnOfFailure,
+  warnOnRejection,
   warnUnknownOptions,
 } from '@coracle/raft-core/checks'
 import { type AutoCompaction, checkAutoCompaction } from '../maintenance/compaction-policy.ts'
@@ -87,7 +87,7 @@ function isClustered(
 async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
   checkOptional(options, { onWarning: 'function' })
   const names = [...START_OPTIONS, ...STORE_OPTIONS]
-  const warn = options.onWarning ? warnOnRejection('onWarning', options.onWarning) : undefined
+  const warn = options.onWarning ? warnOnRejection('onWarning', options.onWarning) : emitWarning
   const known = warnUnknownOptions('startKvStore', options, names, warn)
   const { autoCompaction: _, quotaBackendBytes: __, ...nodeOptions } = known
   const parts = prepare(options)
@@ -110,8 +110,7 @@ async function startOnNode(options: KvStoreOptions): Promise<StartedKvStore> {
     await node.close()
     throw error
   }
-  const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
-  warnOfReusedRevisions(node, parts.stateMachine, warn)
+  warnOfReusedRevisions(node, parts.stateMachine, guardCallback(warn, warnOfFailure('onWarning')))
   return { node, ...createStore({ ...parts, ...timingOf(resolved), node, maxPendingWrites }, node) }
 }
 
