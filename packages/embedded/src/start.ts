@@ -138,8 +138,9 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
     logRedaction,
     logRedactionSecret,
     backup,
-    ...member
-  } = omitUndefined(options)
+    ...rest
+  } = options
+  const member = omitUndefined(rest)
   for (const name of UNSUPPORTED)
     if (name in member) throw new TypeError(`an embedded server has no option ${name}`)
   checkArray('listenClients', listenClients)

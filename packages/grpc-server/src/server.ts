@@ -1,6 +1,7 @@
 /** A gRPC server: its listeners, protocol detection (HTTP/2 or HTTP/1.1) and graceful shutdown. */
 import type { Socket } from 'node:net'
 import { TLSSocket, type TlsOptions } from 'node:tls'
+import { mergeTls } from '@coracle/raft-core/transport'
 import { type ListenAddress, parseListenAddresses, boundAddress } from './listen-addresses.ts'
 import { identityOf } from './identity.ts'
 import { Deadlines } from './grpc/deadlines.ts'
@@ -19,7 +20,8 @@ export interface GrpcServer extends AsyncDisposable {
    */
   accept(socket: Socket): void
   /**
-   * Replaces the certificates used for new connections. Throws a TypeError if TLS is not enabled.
+   * Replaces the certificates used for new connections. Options that are omitted or undefined keep
+   * their values. Throws a TypeError if TLS is not enabled.
    */
   setSecureContext(tls: TlsOptions): void
 }
@@ -50,7 +52,7 @@ const FINAL_STATUS_MS = 500
 
 class Server implements GrpcServer {
   addresses: readonly string[] = []
-  readonly #options: GrpcServerOptions
+  #options: GrpcServerOptions
   readonly #context: ConnectionContext
   readonly #secureContext: ConnectionContext
   readonly #listeners: Listener[] = []
@@ -119,10 +121,12 @@ class Server implements GrpcServer {
     })
   }
 
-  setSecureContext(tls: TlsOptions): void {
+  setSecureContext(renewal: TlsOptions): void {
     if (this.#options.tls === undefined)
       throw new TypeError('cannot change certificates: the server has no TLS')
+    const tls = mergeTls(this.#options.tls, renewal)
     for (const listener of this.#listeners) listener.setSecureContext(tls)
+    this.#options = { ...this.#options, tls }
   }
 
   #track(socket: Socket): void {

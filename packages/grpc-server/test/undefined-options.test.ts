@@ -25,3 +25,13 @@ test("an undefined minVersion has the server's default, and not Node's", async (
   expect(socket.getProtocol()).toBe('TLSv1.2')
   socket.destroy()
 })
+
+test('setSecureContext keeps the options that are undefined', async () => {
+  const identity = certify('server', '127.0.0.1')
+  const strict = { ...identity, minVersion: 'TLSv1.3' } as const
+  await using server = await grpcServer({ listen: ['127.0.0.1:0'], services: {}, tls: strict })
+  server.setSecureContext(withUndefined(identity))
+  const port = Number(server.addresses[0]!.split(':')[1])
+  const socket = tls.connect({ host: '127.0.0.1', port, ca: identity.cert, maxVersion: 'TLSv1.2' })
+  await expect(once(socket, 'secureConnect')).rejects.toThrow(/protocol version|disconnected/)
+})

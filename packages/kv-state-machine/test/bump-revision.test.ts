@@ -31,7 +31,8 @@ function on(date: string) {
 function createMember(isOnDisk: boolean) {
   const [log, state] = [memoryDisk(), memoryStateDisk()]
   const warnings: string[] = []
-  const openState = () => (isOnDisk ? durableKvStateMachine(state.open()) : undefined)
+  const layers = { isOnDisk }
+  const openState = () => (layers.isOnDisk ? durableKvStateMachine(state.open()) : undefined)
   async function run<Result>(work: (kv: StartedKvStore) => Promise<Result>): Promise<Result> {
     const { environment } = virtualWorld()
     await using storage = log.open()
@@ -55,7 +56,7 @@ function createMember(isOnDisk: boolean) {
     await recoverCluster(storage, { ...options, ...(stateMachine && { stateMachine }) })
   }
   const put = async () => (await run((kv) => kv.put('other', ''))).revision
-  return { run, recover, put, warnings }
+  return { run, recover, put, warnings, layers }
 }
 
 describe.each([false, true])('recovering a store (on disk: %s)', (isOnDisk) => {
@@ -127,6 +128,16 @@ test('a revision that an older release raised causes no warning until the next r
   await recover()
   await put()
   expect(warnings).toHaveLength(1)
+})
+
+test('a snapshot that a recovery moves to disk keeps its cluster id', async () => {
+  const { run, recover, put, warnings, layers } = createMember(false)
+  await put()
+  await run((kv) => kv.node.snapshot())
+  layers.isOnDisk = true
+  await recover(on('2026'))
+  expect(await put()).toBe(NEW_YEAR + 1)
+  expect(warnings).toEqual([])
 })
 
 test('a recovery can be repeated after a bump that is too large', async () => {

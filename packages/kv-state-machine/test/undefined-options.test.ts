@@ -31,7 +31,7 @@ test.for([
   const consistency = withUndefined({ maxLagMs: 1_000 })
   expect(await kv.get('a', withUndefined({ consistency }))).toMatchObject({ text: '1' })
   expect((await kv.range({ prefix: '' }, unset)).pairs).toHaveLength(1)
-  const branches = { success: undefined, failure: undefined }
+  const branches: object = { success: undefined, failure: undefined }
   expect(await kv.txn(branches, unset)).toMatchObject({ succeeded: true })
   expect(await kv.delete('a', unset)).toMatchObject({ deleted: 1 })
 })

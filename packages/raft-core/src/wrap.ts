@@ -3,7 +3,7 @@
  * member, this file stops compiling until its list includes that member.
  */
 import { checkObject, warnUnknownOptions } from './checks.ts'
-import { beginSnapshot, isAsyncGeneratorFunction } from './contracts/begin-snapshot.ts'
+import { beginSnapshot } from './contracts/begin-snapshot.ts'
 import type { Closable } from './contracts/closable.ts'
 import { type DurableStateMachine, isDurable } from './contracts/durable-state-machine.ts'
 import type { StateMachine } from './contracts/state-machine.ts'
@@ -13,6 +13,8 @@ import type { NetworkTransport } from './transport/network-transport.ts'
 
 /** Lists every member of a contract, including the optional members. */
 type Members<Contract> = Readonly<Record<keyof Contract, true>>
+
+type Method = (...args: unknown[]) => unknown
 
 /**
  * Returns a storage that behaves like `inner`, except for `overrides`. Closing it closes `inner`.
@@ -103,12 +105,13 @@ export function wrapStateMachine<Result>(
   })
   if (isDurable(inner))
     throw new TypeError('the state machine is durable: use wrapDurableStateMachine')
-  // eslint-disable-next-line typescript/unbound-method -- only the kind of function is inspected
-  const [own, { snapshot }] = [inner.snapshot, wrapper]
-  if (isAsyncGeneratorFunction(own) && !isAsyncGeneratorFunction(snapshot))
+  // The node pauses commands for a generator, but can inspect only the wrapper's method.
+  if (readsLiveState(inner) || readsLiveState(overrides)) {
+    const owner = overrides.snapshot === undefined ? inner : (overrides as typeof inner)
     wrapper.snapshot = async function* () {
-      yield* beginSnapshot({ snapshot }).chunks
+      yield* beginSnapshot(owner).chunks
     }
+  }
   return wrapper
 }
 
@@ -148,14 +151,18 @@ function wrap<Contract extends object>(
   const wrapper = {} as Contract
   for (const name of Reflect.ownKeys(members) as (keyof Contract)[]) {
     const owner = overrides[name] === undefined ? inner : overrides
-    const member = owner[name]
-    // A bound async generator function is still recognized as one.
-    if (typeof member === 'function') wrapper[name] = member.bind(owner)
-    // A property such as `durableIndex` may change before the node reads it.
+    // Look up each member when it is used. For example, `durableIndex` may be set later.
+    if (typeof owner[name] === 'function')
+      wrapper[name] = ((...args: unknown[]) => (owner[name] as Method)(...args)) as never
     else if (name in owner)
       Object.defineProperty(wrapper, name, { get: () => owner[name], enumerable: true })
   }
   return wrapper
+}
+
+/** Whether `snapshot` is a generator or an async function. Regular functions have no tag. */
+function readsLiveState({ snapshot }: { readonly snapshot?: object }): boolean {
+  return Symbol.toStringTag in Object(snapshot)
 }
 
 function closable<Layer extends AsyncDisposable>(layer: Layer): Layer & Closable {

@@ -135,15 +135,19 @@ describe('a snapshot through a wrapper', () => {
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield text('state')
   }
+  async function* counted(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    yield* await Promise.resolve(source)
+  }
   const machineWith = (snapshot: StateMachine['snapshot']): StateMachine =>
     Object.assign(new ListMachine(), { snapshot })
 
   test.for([
     ['pauses commands for an async generator', chunks, true],
+    ['pauses commands for an async function', (async () => chunks()) as never, true],
     ['does not pause commands for a regular function', () => chunks(), false],
   ] as const)('%s', async ([, snapshot, isLive]) => {
     const inner = machineWith(snapshot)
-    const overridden = wrapStateMachine(inner, { snapshot: () => inner.snapshot() })
+    const overridden = wrapStateMachine(inner, { snapshot: () => counted(inner.snapshot()) })
     for (const wrapper of [
       wrapStateMachine(inner, {}),
       overridden,

@@ -107,7 +107,7 @@ export function resolveSettings(options: ReplicaOptions): {
   readonly cluster: ClusterOptions
 } {
   // eslint-disable-next-line no-restricted-globals -- default for the injectable clock
-  const { onDivergence, wallClock = Date.now, ...others } = omitUndefined(options)
+  const { onDivergence, wallClock = Date.now, ...others } = options
   const { environment = systemEnvironment(), log = consoleLog } = options
   checkFunction('log', log)
   checkFunction('wallClock', wallClock)
@@ -118,7 +118,9 @@ export function resolveSettings(options: ReplicaOptions): {
   const limits = resolveNumbers(options, { ...DEFAULT_LIMITS, warnStateBytes })
   const cluster: ClusterOptions = {
     snapshotAgeMs: CHECKS_PER_SNAPSHOT * limits.checkIntervalMs,
-    ...Object.fromEntries(Object.entries(others).filter(([name]) => !(name in limits))),
+    ...Object.fromEntries(
+      Object.entries(omitUndefined(others)).filter(([name]) => !(name in limits)),
+    ),
   }
   const node = resolveOptions(cluster)
   const electionMs = node.electionTicks * node.tickMs

@@ -3,7 +3,7 @@ import type { NodeId } from '@coracle/raft-core'
 import {
   type Caller,
   type CallerHandlers,
-  callerTls,
+  checkCallerIdentity,
   formatPlace,
   type InboundObservers,
 } from '@coracle/raft-core/transport'
@@ -17,7 +17,7 @@ import type { SecureContextOptions } from 'node:tls'
 import { sharedOptions } from './dial.ts'
 import { agreedVersion, readBulkKeepaliveMs, readHello, welcomeMetadata } from './handshake.ts'
 import { sendKeepalives } from './keepalive.ts'
-import type { Resolved, TlsMaterial } from './options.ts'
+import type { Resolved } from './options.ts'
 import { type Bytes, SERVICE } from './service.ts'
 import { openSharedPort, type SharedPort } from './shared-port.ts'
 
@@ -120,12 +120,13 @@ export class Listener {
   #hostCheck(call: MessagesCall | SnapshotCall): Caller['checkHost'] {
     const { transportSecurityType, sslPeerCertificate: leaf } = call.getAuthContext()
     if (transportSecurityType === undefined) return null
-    const check = callerTls<TlsMaterial>(this.#options.tls ?? {}).checkServerIdentity
+    const tls = this.#options.tls ?? {}
     // grpc-js omits the issuers, which `checkServerIdentity` receives on outbound connections.
     const certificate = this.#shared
       .flatMap((shared) => shared.certificates())
       .find(({ fingerprint256 }) => fingerprint256 === leaf?.fingerprint256)
-    return (host) => (certificate ? check(host, certificate) : new Error('no certificate'))
+    return (host) =>
+      certificate ? checkCallerIdentity(tls, host, certificate) : new Error('no certificate')
   }
 }
 

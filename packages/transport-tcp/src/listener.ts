@@ -5,7 +5,7 @@ import {
   authorizeCaller,
   type Caller,
   type CallerHandlers,
-  callerTls,
+  checkCallerIdentity,
   ConnectionLimit,
   explainTlsError,
   formatAddress,
@@ -197,9 +197,9 @@ export class Listener {
 
   #hostCheck(socket: Socket): Caller['checkHost'] {
     if (!(socket instanceof TLSSocket && socket.authorized)) return null
-    const check = callerTls<TlsMaterial>(this.#options.tls ?? {}).checkServerIdentity
+    const tls = this.#options.tls ?? {}
     const certificate = socket.getPeerCertificate(true)
-    return (host) => check(host, certificate)
+    return (host) => checkCallerIdentity(tls, host, certificate)
   }
 
   /** Replies to the handshake. Returns whether the connection is accepted. */

@@ -42,7 +42,7 @@ export interface TlsMaterial extends SecureContextOptions {
   readonly explain?: (error: Error, caller: TLSSocket) => string
   /**
    * Overrides for outbound connections, such as a client certificate. Without its own certificate,
-   * its `servername` and `checkServerIdentity` also apply to `verifyCallerHost`. Default: none.
+   * a caller may also match its `servername` and `checkServerIdentity`. Default: none.
    */
   readonly whenCalling?: SecureContextOptions &
     Pick<TlsMaterial, 'rejectUnauthorized' | 'servername' | 'checkServerIdentity'>

@@ -151,7 +151,7 @@ export async function restoreSnapshot(
       stateMachine: undefined,
       appliedIndex: 0,
     }
-    await commitFirstCommands(firstCommands, data, hardState).catch((cause: Error) => {
+    await commitFirstCommands(firstCommands, data, { hardState, owner }).catch((cause: Error) => {
       const advice = 'delete the restored data, and check that the backup belongs to this service'
       throw new Error(`the restore is incomplete (${cause.message}): ${advice}`, { cause })
     })
@@ -211,10 +211,11 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
       await data.confirmRecovery(id)
       const { last, storage } = data
       if (first) {
-        const { snapshot, hardState } = await storage.load()
+        const stored = await storage.load()
+        const { snapshot } = stored
         const appliedIndex = (await durable?.loadSnapshot({ signal }))?.position.index ?? 0
         const recovered = { storage, snapshot, last, stateMachine: durable, appliedIndex }
-        await commitFirstCommands(first, recovered, hardState)
+        await commitFirstCommands(first, recovered, stored)
       }
       const position = { term: last.term, index: membershipIndex }
       return { membership, previous: membership, position, knownCommitted: membershipIndex }

@@ -94,7 +94,8 @@ export async function startClusteredServer<Started extends StartedMember>(
   options: ClusteredServerOptions<Started>,
 ): Promise<ClusteredServer<Started>> {
   checkEmbedded(options)
-  const { cluster, listen = [], parts, ...others } = omitUndefined(options)
+  const { cluster, listen = [], parts, ...rest } = options
+  const others = omitUndefined(rest)
   checkFunction('cluster', cluster)
   if ('storage' in others)
     throw new TypeError('when cluster is set, pass storage to startMember instead')

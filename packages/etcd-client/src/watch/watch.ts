@@ -73,7 +73,7 @@ const { NOPUT, NODELETE } = WatchCreateRequest_FilterType
 
 function planOf(keys: Keys, options: WatchOptions): Plan {
   checkCallOptions(options)
-  if (Reflect.get(options, 'revision') !== undefined && !('startRevision' in options))
+  if (Reflect.get(options, 'revision') !== undefined && options.startRevision === undefined)
     throw new TypeError('unknown option revision: use startRevision')
   const { startRevision = 0, previous, only, progressIntervalMs } = options
   return {

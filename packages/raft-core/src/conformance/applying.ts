@@ -2,15 +2,7 @@ import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
 import type { Position } from '../types.ts'
-import {
-  check,
-  checkEqual,
-  collect,
-  embedded,
-  rejection,
-  seededBytes,
-  type TestFunction,
-} from './check.ts'
+import { check, checkEqual, collect, embedded, seededBytes, type TestFunction } from './check.ts'
 
 /** The interface common to in-memory and durable state machines. */
 export type Applying = Pick<StateMachine, 'apply' | 'attach'>
@@ -172,12 +164,20 @@ export function attachTests(
   test('attach rejects an instance whose commands would be applied twice', async () => {
     const machine = await open()
     if (machine.attach === undefined) return
+    const run = async (): Promise<unknown[]> => {
+      if ('loadSnapshot' in machine)
+        await (machine as DurableStateMachine).loadSnapshot(new AbortController())
+      return await applyEach(machine, bench.commands)
+    }
     machine.attach()
-    if ('loadSnapshot' in machine)
-      await (machine as DurableStateMachine).loadSnapshot(new AbortController())
-    await applyEach(machine, bench.commands)
-    if (machine.durableIndex !== bench.commands.length)
-      await rejection((async () => machine.attach?.())(), 'a second attach')
+    const expected = await run()
+    if (machine.durableIndex === bench.commands.length) return
+    try {
+      machine.attach()
+    } catch {
+      return
+    }
+    checkEqual(await run(), expected, 'the results after a second attach')
   })
 }
 

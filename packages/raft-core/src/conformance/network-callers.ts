@@ -94,18 +94,29 @@ function identityTests(test: NetworkTest, { tls, vacantAddress, vacantPath }: Ca
     await checkAccepted(await nodes.start('a', { tls: tls.elsewhere }), b)
   })
 
-  for (const [name, whenCalling] of [
-    ['servername', { servername: 'localhost' }],
-    ['checkServerIdentity', { checkServerIdentity: () => undefined }],
-  ] as const)
-    test(`${name} in whenCalling also verifies callers`, async (nodes) => {
-      const checkServerIdentity = (host: string): Error | undefined =>
-        host === 'localhost' ? undefined : new Error('not a member')
-      const own = { tls: extend(tls.b, { checkServerIdentity, whenCalling }) }
-      const b = await nodes.start('b', own)
-      b.setPeers({ id: 'a', address: await vacantAddress() })
-      await checkAccepted(await nodes.start('a', own), b)
-    })
+  test('a caller may match the servername and checkServerIdentity of whenCalling', async (nodes) => {
+    const checkServerIdentity = (host: string): Error | undefined =>
+      host === 'members.invalid' ? undefined : new Error('not a member')
+    const whenCalling = { servername: 'members.invalid', checkServerIdentity }
+    const b = await nodes.start('b', { tls: extend(tls.b, { whenCalling }) })
+    b.setPeers({ id: 'a', address: await vacantAddress() })
+    await checkAccepted(await nodes.start('a', { tls: extend(tls.elsewhere, { whenCalling }) }), b)
+  })
+
+  test('a caller may match its address instead of the servername of whenCalling', async (nodes) => {
+    const whenCalling = { servername: 'proxy.invalid' }
+    const b = await nodes.start('b', { tls: extend(tls.b, { whenCalling }) })
+    b.setPeers({ id: 'a', address: await vacantAddress() })
+    await checkAccepted(await nodes.start('a', { tls: tls.a }), b)
+  })
+
+  test('whenCalling does not replace the checkServerIdentity for callers', async (nodes) => {
+    const whenCalling = { checkServerIdentity: () => undefined }
+    const checkServerIdentity = (): Error => new Error('not a member')
+    const b = await nodes.start('b', { tls: extend(tls.b, { checkServerIdentity, whenCalling }) })
+    b.setPeers({ id: 'a', address: await vacantAddress() })
+    await checkRejected(await nodes.start('a', { tls: tls.a }), b)
+  })
 
   test('whenCalling does not verify callers if it has a client certificate', async (nodes) => {
     const whenCalling = { ...tls.b, checkServerIdentity: () => undefined }

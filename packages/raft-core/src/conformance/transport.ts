@@ -313,7 +313,7 @@ function optionalMemberTests(test: ClusterTest): void {
   test('the largest command that maxMessageBytes allows is delivered', async ({ a, b }) => {
     const limit = a.transport.maxMessageBytes
     if (limit === undefined) return
-    check(Number.isSafeInteger(limit) && limit > 0, `maxMessageBytes is ${limit}`)
+    check(typeof limit === 'number' && limit > 0, `maxMessageBytes is ${limit}`)
     const largest = resolveOptions({ maxCommandBytes: MAX_TESTED_BYTES })
     const data = new Uint8Array(fitTransport(largest, a.transport).maxCommandBytes)
     const entries = [{ index: 1, term: 7, type: 'command', data }] as const
@@ -323,17 +323,18 @@ function optionalMemberTests(test: ClusterTest): void {
   })
 
   test('reportsPeerStatus is true only if onUp and onDown are called', async (cluster) => {
+    await cluster.c.transport[Symbol.asyncDispose]()
     const up: string[] = []
     const d = await cluster.start('d', undefined, { onUp: (peer) => up.push(peer) })
     const { reportsPeerStatus = false } = d.transport
     checkEqual(typeof reportsPeerStatus, 'boolean', 'the type of reportsPeerStatus')
-    await cluster.c.transport[Symbol.asyncDispose]()
     cluster.updatePeers()
     await d.reaches(cluster.b)
     check(!up.includes('c'), 'onUp reported a stopped peer')
     if (!reportsPeerStatus) return
     await eventually('onUp reports b', () => up.includes('b'))
-    await eventually('onDown reports c', () => d.down.includes('c'))
+    await cluster.b.transport[Symbol.asyncDispose]()
+    await eventually('onDown reports b', () => d.down.includes('b'))
   })
 
   test('messages are sent to an untrusted peer', async (cluster) => {

@@ -21,17 +21,13 @@ export function beginSnapshot(machine: {
   readonly snapshot: StateMachine['snapshot']
 }): BegunSnapshot {
   const result = machine.snapshot()
-  const isGenerator = isAsyncGeneratorFunction(machine.snapshot)
+  const isGenerator = Reflect.get(machine.snapshot, Symbol.toStringTag) === 'AsyncGeneratorFunction'
   if (!isGenerator && Symbol.asyncIterator in Object(result))
     return { chunks: result, isLive: false }
   const pending = Promise.resolve(result)
   // Prevent an unhandled rejection. The error is thrown later, when the chunks are read.
   pending.catch(() => {})
   return { chunks: copiedChunks(pending), isLive: true }
-}
-
-export function isAsyncGeneratorFunction(method: object): boolean {
-  return Reflect.get(method, Symbol.toStringTag) === 'AsyncGeneratorFunction'
 }
 
 /**

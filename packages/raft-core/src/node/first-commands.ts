@@ -1,7 +1,11 @@
 /** Lets a state machine's package commit commands offline, after a recovery or a restore. */
-import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
-import type { Storage } from '../contracts/storage.ts'
-import type { Entry, HardState, LogIndex, Position, SnapshotMeta } from '../types.ts'
+import type {
+  DurableSnapshotMeta,
+  DurableStateMachine,
+} from '../contracts/durable-state-machine.ts'
+import type { Storage, Stored } from '../contracts/storage.ts'
+import type { Entry, LogIndex, Position } from '../types.ts'
+import { withClusterId } from './snapshots/durable-state.ts'
 
 /**
  * Returns the commands that a recovered or restored cluster applies before any client's command.
@@ -14,7 +18,7 @@ export type FirstCommands = (data: RecoveredData) => Promise<readonly Uint8Array
 export interface RecoveredData {
   readonly storage: Pick<Storage, 'entries' | 'readSnapshot'>
   /** The metadata of the snapshot in `storage`, or null if there is none. */
-  readonly snapshot: SnapshotMeta | null
+  readonly snapshot: DurableSnapshotMeta | null
   /** The position of the last log entry. The entire log is committed. */
   readonly last: Position
   /** The node's durable state machine, if one was passed. Its snapshot is already loaded. */
@@ -32,10 +36,11 @@ export interface RecoveredData {
 export async function commitFirstCommands(
   firstCommands: FirstCommands,
   data: RecoveredData & { readonly storage: Storage },
-  hardState: HardState,
+  { hardState, owner }: Pick<Stored, 'hardState' | 'owner'>,
 ): Promise<void> {
   const { term, index } = data.last
-  const commands = await firstCommands(data)
+  const snapshot = data.snapshot && withClusterId(data.snapshot, owner?.cluster ?? null)
+  const commands = await firstCommands({ ...data, snapshot })
   const entries = commands.map((command, at): Entry => ({
     type: 'command',
     term,

@@ -132,7 +132,7 @@ export async function recoverCluster(
   if (firstCommands) {
     const appliedIndex = own?.position.index ?? 0
     const data = { storage, snapshot: stored.snapshot, last: position, stateMachine, appliedIndex }
-    await commitFirstCommands(firstCommands, data, hardState)
+    await commitFirstCommands(firstCommands, data, { ...stored, hardState })
   }
   return { membership, previous, position, knownCommitted: survivor.commitIndex }
 }

@@ -4,7 +4,7 @@ import type { Heartbeat, Message, PreVote } from '../messages.ts'
 import { type NodeId, ORIGIN, type Peer } from '../types.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import { placeToCall } from './places.ts'
-import { callerTls, type PeerTls, verifiesCallerHost } from './tls-options.ts'
+import { type PeerTls, verifiesCallerHost } from './tls-options.ts'
 
 /**
  * The remote end of an inbound connection.
@@ -16,7 +16,7 @@ export interface Caller {
   readonly id: NodeId
   readonly remote: string
   /**
-   * Checks the caller's certificate against a host name, as `checkServerIdentity` does. Null if the
+   * Checks the caller's certificate against a host name, with `checkCallerIdentity`. Null if the
    * connection has no trusted certificate, which the TLS options must have allowed.
    */
   readonly checkHost: ((host: string) => Error | undefined) | null
@@ -69,7 +69,7 @@ export class CallerVerifier {
     const { tls, trace } = options
     if (tls === null || !verifiesCallerHost(tls)) return handlers
     const isValid = (address: string): boolean =>
-      checkHost === null || address.split(',').some((each) => this.#matches(each, tls, checkHost))
+      checkHost === null || address.split(',').some((each) => this.#matches(each, checkHost))
     let known = this.#addresses.get(id)
     const mismatch = (): Error =>
       new Error(
@@ -133,14 +133,14 @@ export class CallerVerifier {
   }
 
   /** Applies the identity check of an outbound connection to the address. */
-  #matches(address: string, tls: PeerTls, checkHost: NonNullable<Caller['checkHost']>): boolean {
+  #matches(address: string, checkHost: NonNullable<Caller['checkHost']>): boolean {
     try {
       const place = placeToCall(address, this.#parts.options)
       // During a migration, a member's plaintext address need not be in its certificate yet.
       if (!place.secure) return true
-      return !checkHost(callerTls(tls).servername || ('path' in place ? 'localhost' : place.host))
+      return !checkHost('path' in place ? 'localhost' : place.host)
     } catch {
-      // The address is invalid, or the application's `checkServerIdentity` threw.
+      // The address is invalid.
       return false
     }
   }

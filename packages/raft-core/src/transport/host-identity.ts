@@ -1,7 +1,7 @@
 /** The default check of a certificate against a host name or an IP address. */
 import { builtinModule } from '../builtin.ts'
 
-interface Certificate {
+export interface Certificate {
   readonly raw: Uint8Array
 }
 

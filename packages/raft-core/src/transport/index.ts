@@ -27,5 +27,11 @@ export {
   type WireLink,
 } from './peer-transport.ts'
 export { type Listening, placeToCall, type Security } from './places.ts'
-export { authorizeCaller, callerTls, inboundTls, outboundTls } from './tls-options.ts'
+export {
+  authorizeCaller,
+  checkCallerIdentity,
+  inboundTls,
+  mergeTls,
+  outboundTls,
+} from './tls-options.ts'
 export { Calling } from '../deprecated.ts'

@@ -2,8 +2,10 @@
 import { checkOptional, omitUndefined, warnUnknownOptions } from '../checks.ts'
 import { emitWarning } from '../warnings.ts'
 import { guardIdentityCheck } from './callbacks.ts'
-import { checkHostIdentity } from './host-identity.ts'
+import { type Certificate, checkHostIdentity } from './host-identity.ts'
 import type { Security } from './places.ts'
+
+type IdentityCheck = typeof checkHostIdentity
 
 /** The options that hold a key and its certificate. `pfx` is an alternative to `key` and `cert`. */
 interface KeyPair {
@@ -67,8 +69,15 @@ export function findTlsMistake({ tls, mixed }: Security & { tls: PeerTls | null 
   return null
 }
 
-/** Applies a renewal. Options that are omitted or undefined keep their values. */
-export function mergeTls<Tls extends PeerTls>(current: Tls, renewal: Tls): Tls {
+/**
+ * Applies a renewal. Options that are omitted or undefined keep their values.
+ *
+ * @internal
+ */
+export function mergeTls<Tls extends KeyPair & Pick<PeerTls, 'whenCalling'>>(
+  current: Tls,
+  renewal: Tls,
+): Tls {
   const merged = overlay(current, renewal)
   if (!current.whenCalling || !renewal.whenCalling) return merged
   return { ...merged, whenCalling: overlay(current.whenCalling, renewal.whenCalling) }
@@ -112,7 +121,7 @@ export type VerifyingTls<Tls extends PeerTls> = Tls & {
  */
 export function outboundTls<Tls extends PeerTls>(tls: Tls): VerifyingTls<Tls> {
   const given = { ...omitUndefined(tls), ...omitUndefined(tls.whenCalling ?? {}) } as Tls
-  const check = (given.checkServerIdentity ?? checkHostIdentity) as typeof checkHostIdentity
+  const check = (given.checkServerIdentity ?? checkHostIdentity) as IdentityCheck
   return {
     ...given,
     // Always set, so that NODE_TLS_REJECT_UNAUTHORIZED=0 cannot disable peer verification.
@@ -122,14 +131,26 @@ export function outboundTls<Tls extends PeerTls>(tls: Tls): VerifyingTls<Tls> {
 }
 
 /**
- * Returns the options that verify the host of a caller. If members use one certificate in both
- * directions, it must pass the same check in both. `whenCalling` does not describe how to verify a
- * separate client certificate, because outbound connections never see one.
+ * Checks a caller's certificate against the host of its address. Returns an Error on a mismatch.
+ *
+ * If members use one certificate in both directions, it may name only what outbound connections
+ * expect. The options of `whenCalling` are therefore tried too, but they never replace a
+ * `servername` or `checkServerIdentity` at the top level.
  *
  * @internal
  */
-export function callerTls<Tls extends PeerTls>(tls: Tls): VerifyingTls<Tls> {
-  return outboundTls(hasClientCertificate(tls) ? { ...tls, whenCalling: {} } : tls)
+export function checkCallerIdentity(
+  tls: PeerTls,
+  host: string,
+  certificate: Certificate,
+): Error | undefined {
+  const { whenCalling = {}, ...own } = omitUndefined(tls)
+  const check = (options: PeerTls): Error | undefined => {
+    const { servername, checkServerIdentity } = outboundTls(options)
+    return (checkServerIdentity as IdentityCheck)(servername || host, certificate)
+  }
+  const mismatch = check(own)
+  return !mismatch || hasClientCertificate(tls) ? mismatch : check({ ...whenCalling, ...own })
 }
 
 function hasClientCertificate({ whenCalling }: PeerTls): boolean {

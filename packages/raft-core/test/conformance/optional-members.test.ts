@@ -45,12 +45,6 @@ type Bug<Machine> = [
 const ATTACH_BUGS: Bug<unknown>[] = [
   ['an attach that returns nothing', /attach/, /returns a function/, () => ({ attach() {} })],
   [
-    'an attach that accepts a used instance',
-    /attach/,
-    /second attach/,
-    () => ({ attach: () => () => {} }),
-  ],
-  [
     'an attach that cannot be undone',
     /attach/,
     /already attached/,
@@ -65,6 +59,12 @@ test.for<Bug<StateMachine>>([
     /prepareSnapshot/,
     /always returns a promise/,
     () => ({ async prepareSnapshot() {} }),
+  ],
+  [
+    'an attach that accepts a used instance',
+    /attach/,
+    /second attach/,
+    () => ({ attach: () => () => {} }),
   ],
   ['an async canSnapshot', /canSnapshot/, /boolean/, () => ({ canSnapshot: async () => false })],
 ])('the state machine suite detects %s', async ([, title, error, overrides]) => {

@@ -9,6 +9,7 @@ import {
   type SnapshotMeta,
   type Storage,
   type Term,
+  wrapStorage,
 } from '@coracle/raft-core'
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
@@ -64,8 +65,9 @@ export class CheckedDisk implements Disk {
 
   open(hooks: DiskHooks): Storage {
     this.crash()
-    this.#session = new CheckedStorage(this, this.#inner.open(), hooks)
-    return this.#session
+    const inner = this.#inner.open()
+    this.#session = new CheckedStorage(this, inner, hooks)
+    return wrapStorage(inner, this.#session)
   }
 
   crash(): void {

@@ -25,7 +25,15 @@ export function remoteStateMachine(
     : inMemory(main, streams, durableIndex)
 }
 
-function inMemory(main: ToMain, streams: Streams, durableIndex: LogIndex): StateMachine<null> {
+/** Requires a proxy for each member that a contract gains. The main thread calls `attach` itself. */
+type Proxied<Machine, Elsewhere extends keyof Machine> = Machine &
+  Omit<Required<Machine>, Elsewhere>
+
+function inMemory(
+  main: ToMain,
+  streams: Streams,
+  durableIndex: LogIndex,
+): Proxied<StateMachine<null>, 'attach'> {
   /**
    * `canSnapshot` and `snapshot` must return synchronously, so they cannot call the main thread.
    * `prepareSnapshot` fetches their results in advance and stores them here.
@@ -68,7 +76,11 @@ function inMemory(main: ToMain, streams: Streams, durableIndex: LogIndex): State
   }
 }
 
-function durable(main: ToMain, streams: Streams, hasBase: boolean): DurableStateMachine<null> {
+function durable(
+  main: ToMain,
+  streams: Streams,
+  hasBase: boolean,
+): Proxied<DurableStateMachine<null>, 'attach' | 'needsInitialSnapshot' | 'snapshotBase'> {
   let base: Uint8Array = new Uint8Array()
   const noteBase = <Value>(result: { base: Uint8Array | undefined; value: Value }): Value => {
     base = result.base ?? base
