@@ -40,6 +40,7 @@ const ORDERS = {
     'snapshot',
     'machine',
     'salvage',
+    'recovery',
     'maintenance',
     'store',
     '.',
