@@ -79,7 +79,7 @@ export interface BackupState extends AsyncDisposable {
  * @example
  * const at = new Date('2026-12-24T17:59Z')
  * await using state = await openBackup({ from: 's3://bucket/prod', at })
- * await writeFile('snapshot.db', state.snapshot())
+ * await writeFile('snapshot.db', state.snapshot(), { flag: 'wx', flush: true })
  */
 export async function openBackup(options: MomentOptions): Promise<BackupState> {
   const target = resolveTarget(options)

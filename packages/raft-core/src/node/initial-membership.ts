@@ -58,6 +58,15 @@ export function findMembershipMistake(options: Configuration, stored: Stored): s
   )
 }
 
+/**
+ * Returns the address to announce, or null to keep the address in the membership. An empty string,
+ * as from an unset variable, would replace an address at which peers can reach this node.
+ */
+export function advertisedAddress(address: string | undefined, stored: Stored): string | null {
+  if (address !== '') return address ?? null
+  return storedMemberships(stored).at(-1)?.membership.peers.length === 1 ? '' : null
+}
+
 function hasId(peers: readonly Peer[], id: NodeId): boolean {
   return peers.some((peer) => peer.id === id)
 }

@@ -13,7 +13,13 @@ import type { NetworkTransport } from './network-transport.ts'
 import type { ResolvedNetworkOptions } from './options.ts'
 import type { PeerReports, Reconnector } from './reconnector.ts'
 import { placeToCall } from './places.ts'
-import { checkTlsTypes, findTlsMistake, mergeTls, type PeerTls } from './tls-options.ts'
+import {
+  checkRenewal,
+  checkTlsTypes,
+  findTlsMistake,
+  mergeTls,
+  type PeerTls,
+} from './tls-options.ts'
 
 /**
  * Each peer uses three connections: one for control messages, one for log entries and proposals
@@ -180,7 +186,7 @@ class PeerTransport<Tls extends PeerTls> implements NetworkTransport<Tls> {
     if (this.#options.tls === null)
       throw new TypeError('cannot renew the certificate of a transport without TLS')
     checkObject('tls', renewal)
-    checkTlsTypes(renewal)
+    checkRenewal(renewal)
     const tls = mergeTls(this.#options.tls, renewal)
     // Validate first, so that an invalid certificate has no effect.
     this.#wire.checkTls(tls)

@@ -51,6 +51,14 @@ export function checkTlsTypes(tls: PeerTls): void {
       emitWarning(`tls.${name} is not in PEM format: pass the contents of the file, not its path`)
 }
 
+/** Throws a TypeError if a renewal would replace a working key, certificate or CA with nothing. */
+export function checkRenewal(renewal: PeerTls): void {
+  checkTlsTypes(renewal)
+  for (const name of PEM_OPTIONS)
+    if (!renewal.pfx && (renewal[name] === '' || isNotPem(renewal[name])))
+      throw new TypeError(`tls.${name} is not in PEM format, so the TLS options were not changed`)
+}
+
 function isNotPem(value: unknown): boolean {
   return typeof value === 'string' && value !== '' && !value.includes('-----BEGIN')
 }
@@ -66,6 +74,8 @@ export function findTlsMistake({ tls, mixed }: Security & { tls: PeerTls | null 
     (name) => Reflect.get(tls, name) !== undefined,
   )
   if (!hasOther && !(tls.key && tls.cert)) return 'tls needs key and cert, or no peer can connect'
+  if (!hasOther && !tls.ca && tls.rejectUnauthorized !== false)
+    return "tls has no ca, so peers are verified with Node's public CAs: set ca"
   return null
 }
 

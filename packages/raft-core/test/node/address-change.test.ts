@@ -35,6 +35,13 @@ describe('a member that restarts at another address', () => {
     expect(written.state()).toBe('done')
   })
 
+  test('an empty address does not replace the address in the membership', async () => {
+    await using world = await World.of(['a', 'b', 'c'])
+    await world.restart('c', { address: '' })
+    await world.tick(60)
+    expect(addressIn(world, 'a', 'c')).toBe('at-c')
+  })
+
   test('a member with a new address still counts towards the quorum', async () => {
     await using world = await World.of(['a', 'b', 'c'])
     await world.at('b').node[Symbol.asyncDispose]()

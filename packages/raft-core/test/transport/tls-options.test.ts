@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {
+  checkRenewal,
   checkTlsTypes,
   findTlsMistake,
   mergeTls,
@@ -40,5 +41,10 @@ test('verifyCallerHost is rejected if no certificate is requested', () => {
 test('options that cannot secure a connection are reported', () => {
   expect(findTlsMistake({ tls: null, mixed: { listen: 'tls' } })).toContain('plaintext')
   expect(findTlsMistake({ tls: { cert: 1 }, mixed: null })).toContain('needs key and cert')
+  expect(findTlsMistake({ tls: { key: 1, cert: 1 }, mixed: null })).toContain('public CAs')
   expect(findTlsMistake({ tls: { pfx: 1 }, mixed: null })).toBeNull()
+})
+
+test.each(['key', 'cert', 'ca'])('a renewal with an empty %s is rejected', (name) => {
+  expect(() => checkRenewal({ [name]: '' })).toThrow('were not changed')
 })
