@@ -13,5 +13,6 @@ test('ignores a stale status from an earlier term', async () => {
   leadership.observe(status)
   const { changes } = leadership
   leadership.observe({ ...status, term: 4, leader: 'a' })
-  expect(leadership).toMatchObject({ term: 5, leader: 'b', changes })
+  expect(leadership).toMatchObject({ leader: 'b', changes })
+  expect(leadership.recentChanges[0]?.term).toBe(5)
 })
