@@ -7,6 +7,7 @@ import {
   type DurableStateMachine,
   type Environment,
   type FirstCommands,
+  INCOMPLETE_COPY,
   type Position,
   RaftError,
   raise,
@@ -100,8 +101,8 @@ export async function readBackup(
  * clusters reject each other's members.
  *
  * Rejects with a RangeError if the backup is corrupt, or with `WRONG_STORAGE` if the directory
- * contains data. In both cases nothing is restored. If `firstCommands` fails, delete the restored
- * data before you try again.
+ * contains data. In both cases nothing is restored. If `firstCommands` fails or is interrupted, no
+ * member starts on the restored data. Delete it before you try again.
  *
  * @example
  * await restoreBackup(createReadStream('orders.backup'), { location: './data' })
@@ -141,7 +142,9 @@ export async function restoreSnapshot(
     // The restore is atomic: the storage is considered empty until the snapshot is fully written.
     await storage.append({ reset: null, entries: [], hardState: null, owner })
     await storage.writeSnapshot(meta, chunks)
-    const hardState = { term: position.term, votedFor: null, commitIndex: position.index }
+    // A member must not start until the first commands are committed.
+    const commitIndex = firstCommands ? INCOMPLETE_COPY : position.index
+    const hardState = { term: position.term, votedFor: null, commitIndex }
     await storage.append({ reset: position, entries: [], hardState })
     if (!firstCommands) return
     const data = {

@@ -64,8 +64,11 @@ test.each([true, false])(
   },
 )
 
-test('a restore says what to do if its first commands fail', async () => {
+test('no member starts on a restore whose first commands failed', async () => {
   const backup = await buffer((await start({})).backup())
-  const options = { storage: memoryDisk().open(), firstCommands: bumpRevision() }
+  const disk = memoryDisk()
+  const options = { storage: disk.open(), firstCommands: bumpRevision() }
   await expect(restoreBackup(backup, options)).rejects.toThrow('delete the restored data')
+  await options.storage.close()
+  await expect(start({ storage: disk.open() })).rejects.toThrow('repeat the restore')
 })

@@ -6,19 +6,21 @@ import type { LogIndex, Membership, NodeId } from '../types.ts'
 import { storedMemberships } from './initial-membership.ts'
 
 /**
- * A sentinel commit index that marks a `copyStorage` target as incomplete. The commit index is used
- * because every storage implementation persists it. Older releases also reject this value, because
- * it is beyond the end of the log.
+ * A sentinel commit index that marks the target of a copy or a restore as incomplete. The commit
+ * index is used because every storage implementation persists it. Older releases also reject this
+ * value, because it is beyond the end of the log.
+ *
+ * @internal
  */
 export const INCOMPLETE_COPY: LogIndex = Number.MAX_SAFE_INTEGER
 
-/** Throws `WRONG_STORAGE` if a copy to the storage was interrupted. */
+/** Throws `WRONG_STORAGE` if a copy or restore to the storage was interrupted. */
 export function checkComplete({ hardState }: Stored, name: string): void {
   if (hardState.commitIndex !== INCOMPLETE_COPY) return
   throw new RaftError(
     'WRONG_STORAGE',
     `${name} is an incomplete copy, and was not changed: delete it, and run copyStorage again ` +
-      'from the original storage',
+      'from the original storage, or repeat the restore',
   )
 }
 
