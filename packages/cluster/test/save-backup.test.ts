@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, stat, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -22,6 +22,14 @@ test('overlapping calls of saveBackup leave one complete, private file', async (
   expect((await readBackup(await readFile(path))).index).toBeGreaterThanOrEqual(index)
   expect(await readdir(directory)).toEqual(['file'])
   expect((await stat(path)).mode & 0o777).toBe(0o600)
+})
+
+test('saveBackup replaces the target of a symbolic link', async () => {
+  const { directory, path, member } = await saveFirst()
+  const { index } = await member.node.propose(COMMAND)
+  await symlink(path, join(directory, 'link'))
+  await saveBackup(member, join(directory, 'link'))
+  expect((await readBackup(await readFile(path))).index).toBeGreaterThanOrEqual(index)
 })
 
 test('a backup that fails midway leaves the previous file unchanged', async () => {

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { rm } from 'node:fs/promises'
+import { realpath, rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { ReadOptions } from '@coracle/raft-core'
 import { checkMethods, checkString } from '@coracle/raft-core/checks'
@@ -25,7 +25,11 @@ export async function saveBackup(
   checkMethods('member', member, ['backup'])
   checkString('path', path)
   if (path === '') throw new RangeError('path must not be empty')
-  const file = resolve(path)
+  // Replace the target of a symbolic link, which may be on a volume that is kept elsewhere.
+  const file = await realpath(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return resolve(path)
+    throw error
+  })
   // The name is unique, because calls from a timer can overlap.
   const temporary = `${file}.${randomUUID()}.part`
   try {
