@@ -94,6 +94,14 @@ describe.each([false, true])('recovering a store (on disk: %s)', (isOnDisk) => {
     expect(await put()).toBe(NEW_YEAR + 1)
   })
 
+  test('keeps alarms', async () => {
+    const { run, recover, put } = createMember(isOnDisk)
+    const request = { action: 'raise', alarm: { memberId: 'a', type: 'corrupt' } } as const
+    await run((kv) => kv.node.propose(encodeCommand({ type: 'alarm', request })))
+    await recover(on('2026'))
+    await expect(put()).rejects.toMatchObject({ code: 'CORRUPT' })
+  })
+
   test('adds a given amount to the revision', async () => {
     const { recover, put, warnings } = createMember(isOnDisk)
     const before = await put()

@@ -14,6 +14,7 @@ import {
   omitUndefined,
 } from '@coracle/raft-core/checks'
 import { encodeCommand, ownCommand } from '../commands/command-codec.ts'
+import type { Alarm } from '../commands/types.ts'
 import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import { kvStateMachine } from '../machine/state-machine.ts'
 import { decodeSnapshot } from '../snapshot/decode-snapshot.ts'
@@ -35,8 +36,9 @@ const BATCH = { maxBytes: 1 << 20 }
 /**
  * Returns the `firstCommands` option for `recoverCluster`, and for `recoverMember` and
  * `restoreBackup` from `@coracle/cluster`. The commands raise the store's revision, so that fencing
- * tokens never repeat. They also clear alarms, and compact the history unless `by` is 0, so that a
- * resumed watch fails with `COMPACTED` instead of missing events.
+ * tokens never repeat. They also compact the history unless `by` is 0, so that a resumed watch
+ * fails with `COMPACTED` instead of missing events. A restore clears alarms, and a recovery keeps
+ * them.
  *
  * @example
  * await recoverMember({ location, stateMachine, firstCommands: bumpRevision() })
@@ -51,22 +53,30 @@ export function bumpRevision(options: BumpRevisionOptions = {}): FirstCommands {
   const { by, environment = systemEnvironment() } = options
   if (by !== undefined) checkInteger('by', by)
   return async (data) => {
-    const revision = await findRevision(data)
+    const { revision, alarms } = await findLastState(data)
     const request = { bumpRevision: raiseRevision(revision, by, environment) - revision }
-    // `new-cluster` deletes all cluster records, so the term is recorded after it.
+    // `new-cluster` deletes all alarms and cluster records, so the other commands follow it.
     return [
       ownCommand(encodeCommand({ type: 'new-cluster', request })),
+      ...alarms.map((alarm) =>
+        ownCommand(encodeCommand({ type: 'alarm', request: { action: 'raise', alarm } })),
+      ),
       encodeCheckedTerm(data.last.term),
     ]
   }
 }
 
-/** Returns the revision at the end of the log. Replays the log as a node does at startup. */
-async function findRevision(data: RecoveredData): Promise<number> {
+/** Returns the state at the end of the log. Replays the log as a node does at startup. */
+async function findLastState(
+  data: RecoveredData,
+): Promise<{ revision: number; alarms: readonly Alarm[] }> {
   const { storage, snapshot, last } = data
-  // After a restore, avoid loading a store that may not fit in memory.
-  if (snapshot?.position.index === last.index)
-    return (await decodeSnapshot(() => readSnapshot(storage))).revision
+  // After a restore, avoid loading a store that may not fit in memory. The backup's alarms belong
+  // to the members of another cluster.
+  if (snapshot?.position.index === last.index) {
+    const { revision } = await decodeSnapshot(() => readSnapshot(storage))
+    return { revision, alarms: [] }
+  }
 
   const durable = data.stateMachine as DurableKvStateMachine | undefined
   const store = durable ?? kvStateMachine()
@@ -87,7 +97,7 @@ async function findRevision(data: RecoveredData): Promise<number> {
     store.apply(entries.filter(({ type }) => type === 'command'))
     applied += entries.length
   }
-  return store.revision
+  return { revision: store.revision, alarms: store.alarms() }
 }
 
 async function* readSnapshot(storage: RecoveredData['storage']): AsyncGenerator<Uint8Array> {

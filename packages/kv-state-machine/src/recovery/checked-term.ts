@@ -16,10 +16,10 @@ import type { KvStateMachine } from '../machine/contract.ts'
 const MIN_CLOCK_REVISION = 1e12
 
 const WARNING =
-  'this key-value store was recovered or restored without raising its revision, so it may reuse ' +
-  'the revisions of lost writes, and fencing tokens may repeat. To prevent that, stop all members ' +
-  'and repeat the recovery or restore with the option firstCommands: bumpRevision(), from ' +
-  '@coracle/kv-state-machine'
+  'this key-value store was apparently recovered or restored without raising its revision, so it ' +
+  'may reuse the revisions of lost writes, and fencing tokens may repeat. To raise it and keep the ' +
+  'data, stop all members and recover the most recent one with the option ' +
+  'firstCommands: bumpRevision(), from @coracle/kv-state-machine'
 
 export function encodeCheckedTerm(term: Term): Uint8Array {
   return ownCommand(encodeRecordCommand('checkedTerm', { term }))
