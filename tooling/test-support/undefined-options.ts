@@ -12,7 +12,7 @@ interface Host {
 }
 
 const files = (globalThis as unknown as Host).process.getBuiltinModule('node:fs')
-const PACKAGES = `${Reflect.get(import.meta, 'dirname') as string}/../../packages`
+const PACKAGES = `${Reflect.get(import.meta, 'dirname')}/../../packages`
 const PROPERTY = /^ +(?:readonly )?(\w+)\??:/gm
 /** The options of `node:tls` that our options inherit. The API reports do not list them. */
 const NODE_TLS_OPTIONS = [

@@ -132,7 +132,7 @@ test.each<[bug: string, title: RegExp, error: RegExp, overrides: Overrides]>([
     'an owner that is not stored',
     /cluster id/,
     /the owner/,
-    appending(({ owner: _, ...batch }) => [batch]),
+    appending(({ owner: _owner, ...batch }) => [batch]),
   ],
   [
     'an owner without its cluster id',

@@ -13,6 +13,7 @@ test('an undefined option has its default', () => {
   expect(resolveOptions(withUndefined(required))).toStrictEqual({
     ...resolveOptions(required),
     incarnation: expect.any(String),
+    trace: expect.any(Function),
   })
 })
 

@@ -97,7 +97,7 @@ function overlay<Options extends KeyPair>(current: Options, renewal: Options): O
   // Node accepts both forms of a key pair together, and could then keep using the old certificate.
   const replaced = renewal.pfx ? ['key', 'cert'] : renewal.cert ? ['pfx'] : []
   const kept = Object.entries(current).filter(([name]) => !replaced.includes(name))
-  return { ...Object.fromEntries(kept), ...omitUndefined(renewal) } as Options
+  return { ...Object.fromEntries(kept), ...omitUndefined(renewal) }
 }
 
 /**
@@ -111,7 +111,7 @@ export function inboundTls<Tls extends PeerTls>(tls: Tls): Tls {
     // Node would disable mutual TLS for every value except `true`, including null and 'true'.
     requestCert: tls.requestCert !== false,
     rejectUnauthorized: tls.rejectUnauthorized !== false,
-  } as Tls
+  }
 }
 
 /**

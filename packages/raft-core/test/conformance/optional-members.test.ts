@@ -88,7 +88,7 @@ function runDurable(title: RegExp, overrides: (inner: DurableListMachine) => obj
   )
 }
 
-const withoutId = ({ clusterId: _, ...meta }: DurableSnapshotMeta) => meta
+const withoutId = ({ clusterId: _clusterId, ...meta }: DurableSnapshotMeta) => meta
 
 test.for<Bug<DurableListMachine>>([
   ...ATTACH_BUGS,
