@@ -31,7 +31,9 @@ test.for<[string, (etcd: EtcdClient, options: object) => Promise<unknown>]>([
   ['leases.grant', (etcd, options) => etcd.leases.grant(10, options)],
   ['members.add', (etcd, options) => etcd.members.add(['http://127.0.0.1:1'], options)],
 ])('%s sends the same request with undefined options', async ([, call]) => {
-  const { etcd, next } = scripted(withUndefined({ metadata: withUndefined() }))
+  const { etcd, next } = scripted(
+    withUndefined({ metadata: withUndefined<Record<string, string>>() }),
+  )
   async function send(options: object) {
     // The request is canceled when the client closes.
     call(etcd, options).catch(() => {})
