@@ -78,6 +78,18 @@ test('a session saves no changes if the cluster history has diverged', async () 
   expect(await listFiles(to)).toEqual([startPoint.last.name])
 })
 
+test('an agent warns if the archive has writes that the cluster lacks', async () => {
+  const { client, to, agent } = await newBackedUp()
+  const status = await fetchStatus(client)
+  for (const key of ['a', 'b', 'c']) await client.put(key, 'lost')
+  await saved(client)
+  await agent.close()
+  const { client: survivor } = await newServer()
+  await survivor.put(BACKUP_KEYS.status, JSON.stringify(status))
+  const { message } = await (await newAgent(survivor, { to })).logged('backup-diverged')
+  expect(message).toContain(`timeline ${status?.timeline} ends at revision`)
+})
+
 test('an agent stops writing files once a newer timeline has started', async () => {
   const { client, to, context, key, startPoint, status } = await newLeader()
   const session = new Session({ ...context, intervalMs: 20 }, key, startPoint)

@@ -108,6 +108,10 @@ export async function findStartPoint(
       return { ...(await resume(context, status, end, signal)), ...times }
     if (isOwn) return { ...(await bridgeGap(context, end, signal)), ...times }
   }
+  if (isOwn && comparison === 'diverged') {
+    const message = `timeline ${timeline.name} ends at revision ${last.revision}, and may have writes that this cluster lacks, for example after a recovery. Restores now default to a new timeline: select the old one to get those writes`
+    context.log({ level: 'warn', type: 'backup-diverged', message })
+  }
   const parent = isOwn ? { timeline: timeline.name, revision: status.revision } : status.parent
   const before = { status: { ...status, lineage, parent }, timeline }
   return { ...(await beginTimeline(context, key, before, signal)), ...times }
