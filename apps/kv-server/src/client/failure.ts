@@ -35,7 +35,7 @@ function adviceFor({
   if (compactRevision !== undefined) return `The oldest available revision is ${compactRevision}.`
   if (message === userEmpty.message) return USER_REQUIRED
   if (message === noLeader.message)
-    return `Nothing was changed. \`${invocation()} status\` shows which members are missing.`
+    return `Nothing was changed. \`${invocation()} status\` shows which members are missing. A login also needs a quorum; without one, stop a member and run \`${invocation()} inspect\` on its data directory.`
   if (endpoint !== undefined || (code !== Code.UNAVAILABLE && code !== Code.DEADLINE_EXCEEDED))
     return null
   if (/certificate|\b(?:TLS|SSL)\b/i.test(message))

@@ -388,7 +388,12 @@ function checkIdentity(config: ServerConfig, found: Identity): void {
       `${belongs}, but this member is named ${name}: use a separate --data-dir for each`,
     )
   if (found.isFenced === true && !config.forceNewCluster) throw new FencedError(dataDir)
-  if (found.removed === true && found.isFenced !== true) throw new RemovedError()
+  if (found.removed === true && found.isFenced !== true) {
+    if (!config.forceNewCluster) throw new RemovedError()
+    throw new DirectoryError(
+      `${belongs}, which was removed, so it cannot force a new cluster. Its data is intact. To use it, restore a new cluster with \`coracle snapshot restore ${quoted(dataDir)}\``,
+    )
+  }
   if (!isNewCluster) return
   // Treat the default token as unset, so that it matches any stored token.
   const tokens = [found.token, CLUSTER_FLAGS['initial-cluster-token'].default]

@@ -140,7 +140,10 @@ export function parseCommandLine(
   for (const name of NAMES) settings[name] = parseSetting(name, given, warnings)
   const { 'feature-gates': gates } = settings as unknown as Settings
   warnings.push(...ignoredGates(gates).map((gate) => `feature gate ${gate} has no effect`))
-  warnings.push(...emptyPasswordWarnings(given.get(ROOT_PASSWORD_FLAG)?.text, env))
+  const empty = emptyPasswordWarnings(given.get(ROOT_PASSWORD_FLAG)?.text, env)
+  if (empty.length > 0 && settings['strict-root-password'] === true)
+    throw new UsageError('the root password is empty, which --strict-root-password does not allow')
+  warnings.push(...empty)
   warnings.push(...unknownVariables(env))
   return { type: 'run', settings: settings as unknown as Settings, warnings }
 }

@@ -52,6 +52,7 @@ test.each([
   })
   const other = name === 'ETCD_ROOT_PASSWORD' ? 'ETCD_ROOT_PASSWORD_FILE' : 'ETCD_ROOT_PASSWORD'
   expect(parseCommandLine(args, { ...env, [other]: 'set' })).toMatchObject({ warnings: [] })
+  expect(() => parseCommandLine([...args, '--strict-root-password'], env)).toThrow('is empty')
 })
 
 test('names a Windows line ending in ETCD_ROOT_PASSWORD', async () => {

@@ -173,6 +173,9 @@ describe('membership changes under write load', () => {
     expect(await dead.process.exited).toMatchObject({ code: 0 })
     expect(dead.log.slice(seen).map(({ msg }) => msg)).toContain(REMOVED)
     for (const member of members) member.resume()
+    await expect(dead.restart({ flags: ['--force-new-cluster'] })).rejects.toThrow(
+      'Its data is intact',
+    )
 
     // The removed member cannot rejoin with an empty data directory either.
     await rm(dead.plan.dataDir, { recursive: true })
