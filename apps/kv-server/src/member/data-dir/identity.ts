@@ -38,7 +38,8 @@ export class FencedError extends DirectoryError {
   constructor(dataDir: string) {
     super(
       `data directory ${dataDir} belongs to a cluster that a recovery or restore has replaced, so this member must not start. Its data is intact. ` +
-        "Check the new cluster's data. Then delete this member's data (in Kubernetes, its volume claim and pod), so that it joins the new cluster",
+        "Check the new cluster's data. Then delete this member's data (in Kubernetes, its volume claim and pod), so that it joins the new cluster. " +
+        'If the recovery or restore failed and changed nothing, run `coracle prepare --fence=off` (in the Helm chart, set unfence)',
     )
   }
 }
@@ -65,6 +66,11 @@ export interface Identity {
   readonly removed?: boolean | undefined
   /** Whether {@link recordFence} has set `removed`. */
   readonly isFenced?: boolean | undefined
+  /**
+   * Whether the member first started without a root password, and has not yet been accepted with
+   * one. Older releases do not record this.
+   */
+  readonly lacksRootPassword?: boolean | undefined
 }
 
 /** The configuration that identifies a member. */
@@ -78,6 +84,7 @@ type IdentifiedConfig = Pick<
   | 'origin'
   | 'clusterToken'
   | 'isNewCluster'
+  | 'rootPassword'
 >
 
 const FILE = 'member.json'
@@ -311,12 +318,17 @@ export function recordRemoval(
 }
 
 /**
- * Prevents the member from starting, until a new cluster is forced from it and the fence is lifted.
+ * Prevents the member from starting, until the fence is lifted or a new cluster is forced from it.
  * Also sets `removed`, because older releases check only that field.
  */
 export function recordFence(dataDir: string, isFenced: boolean): Promise<void> {
   const value = isFenced || undefined
   return amendIdentity(dataDir, { removed: value, isFenced: value }, localFiles)
+}
+
+/** Records that the member has had both a root password and authentication enabled. */
+export function recordRootPassword(dataDir: string): Promise<void> {
+  return amendIdentity(dataDir, { lacksRootPassword: undefined }, localFiles)
 }
 
 /** Call this before advertising new peer URLs, because the member may never see them commit. */
@@ -350,6 +362,7 @@ function toIdentity(config: IdentifiedConfig): Identity {
     origin: config.origin,
     token,
     peerUrls,
+    lacksRootPassword: config.rootPassword === null || undefined,
   } as const
   return isNewCluster ? identity : { ...identity, joined: true }
 }

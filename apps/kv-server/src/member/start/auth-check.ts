@@ -1,11 +1,12 @@
 /** Detects a cluster that is open although the member is configured with a root password. */
-import { type KvStateMachine, ROOT } from '@coracle/kv-state-machine'
+import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { RaftNode } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
-import { DirectoryError } from '../data-dir/identity.ts'
+import { DirectoryError, readIdentity, recordRootPassword } from '../data-dir/identity.ts'
 import { INITIAL_INDEX } from '../peers/bootstrap-gate.ts'
 import { isPasswordOrigin } from '../peers/origin.ts'
+import { toStopError } from './lifecycle.ts'
 import { publishMember, toMemberAttributes } from './publish.ts'
 
 interface Parts {
@@ -15,36 +16,43 @@ interface Parts {
   readonly signal?: AbortSignal | undefined
 }
 
+/** The auth revision of a store whose users and roles have never changed. */
+const UNUSED_AUTH_REVISION = 1
+
 /**
  * Implements `--strict-root-password`. Call it before listening for clients, because a member with
  * data serves them immediately.
  */
 export async function checkRootPassword(config: ServerConfig, parts: Parts): Promise<void> {
-  const { node, stateMachine, log, signal = new AbortController().signal } = parts
-  if (!config.isRootPasswordStrict || config.rootPassword === null) return
-  if (wasProtected(config, stateMachine)) return
-  const { lastIndex } = node.status()
-  // A joining member has no data to check. The members that it joins have checked theirs.
-  if (lastIndex === 0 && !config.isNewCluster) return
-  if (lastIndex > INITIAL_INDEX) {
-    // Authentication may have been enabled by an entry that this member has not applied yet.
-    log.warn('authentication appears to be disabled; waiting for a quorum to confirm it')
-    await publishMember(node, toMemberAttributes(config), { signal })
-    signal.throwIfAborted()
-    if (wasProtected(config, stateMachine)) return
+  const { dataDir, isRootPasswordStrict, rootPassword, origin } = config
+  if (!isRootPasswordStrict || rootPassword === null || isPasswordOrigin(origin)) return
+  const { stateMachine } = parts
+  if ((await readIdentity(dataDir)).lacksRootPassword === true) {
+    await catchUp(config, parts)
+    if (stateMachine.auth.enabled) return await recordRootPassword(dataDir)
+  } else {
+    // Nothing records whether an operator disabled authentication, so any trace of it is accepted.
+    const hasUsedAuth = (): boolean =>
+      stateMachine.auth.enabled || stateMachine.auth.revision > UNUSED_AUTH_REVISION
+    if (!hasUsedAuth()) await catchUp(config, parts)
+    if (hasUsedAuth()) return
   }
   throw new DirectoryError(
-    `data directory ${config.dataDir} belongs to a cluster that was created without the root password, and has authentication disabled. ` +
-      'To start a new cluster, delete the data of all members (in Kubernetes, their volume claims). ' +
-      'To keep the data, start without the root password, and run `coracle user add root` and `coracle auth enable`',
+    `data directory ${dataDir} belongs to a cluster that was created without the root password, and has authentication disabled. ` +
+      'To keep the data, start without the root password, and run `coracle user add root` and `coracle auth enable`. ' +
+      'To start a new cluster, delete the data of all members (in Kubernetes, their volume claims)',
   )
 }
 
-/** Whether authentication is enabled, or an operator disabled it after the cluster started with it. */
-function wasProtected({ origin }: ServerConfig, { auth }: KvStateMachine): boolean {
-  if (auth.enabled || isPasswordOrigin(origin)) return true
-  // The origin of a restored cluster does not record the password, but its root user remains.
-  return origin !== undefined && auth.user(ROOT) !== null
+/** Applies all committed entries, because any of them may enable or disable authentication. */
+async function catchUp(config: ServerConfig, parts: Parts): Promise<void> {
+  const { node, log, signal = new AbortController().signal } = parts
+  // A cluster that is still bootstrapping has no entries, and may never reach a quorum.
+  if (config.isNewCluster && node.status().lastIndex <= INITIAL_INDEX) return
+  log.info('waiting for a quorum, to check that authentication is enabled')
+  if (await publishMember(node, toMemberAttributes(config), { signal })) return
+  signal.throwIfAborted()
+  throw toStopError((await node.stopped) ?? new Error('the Raft node stopped during startup'))
 }
 
 /** Reports the effect of the root password. Call it once the member has caught up. */

@@ -73,6 +73,10 @@ export async function untilStopped(
   const refused = checkOrigin(node, { ...config, ...context, isExempt }).then(() => aborted)
   const conflict = bootstrapFailure.then((error) => error ?? aborted)
   const failure = await Promise.race([aborted, refused, conflict, node.stopped])
-  if (failure instanceof RaftError && failure.code === 'REMOVED') throw new RemovedError()
-  if (failure !== null) throw failure
+  if (failure !== null) throw toStopError(failure)
+}
+
+/** Translates the reason why a node stopped into the error that ends the member's run. */
+export function toStopError(reason: Error): Error {
+  return reason instanceof RaftError && reason.code === 'REMOVED' ? new RemovedError() : reason
 }

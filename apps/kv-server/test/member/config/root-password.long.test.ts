@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type EtcdClient, etcdClient } from '@coracle/etcd-client'
 import { eventually } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
+import { readIdentity, recordRootPassword } from '../../../src/member/data-dir/identity.ts'
 import { readRestored, writeRestored } from '../../../src/member/data-dir/restored.ts'
 import { formatPasswordOrigin } from '../../../src/member/peers/origin.ts'
 import {
@@ -196,6 +197,18 @@ test('--strict-root-password rejects data that never had authentication', async 
   await member.kill()
   await member.restart(STRICT)
   await expectProtected(member)
+  coracle(endpoint, `--user=root:${PASSWORD}`, 'auth', 'disable')
+  await member.stop()
+  await member.restart(STRICT)
+  const snapshot = join(cluster.directory, 'saved.db')
+  await writeFile(snapshot, member.client.snapshot())
+
+  // The snapshot has a root user, but the restored cluster has never had a password.
+  await wipe(member)
+  coracle('snapshot', 'restore', snapshot, `--data-dir=${member.plan.dataDir}`)
+  await member.restart()
+  await member.stop()
+  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
 
   await wipe(member)
   await member.restart(STRICT)
@@ -204,6 +217,43 @@ test('--strict-root-password rejects data that never had authentication', async 
   await member.stop()
   await member.restart(STRICT)
   await member.client.put('key', 'open on purpose')
+})
+
+test('--strict-root-password accepts data of release 0.6 whose authentication was disabled', async () => {
+  await using cluster = await createStoppedCluster(1)
+  const [member] = cluster.members as [TestMember]
+  await member.restart()
+  for (const command of [`user add root:${PASSWORD}`, 'auth enable'])
+    coracle(`--endpoints=${member.address}`, ...command.split(' '))
+  await using root = asRoot(member)
+  await root.auth.disable()
+  await member.kill()
+  await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
+  // Release 0.6 does not record that a member started without a password.
+  await recordRootPassword(member.plan.dataDir)
+  await member.restart(STRICT)
+  await logged(member, 'root password is ignored')
+})
+
+test('--strict-root-password checks a joining member, and lets a removed member exit', async () => {
+  await using cluster = await createStoppedCluster(3)
+  const [first, , last] = cluster.members as Three
+  const endpoint = `--endpoints=${first.address}`
+  await Promise.all(cluster.members.map((member) => member.restart()))
+  await wipe(last)
+  const joining = withPassword(PASSWORD, '--strict-root-password', '--auto-join')
+  await expect(last.restart(joining)).rejects.toThrow('created without the root password')
+
+  const { memberId } = await readIdentity(last.plan.dataDir)
+  await eventually(() => coracle(endpoint, 'member', 'remove', memberId))
+  await logged(last.start(joining), 'permanently removed')
+
+  await wipe(last)
+  await first.client.put('key', 'value')
+  coracle(endpoint, 'user', 'add', `root:${PASSWORD}`)
+  coracle(endpoint, 'auth', 'enable')
+  await last.restart(joining)
+  await expectProtected(last)
 })
 
 test('--strict-root-password rejects a member that began to bootstrap without it', async () => {
