@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { Child } from '@coracle/tooling-processes'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
+import { recordRemoval } from '../../src/member/data-dir/identity.ts'
 import { readRestored, writeRestored } from '../../src/member/data-dir/restored.ts'
 import { adminOf } from '../support/admin.ts'
 import {
@@ -72,12 +73,15 @@ test('a snapshot starts a new cluster, and never replaces an existing one', asyn
   await until('the learner is promoted', () => second.client.put('new', 'value').catch(() => null))
   await expectAllHold(cluster.members, 'new', WRITTEN)
 
-  await Promise.all([first.kill(), second.kill()])
+  // The running member has locked its Raft log, so this shows that the log is not opened.
   await expectExit(prepare(first, snapshot), 0, 'already has data')
+  await Promise.all([first.kill(), second.kill()])
   await writeSnapshot(cluster, 'newer')
   for (const member of cluster.members)
     await expectExit(prepare(member, snapshot), 1, 'did not start from the snapshot')
-  await expectExit(prepare(second, '--snapshot=deleted.db'), 0, 'already has data')
+  await expectExit(prepare(second, '--snapshot=mistyped.db'), 1, 'Check the path')
+  await rm(join(cluster.directory, 'snapshot.db'))
+  await expectExit(prepare(second, snapshot), 0, 'already has data')
   await rm(first.plan.dataDir, { recursive: true })
   await expectExit(prepare(first, snapshot, '--initial-cluster-state=existing'), 0, 'is existing')
   await using waiting = prepare(first, snapshot)
@@ -93,6 +97,7 @@ test('an interrupted restore is repeated, and needs a snapshot with a checksum',
   const snapshot = await writeSnapshot(cluster)
   await expectExit(prepare(member, snapshot), 2, 'needs --auto-join')
   await expectExit(prepare(member, snapshot, '--auto-join'), 0, 'restored the snapshot')
+  await expectExit(prepare(member, '--fence=on'), 1, 'would form a separate cluster')
   const { dataDir } = member.plan
   await writeRestored(dataDir, { ...readRestored(dataDir)!, isWhole: false })
   await expectExit(prepare(member, snapshot, '--auto-join'), 0, 'restored the snapshot')
@@ -169,4 +174,32 @@ test('old members are fenced, but keep their data and can still be chosen', asyn
   await until('the learner is promoted', () => other.client.put('new', 'value').catch(() => null))
   await other.stop()
   await expectExit(check(other, latest), 0, '')
+
+  // The next survivor has never heard of the member that joined the previous one.
+  await latest.kill()
+  await expectExit(prepare(stale, '--force-new-cluster'), 0, 'one-member cluster')
+  await stale.restart()
+  await expectExit(check(other, stale), 1, 'must not start')
+  await expect(other.restart()).rejects.toThrow('must not start')
+})
+
+test('a stopped member can be fenced and unfenced, but a removed member stays removed', async () => {
+  await using cluster = await startCluster({ size: 1 })
+  const [member] = cluster.members as [TestMember]
+  const fence = (value: string): Child => prepare(member, `--fence=${value}`)
+  await member.client.put('new', 'value')
+  await expectExit(fence('yes'), 2, 'on or off')
+  await expectExit(fence('on'), 1, 'not prepared')
+  await member.stop()
+  await expectExit(fence('on'), 0, 'fenced this member')
+  await expect(member.restart()).rejects.toThrow('must not start')
+  await expectExit(fence('off'), 0, 'not fenced')
+  await member.restart()
+  await expectAllHold([member], 'new', WRITTEN)
+
+  await member.stop()
+  await recordRemoval(member.plan)
+  for (const value of ['on', 'off']) await expectExit(fence(value), 0, 'was removed')
+  await rm(member.plan.dataDir, { recursive: true })
+  await expectExit(fence('on'), 0, 'no member has run')
 })

@@ -20,15 +20,30 @@ const PASSWORD_ORIGIN = 'an empty store with root password fingerprint '
 
 const FILE_PREFIX = ' of file '
 
-/** `fileDigest` identifies the snapshot file for {@link isFromOtherFile}. */
-export function formatOrigin(checksum: string, revision: number, fileDigest?: string): string {
-  const file = fileDigest === undefined ? '' : FILE_PREFIX + fingerprint(fileDigest)
-  return `snapshot ${fingerprint(checksum)} at revision ${revision}${file}`
+export interface OriginFile {
+  readonly path: string
+  /** A hash of the contents, or null if the file does not exist. */
+  readonly digest: string | null
 }
 
-/** Whether the origin names a snapshot file, and that file had another digest. */
-export function isFromOtherFile(origin: string, fileDigest: string): boolean {
-  return origin.includes(FILE_PREFIX) && !origin.endsWith(fingerprint(fileDigest))
+/** `file` is recorded for {@link isFromOtherFile}. */
+export function formatOrigin(checksum: string, revision: number, file?: OriginFile): string {
+  const origin = `snapshot ${fingerprint(checksum)} at revision ${revision}`
+  if (file === undefined || file.digest === null) return origin
+  return `${origin}${FILE_PREFIX}${fingerprint(file.path)}/${fingerprint(file.digest)}`
+}
+
+/**
+ * Whether the origin names another snapshot file. Compares the contents, because a rehearsal and the
+ * real migration often use the same path. For a missing file, compares the path, because the file
+ * may have been deleted after the restore, or its path may be mistyped.
+ */
+export function isFromOtherFile(origin: string, { path, digest }: OriginFile): boolean {
+  const recorded = origin.split(FILE_PREFIX)[1]
+  if (recorded === undefined) return false
+  return digest === null
+    ? !recorded.startsWith(fingerprint(path))
+    : !recorded.endsWith(fingerprint(digest))
 }
 
 export function formatPasswordOrigin(passwordHash: string): string {

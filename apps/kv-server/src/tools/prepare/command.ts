@@ -12,6 +12,7 @@ import { resolveConfig, resolveDataDir, type ServerConfig } from '../../member/c
 import { claimDirectory, isInitialized, withIdentity } from '../../member/data-dir/identity.ts'
 import { parseCommandLine } from '../../member/flags/parse.ts'
 import { forceNewCluster } from '../../member/start/run-member.ts'
+import { setFence } from './fence.ts'
 import { restoreIfNew } from './initial-snapshot.ts'
 import { checkSurvivor } from './survivor.ts'
 
@@ -20,6 +21,7 @@ const FAILED = 1
 
 const HELP = `Usage: coracle prepare --snapshot FILE [--bump-revision N] [member flags]
        coracle prepare --force-new-cluster [member flags]
+       coracle prepare --fence on|off [member flags]
        coracle prepare --survivor NAME [member flags]
 
 Prepares the data directory of a stopped member, and exits. Pass the member's own flags or variables.
@@ -31,6 +33,8 @@ Flags:
                             Requires --auto-join
   --bump-revision <number>  increase the snapshot's revision, and mark earlier revisions as compacted
   --force-new-cluster       remove all other members, after permanent quorum loss. Fails if the member has no data
+  --fence <on|off>          prevent this member from starting, while another one is recovered or restored. Turn it
+                            off only if no recovered or restored member exists, or there will be two clusters
   --survivor <name>         fail if this member has data but is not in the cluster of the named member, which was
                             recovered or restored. Waits until that member responds
 `
@@ -43,20 +47,22 @@ export async function runPrepareCommand(
   args: readonly string[],
   { commands }: CommandContext,
 ): Promise<number> {
-  const { taken, rest } = takeFlags(args, ['snapshot', 'bump-revision', 'survivor'])
+  const { taken, rest } = takeFlags(args, ['snapshot', 'bump-revision', 'fence', 'survivor'])
   const parsed = parseCommandLine(rest, process.env, { isTerminal: false, commands })
   if (parsed.type !== 'run') {
     process.stdout.write(HELP)
     return OK
   }
   const { settings } = parsed
-  const { snapshot, survivor, 'bump-revision': bump = '0' } = taken
-  if ([snapshot, survivor, settings['force-new-cluster']].filter(Boolean).length !== 1)
+  const { snapshot, fence, survivor, 'bump-revision': bump = '0' } = taken
+  if ([snapshot, fence, survivor, settings['force-new-cluster']].filter(Boolean).length !== 1)
     throw new UsageError(
-      'prepare needs one of --snapshot, --force-new-cluster and --survivor; see --help',
+      'prepare needs one of --snapshot, --force-new-cluster, --fence and --survivor; see --help',
     )
   if (snapshot !== undefined && !settings['auto-join'])
     throw new UsageError('--snapshot needs --auto-join, or the other members could start empty')
+  if (fence !== undefined && fence !== 'on' && fence !== 'off')
+    throw new UsageError('--fence must be on or off')
   if (!/^\d{1,15}$/.test(bump)) throw new UsageError('--bump-revision must be a whole number')
   const config = resolveConfig(settings, { isInitialized: isInitialized(resolveDataDir(settings)) })
   const log = createLog('info', process.stderr)
@@ -64,6 +70,7 @@ export async function runPrepareCommand(
   process.once('SIGTERM', () => process.exit(FAILED))
   try {
     if (survivor !== undefined) await checkSurvivor(config, survivor, log)
+    else if (fence !== undefined) await setFence(config, fence === 'on', log)
     else if (snapshot === undefined) await removeOtherMembers(config, log)
     else await restoreIfNew(config, { snapshot, bumpRevision: Number(bump), log })
     return OK

@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { createReadStream, statSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemEnvironment } from '@coracle/raft-core'
@@ -20,7 +21,7 @@ import {
   withIdentity,
 } from '../../member/data-dir/identity.ts'
 import { readRestored } from '../../member/data-dir/restored.ts'
-import { isFromOtherFile, isRestoredOrigin } from '../../member/peers/origin.ts'
+import { isFromOtherFile, isRestoredOrigin, type OriginFile } from '../../member/peers/origin.ts'
 import { httpPeerClient } from '../../member/peers/peer-client.ts'
 import { PATIENT, PeerViews } from '../../member/peers/peer-views.ts'
 import { isEstablished } from '../../member/peers/protocol.ts'
@@ -57,7 +58,7 @@ export async function restoreIfNew(
     beginning,
     bumpRevision,
     rootPassword,
-    fileDigest: await hashFile(snapshot),
+    snapshotFile: await describeFile(snapshot),
     skipHashCheck: false,
     onCorruption: (damage) => log.warn(damage),
   }).catch((error: unknown) => {
@@ -70,16 +71,22 @@ export async function restoreIfNew(
   log.info({ snapshot, revision }, 'restored the snapshot')
 }
 
-/** Returns where the member's data came from, or null if it has none. */
-async function findData(
-  config: ServerConfig,
-  log: Log,
-): Promise<Pick<ServerConfig, 'origin'> | null> {
-  if (!isInitialized(config.dataDir)) return null
+/** Whether the member has data from the snapshot. Rejects if it has data from another source. */
+async function hasSnapshotData(config: ServerConfig, snapshot: string, log: Log): Promise<boolean> {
+  const { dataDir } = config
+  if (!isInitialized(dataDir)) return false
   const identity = await claimDirectory(config, log)
-  if (identity !== null) return (await hasData(withIdentity(config, identity))) ? identity : null
-  const restored = readRestored(config.dataDir)
-  return restored?.isWhole === true ? restored : null
+  if (identity === null && readRestored(dataDir)?.isWhole !== true) return false
+  const origin = (identity ?? readRestored(dataDir))?.origin
+  // An ordinary restart must not open the Raft log here, because that can fail on a full disk.
+  if (isRestoredOrigin(origin) && !isFromOtherFile(origin, await describeFile(snapshot)))
+    return true
+  if (identity !== null && !(await hasData(withIdentity(config, identity)))) return false
+  throw new OperatorError(
+    `${dataDir} belongs to a cluster that did not start from the snapshot at ${snapshot}. Nothing was changed. Check the path. ` +
+      'To keep the data, set --initial-cluster-state=existing (in the Helm chart, initialClusterState). ' +
+      'To start from this snapshot, delete the data of all members (in Kubernetes, their volume claims)',
+  )
 }
 
 async function findReasonToSkip(
@@ -89,15 +96,7 @@ async function findReasonToSkip(
 ): Promise<string | null> {
   const { dataDir, initialMembers, member, peerTls } = config
   if (!config.isNewCluster) return '--initial-cluster-state is existing'
-  const data = await findData(config, log)
-  if (data !== null) {
-    if (await mayBeFrom(data.origin, snapshot)) return 'this member already has data'
-    throw new OperatorError(
-      `${dataDir} belongs to a cluster that did not start from the snapshot that is now at ${snapshot}. Nothing was changed. ` +
-        'To start from this snapshot, delete the data of all members (in Kubernetes, their volume claims). ' +
-        'To keep the data, set --initial-cluster-state=existing (in the Helm chart, initialClusterState)',
-    )
-  }
+  if (await hasSnapshotData(config, snapshot, log)) return 'this member already has data'
   if (initialMembers[0]?.id !== member.id) return 'only the first initial member restores it'
   using security = await openSecurity({ clientTls: null, peerTls }, log)
   await durableDirectory(dataDir)
@@ -122,19 +121,10 @@ async function findReasonToSkip(
   return null
 }
 
-/**
- * Whether a cluster may have started from this file. Compares the contents, because a rehearsal and
- * the real migration often use the same path. The file may be deleted once it is restored.
- */
-async function mayBeFrom(origin: string | undefined, snapshot: string): Promise<boolean> {
-  if (!isRestoredOrigin(origin)) return false
-  const digest = await hashFile(snapshot)
-  return digest === undefined || !isFromOtherFile(origin, digest)
-}
-
-async function hashFile(path: string): Promise<string | undefined> {
-  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return undefined
+async function describeFile(snapshot: string): Promise<OriginFile> {
+  const path = resolve(snapshot)
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return { path, digest: null }
   const hash = createHash('sha256')
   await pipeline(createReadStream(path), hash)
-  return hash.digest('hex')
+  return { path, digest: hash.digest('hex') }
 }

@@ -12,6 +12,7 @@ import { httpPeerClient } from '../../member/peers/peer-client.ts'
 import { PATIENT } from '../../member/peers/peer-views.ts'
 import { type ClusterView, isEstablished } from '../../member/peers/protocol.ts'
 import { openSecurity } from '../../member/tls/security.ts'
+import { rejectUnstartedRestore } from './fence.ts'
 
 const RETRY_MS = 1_000
 const ATTEMPTS_PER_WARNING = 30
@@ -26,12 +27,14 @@ export async function checkSurvivor(config: ServerConfig, name: string, log: Log
   if (survivor === undefined)
     throw new OperatorError(`--survivor=${name} is not in --initial-cluster`)
   const identity = await claimDirectory(config, log)
-  if (identity === null) return
+  if (identity === null) return rejectUnstartedRestore(config.dataDir)
   const { clusterId, origin, members, removed } = await awaitView(survivor.peerUrls, config, log)
   const isSameCluster = clusterId === identity.clusterId && origin === identity.origin
   if (isSameCluster && members.some(({ id }) => id === identity.memberId)) return
-  // Do not fence on this evidence, because the survivor may only be lagging.
-  if (isSameCluster && !removed.includes(identity.memberId))
+  // An unlisted member may have joined an earlier survivor. It may also be new to a survivor that is
+  // lagging, unless that survivor is the only voter.
+  const mayLag = members.filter(({ isLearner }) => !isLearner).length > 1
+  if (isSameCluster && mayLag && !removed.includes(identity.memberId))
     throw new OperatorError(
       `${name} does not list this member. Retry; if that persists, check the data of ${name}, and then delete this member's data`,
     )

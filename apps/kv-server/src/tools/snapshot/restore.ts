@@ -27,7 +27,7 @@ import {
 import type { RootPassword } from '../../member/flags/root-password.ts'
 import type { StorageSettings } from '../../member/flags/storage.ts'
 import { toInitialMembership } from '../../member/peers/addresses.ts'
-import { formatOrigin } from '../../member/peers/origin.ts'
+import { formatOrigin, type OriginFile } from '../../member/peers/origin.ts'
 import { openStorage } from '../../member/start/storage.ts'
 import { type SnapshotFile, withSnapshot } from './open.ts'
 import { reserveDirectory } from './reservation.ts'
@@ -51,15 +51,15 @@ export interface RestoreOptions {
   readonly onCorruption?: (damage: string) => void
   /** Enables authentication with this password, unless the snapshot has it enabled. */
   readonly rootPassword?: RootPassword | null
-  /** The digest of the snapshot file, to record in the cluster's origin. Default: none. */
-  readonly fileDigest?: string | undefined
+  /** The snapshot file, to record in the cluster's origin. Default: none. */
+  readonly snapshotFile?: OriginFile | undefined
   /** Existing files to allow and preserve in the directory. Default: none. */
   readonly besides?: readonly string[]
 }
 
 type Destination = Pick<
   RestoreOptions,
-  'dataDir' | 'beginning' | 'storage' | 'besides' | 'rootPassword' | 'fileDigest'
+  'dataDir' | 'beginning' | 'storage' | 'besides' | 'rootPassword' | 'snapshotFile'
 >
 
 /** Downloads a snapshot to `path`. Called after the data directory is locked. */
@@ -174,7 +174,7 @@ export async function restoreInto(
   await writeRestored(dataDir, {
     beginning,
     state,
-    origin: formatOrigin(checksum, revision, options.fileDigest),
+    origin: formatOrigin(checksum, revision, options.snapshotFile),
     hasAuth: contents.auth.enabled,
     isWhole: true,
   })
