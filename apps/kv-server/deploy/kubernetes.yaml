@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# ab6e7bec9a90f419800759bfd3e57fd6de06ebe4d68cb18f1b7aafa37be7fc72
+# 3cac587ddbdffc53c976bfe5aac119b36220e9ca076e8608e39f226144f8280b
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

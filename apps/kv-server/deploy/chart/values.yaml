@@ -14,12 +14,14 @@ stopped: false
 # While `stopped`, runs a pod for each volume that logs its last index, revision and number of keys.
 inspect: false
 # After quorum loss, the pod whose data survives, such as coracle-1. See "Quorum loss" in the Kubernetes guide.
-# While `stopped`, it becomes a single-member cluster. Otherwise, pods with data of the old cluster do not start.
+# While `stopped`, it becomes a single-member cluster, and the other volumes are fenced: their pods do not start.
 forceNewCluster: ''
+# While `stopped`, lifts the fence from all volumes. Use it only if no volume holds a recovered or restored cluster.
+unfence: false
 
 # Restores a backup with the `backup` settings. See "Backup and restore" in the Kubernetes guide.
 restore:
-  # While `stopped`, restores into a new volume for pod 0. Otherwise, pods with data of the old cluster do not start.
+  # While `stopped`, restores into a new volume for pod 0, and fences the other volumes: their pods do not start.
   enabled: false
   # The archive URL. Default: backup.to.
   from: ''
@@ -43,7 +45,7 @@ initialSnapshot:
 
 # Shared with a parent chart.
 global:
-  # Replaces the registry in image.repository, or is prepended if it has none.
+  # Prepended to image.repository, unless that names a registry.
   imageRegistry: ''
   # Names of Secrets, in addition to image.pullSecrets.
   imagePullSecrets: []

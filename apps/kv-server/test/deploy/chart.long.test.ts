@@ -42,6 +42,12 @@ interface StatefulSet {
   }
 }
 
+/** Returns the spec of each pod by name. */
+function podsIn(manifests: string) {
+  const pods = parseAllDocuments(manifests).filter((each) => each.get('kind') === 'Pod')
+  return new Map(pods.map((pod) => pod.toJS()).map(({ metadata, spec }) => [metadata.name, spec]))
+}
+
 function statefulSetIn(manifests: string): StatefulSet['spec'] {
   const all = parseAllDocuments(manifests).map((each) => each.toJS() as StatefulSet)
   const found = all.find(({ kind }) => kind === 'StatefulSet')
@@ -235,6 +241,29 @@ test.runIf(isInstalled('helm')).each([
   expect(() => render([setting, 'image.tag=0.6.0'])).toThrow('requires Coracle 0.7')
 })
 
+test.runIf(isInstalled('helm')).each([
+  ['forceNewCluster=coracle-1', ['coracle-0-fence', 'coracle-2-fence'], 'on'],
+  ['restore.enabled=true,restore.from=s3://b/p', ['coracle-1-fence', 'coracle-2-fence'], 'on'],
+  ['unfence=true', ['coracle-0-unfence', 'coracle-1-unfence', 'coracle-2-unfence'], 'off'],
+])('while stopped, %s runs the pods %s', (setting, names, value) => {
+  const pods = [...podsIn(render([setting, 'stopped=true']))]
+  const fencing = pods.filter(([, { containers }]) => containers[0].args[1] === `--fence=${value}`)
+  expect(fencing.map(([name]) => name)).toEqual(names)
+})
+
+test.runIf(isInstalled('helm'))('the fence cannot be lifted during a recovery', () => {
+  expect(() => render(['unfence=true'])).toThrow('requires stopped')
+  expect(() => render(['unfence=true,stopped=true,forceNewCluster=coracle-1'])).toThrow('combined')
+})
+
+test.runIf(isInstalled('helm')).each(['origin.test/coracle', 'host:5000/coracle', 'localhost/c'])(
+  'global.imageRegistry does not change the repository %s',
+  (repository) => {
+    const manifests = render([`global.imageRegistry=mirror.test,image.repository=${repository}`])
+    expect(manifests).toContain(`image: "${repository}:`)
+  },
+)
+
 test.runIf(isInstalled('helm'))('a restore writes to the claim of pod 0 in any release', () => {
   const manifests = render([...BACKUP, 'stopped=true,restore.enabled=true'], 'shop')
   const find = (kind: string) =>
@@ -247,7 +276,7 @@ test.runIf(isInstalled('helm'))('a restore writes to the claim of pod 0 in any r
     metadata: { name: claimName, labels: selector.matchLabels },
     spec: volumeClaimTemplates[0].spec,
   })
-  const { volumes, containers } = find('Pod').spec
+  const { volumes, containers } = podsIn(manifests).get('shop-coracle-restore')!
   expect(volumes).toEqual([{ name: 'data', persistentVolumeClaim: { claimName } }])
   expect(containers[0].envFrom).toContainEqual({ secretRef: { name: 'aws' } })
 })
@@ -264,7 +293,7 @@ test.runIf(isInstalled('helm')).each([
     ...BACKUP,
     setting,
     'podAnnotations.mesh=off,extraVolumes[0].name=ca,extraVolumeMounts[0].name=ca',
-    'global.imageRegistry=mirror.test,image.repository=origin.test:5000/team/coracle,image.tag=v',
+    'global.imageRegistry=mirror.test,image.repository=team/coracle,image.tag=v',
     'image.pullSecrets[0].name=a,global.imagePullSecrets[0]=b,global.imagePullSecrets[1].name=c',
   )
   const { metadata, spec } = object.spec.template ?? object

@@ -8,7 +8,6 @@ import type { Operator } from './operator.ts'
 import { waitFor } from './wait.ts'
 
 const PASSWORD = ['auth.rootPasswordSecret=password', 'auth.rootPasswordKey=root']
-const RECOVERY_PODS = 'pods -l app.kubernetes.io/name=coracle-recovery'
 
 class Manifests implements AsyncDisposable {
   readonly #operator: Operator
@@ -34,7 +33,7 @@ class Manifests implements AsyncDisposable {
       file,
       await this.#operator.api.run('helm', 'template', 'coracle', chart, ...set),
     )
-    await this.#operator.kubectl(`delete ${RECOVERY_PODS}`)
+    await this.#operator.deleteRecoveryPods()
     await this.#operator.kubectl(`apply -f ${file}`)
   }
 
@@ -94,6 +93,7 @@ async function recover(
   await apply('stopped=true', 'forceNewCluster=coracle-0')
   await operator.awaitPhase('coracle-recovery', 'Failed')
   assert.match(kubelet.logOf('coracle-recovery'), /has never received any data/)
+  await operator.awaitFencing('fence', 'coracle-1', 'coracle-2')
 
   await apply('stopped=true', 'inspect=true')
   const [empty, latest, stale] = await operator.countKeys(3)
@@ -102,6 +102,7 @@ async function recover(
 
   await apply('stopped=true', 'forceNewCluster=coracle-1')
   await operator.awaitPhase('coracle-recovery', 'Succeeded')
+  await operator.awaitFencing('fence', 'coracle-0', 'coracle-2')
   await apply('forceNewCluster=coracle-1')
   await operator.awaitFenced('coracle-0', 'coracle-2')
   await release.verifyMember(1, 1)

@@ -127,7 +127,9 @@ export class Kubelet implements AsyncDisposable {
     const threshold = pod.spec.containers[0].readinessProbe?.failureThreshold ?? 1
     const ready = worker.exit === undefined && worker.failedProbes < threshold ? 'True' : 'False'
     const outcome = worker.exit?.code === 0 ? 'Succeeded' : 'Failed'
-    const phase = worker.restartAtMs === Infinity ? outcome : 'Running'
+    const isInitializing = pod.spec.initContainers !== undefined && !worker.isInitialized
+    const activity = isInitializing ? 'Pending' : 'Running'
+    const phase = worker.restartAtMs === Infinity ? outcome : activity
     if (worker.reported === phase + ready) return
     const conditions = [{ type: 'Ready', status: ready, lastTransitionTime: new Date() }]
     const patch = { metadata: { uid }, status: { phase, conditions } }

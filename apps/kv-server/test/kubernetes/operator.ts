@@ -4,6 +4,9 @@ import type { Kubelet } from './kubelet.ts'
 import type { Release } from './release.ts'
 import { waitFor } from './wait.ts'
 
+const PENDING_MEMBERS =
+  '--field-selector=status.phase=Pending -l app.kubernetes.io/name=coracle,app.kubernetes.io/instance=coracle'
+
 export const MUTUAL_TLS = 'tls.clientSecret=member,tls.peerSecret=member'
 
 export class Operator {
@@ -84,8 +87,22 @@ export class Operator {
     for (const pod of pods) await this.awaitLog('must not start', pod)
   }
 
+  /** Waits for the pods that fence these members' volumes, or that lift the fence. */
+  async awaitFencing(action: 'fence' | 'unfence', ...pods: string[]): Promise<void> {
+    for (const pod of pods) await this.awaitPhase(`${pod}-${action}`, 'Succeeded')
+  }
+
+  /** Replaces the volumes that the guide's command selects, which must be those of `pods`. */
   async replaceVolumes(...pods: string[]): Promise<void> {
-    await this.kubectl(`delete ${pods.map((pod) => `pvc/data-${pod} pod/${pod}`).join(' ')}`)
+    await waitFor(`only ${pods.join(' and ')} are pending`, async () => {
+      const pending = await this.kubectl(`get pod -o name ${PENDING_MEMBERS}`)
+      return pending === pods.map((pod) => `pod/${pod}\n`).join('')
+    })
+    for (const pod of pods) await this.kubectl(`delete pvc/data-${pod} pod/${pod}`)
+  }
+
+  async deleteRecoveryPods(): Promise<void> {
+    await this.kubectl('delete pod -l app.kubernetes.io/name=coracle-recovery')
   }
 
   async takeDown(pod: string): Promise<void> {

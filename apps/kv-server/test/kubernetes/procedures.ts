@@ -60,24 +60,54 @@ export async function recoverFromQuorumLoss(operator: Operator): Promise<void> {
   const [stale, latest] = await operator.countKeys(3)
   assert.ok(stale! < latest!)
   // The operator first recovers from the stale member, sees its data, and then corrects the choice.
-  await release.upgrade('inspect=false,forceNewCluster=coracle-0')
+  await release.upgrade('inspect=false')
+  await operator.kubectl('delete pvc data-coracle-2')
+  await release.upgrade('forceNewCluster=coracle-0')
+  await operator.awaitFencing('fence', 'coracle-1')
   await release.upgrade('forceNewCluster=coracle-0')
   await assert.rejects(release.upgrade('forceNewCluster=,stopped=false'), /cannot end the recovery/)
-  // The old members start first, and must wait for the survivor.
+  // The old member starts first, and is already fenced.
   kubelet.down.add('coracle-0')
   await release.upgrade('stopped=false,autoJoin=true')
-  await operator.awaitLog('waiting for the survivor')
+  await operator.awaitFenced('coracle-1')
   kubelet.down.clear()
-  await operator.awaitFenced('coracle-1', 'coracle-2')
+  await operator.awaitReadiness('coracle-2', true)
   await release.upgrade('stopped=true,forceNewCluster=')
   await release.awaitNoPods()
   await release.upgrade(force)
+  // Pod 2 has joined the rejected survivor.
+  await operator.awaitFencing('fence', 'coracle-0', 'coracle-2')
   await release.upgrade('stopped=false')
   await operator.awaitFenced('coracle-0', 'coracle-2')
   await release.verifyMember(1, 1)
-  await operator.replaceVolumes('coracle-0', 'coracle-2')
+  await operator.kubectl('delete pvc/data-coracle-2 pod/coracle-2')
+  // With an empty volume, pod 2 becomes a voter. Deleting that volume would lose quorum again.
+  await release.verifyMember(2, 2)
+  await operator.replaceVolumes('coracle-0')
   await release.verify(3)
   await release.upgrade('forceNewCluster=')
+}
+
+/** Chooses a survivor with an empty volume, rolls back, and then returns to the old cluster. */
+export async function cancelRecovery(operator: Operator): Promise<void> {
+  const { release, api } = operator
+  const template = '--template={{.Release.Version}}'
+  const revision = (await api.run('helm', 'get', 'all', 'coracle', template)).trim()
+  await release.upgrade('stopped=true')
+  await release.awaitNoPods()
+  const { spec } = await api.call<{ spec: object }>('persistentvolumeclaims/data-coracle-0')
+  await operator.kubectl('delete pvc data-coracle-0')
+  await api.call('persistentvolumeclaims', 'POST', { metadata: { name: 'data-coracle-0' }, spec })
+  await assert.rejects(release.upgrade('forceNewCluster=coracle-0'), /coracle-recovery/)
+  await operator.awaitFencing('fence', 'coracle-1', 'coracle-2')
+  await operator.deleteRecoveryPods()
+
+  await api.run('helm', 'rollback', 'coracle', revision)
+  await operator.awaitFenced('coracle-1', 'coracle-2')
+
+  await release.upgrade('stopped=true,forceNewCluster=,unfence=true')
+  await operator.awaitFencing('unfence', 'coracle-0', 'coracle-1', 'coracle-2')
+  await release.upgrade('stopped=false,unfence=false')
 }
 
 export async function backUpAndRestore(
@@ -96,8 +126,9 @@ export async function backUpAndRestore(
   await operator.kubectl('delete pvc data-coracle-0')
   await release.upgrade('restore.enabled=true')
   await operator.awaitPhase('coracle-restore', 'Succeeded')
-  await release.upgrade('stopped=false,autoJoin=true')
   const others = Array.from({ length: replicas - 1 }, (_, i) => `coracle-${i + 1}`)
+  await operator.awaitFencing('fence', ...others)
+  await release.upgrade('stopped=false,autoJoin=true')
   await operator.awaitFenced(...others)
   await release.verifyMember(0, 1)
   await operator.replaceVolumes(...others)

@@ -5,6 +5,7 @@ import { runFromTemplate } from './gitops.ts'
 import { MUTUAL_TLS, type Operator } from './operator.ts'
 import {
   backUpAndRestore,
+  cancelRecovery,
   recoverFromQuorumLoss,
   scaleDown,
   scaleUpWithFailure,
@@ -42,6 +43,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await operator.step('reinstall on the restored volume', 3, async () => {
       await operator.api.run('helm', 'uninstall', 'coracle')
       await operator.release.awaitNoPods()
+      const withSnapshot = operator.release.install('initialSnapshot.claim=snapshot')
+      await assert.rejects(withSnapshot, /claims of an earlier installation/)
       await operator.release.install(`autoJoin=false,${MUTUAL_TLS}`)
       assert.match(await operator.kubectl('get cm/coracle-initial -o yaml'), /STATE: existing/)
     })
@@ -84,6 +87,12 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await operator.release.verify(3)
       await operator.kubectl('delete pod/coracle-1')
     })
+  },
+
+  async 'cancel-recovery'(operator) {
+    await operator.installSecurely(3)
+    await operator.stepUnderLoad('write data', 3, () => operator.release.awaitWrites())
+    await operator.step('cancel a rejected recovery', 3, () => cancelRecovery(operator))
   },
 
   async 'enable-tls'(operator) {

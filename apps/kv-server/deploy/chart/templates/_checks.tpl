@@ -29,6 +29,9 @@ them too, even if it was never ready, so after a failed install they can only be
 {{- if and (include "coracle.rootPasswordSecret" .) (not (get $recorded "coracle/root-password")) }}
 {{- fail "auth.rootPasswordSecret applies only to a new cluster. Nothing was changed. Clear it, and run `coracle user add root` and `coracle auth enable`. If the cluster never formed, uninstall it and delete its volume claims" }}
 {{- end }}
+{{- else if and (include "coracle.snapshot" .) (include "coracle.exists" .) (eq .Values.initialClusterState "new") (not (or .Values.stopped (include "coracle.survivor" .))) }}
+{{- /* The pods cannot make this check, because they do not mount the snapshot if the cluster exists. */}}
+{{- fail "initialSnapshot applies only to a new cluster, but the volume claims of an earlier installation exist. Nothing was changed. To keep their data, set initialClusterState=existing. To start from the snapshot, delete them" }}
 {{- end }}
 {{- end }}
 
@@ -97,11 +100,14 @@ after an accidental scale-down.
 {{- fail "forceNewCluster and restore.enabled cannot be combined. Nothing was changed" }}
 {{- end }}
 {{- $survivor := include "coracle.survivor" . }}
+{{- if and .Values.unfence (or $survivor (not .Values.stopped)) }}
+{{- fail "unfence requires stopped=true, and cannot be combined with forceNewCluster or restore.enabled. Nothing was changed" }}
+{{- end }}
 {{- $tag := toString .Values.image.tag }}
 {{- if and .Values.forceNewCluster (regexMatch "^v?0[.][0-5]([^0-9]|$)" $tag) }}
 {{- fail "forceNewCluster requires a later image. Nothing was changed. Set image.tag to 0.7 or later, which is safe while the cluster is stopped" }}
 {{- end }}
-{{- if and (empty .Values.stopped | ternary $survivor .Values.inspect) (regexMatch "^v?0[.][0-6]([^0-9]|$)" $tag) }}
+{{- if and (empty .Values.stopped | ternary $survivor (or .Values.inspect .Values.unfence)) (regexMatch "^v?0[.][0-6]([^0-9]|$)" $tag) }}
 {{- fail "this step of the recovery requires Coracle 0.7 or later. Nothing was changed. Change image.tag, which is safe while the cluster is stopped" }}
 {{- end }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coracle.name" .) }}
@@ -123,7 +129,7 @@ after an accidental scale-down.
 {{- end }}
 {{- end }}
 {{- if $old }}
-{{- fail (printf "cannot end the recovery, because these pods may have data of the old cluster: %s. Nothing was changed. Keep forceNewCluster or restore.enabled set while you start the cluster, check the data of %s, replace the volumes of those pods, and wait until they are ready. If the recovery failed and changed nothing, `helm rollback` cancels it" (join ", " $old) $survivor) }}
+{{- fail (printf "cannot end the recovery, because these pods may have data of the old cluster: %s. Nothing was changed. Keep forceNewCluster or restore.enabled set while you start the cluster, check the data of %s, replace the volumes of those pods, and wait until they are ready. If the recovery failed and changed nothing, cancel it with `unfence`; see \"Quorum loss\" in the Kubernetes guide" (join ", " $old) $survivor) }}
 {{- end }}
 {{- end }}
 {{- end }}

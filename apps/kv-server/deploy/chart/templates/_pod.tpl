@@ -33,10 +33,11 @@ spec:
         - { name: peer, containerPort: 2380 }
         - { name: metrics, containerPort: 2381 }
       # Allows five minutes for loading a large snapshot.
+      {{- /* With a root password, it allows an hour, because a joining member may have to catch up before it listens. */}}
       startupProbe:
         httpGet: { path: /livez, port: metrics }
         periodSeconds: 5
-        failureThreshold: 60
+        failureThreshold: {{ if include "coracle.rootPasswordSecret" . }}720{{ else }}60{{ end }}
       livenessProbe:
         httpGet: { path: /livez, port: metrics }
         timeoutSeconds: 15

@@ -50,13 +50,16 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{/* As in Docker, the first component of a repository is a registry if it looks like a host. */}}
+{{/*
+A repository that names a registry keeps it, because a parent chart may set the global one for its other images. As in
+Docker, the first component is a registry if it looks like a host.
+*/}}
 {{- define "coracle.repository" -}}
-{{- with (.Values.global | default dict).imageRegistry -}}
-{{ trimSuffix "/" . }}/{{ regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $.Values.image.repository "" }}
-{{- else -}}
+{{- $registry := (.Values.global | default dict).imageRegistry }}
+{{- if and $registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" .Values.image.repository)) -}}
+{{ trimSuffix "/" $registry }}/
+{{- end -}}
 {{ .Values.image.repository }}
-{{- end }}
 {{- end }}
 
 {{- define "coracle.containerSettings" -}}

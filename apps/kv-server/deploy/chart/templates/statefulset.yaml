@@ -24,8 +24,12 @@ metadata:
     {{- with include "coracle.rootPasswordSecret" . }}
     coracle/root-password: {{ . | quote }}
     {{- end }}
-    {{- with include "coracle.survivor" . | default (and .Values.stopped (include "coracle.liveSurvivor" .)) }}
-    coracle/survivor: {{ . | quote }}
+    {{- $survivor := include "coracle.survivor" . | default (and .Values.stopped (include "coracle.liveSurvivor" .)) }}
+    {{- if .Values.unfence }}
+    {{- /* Not omitted, because Helm may keep an annotation that a failed upgrade added. */}}
+    coracle/survivor: ''
+    {{- else if $survivor }}
+    coracle/survivor: {{ $survivor | quote }}
     {{- end }}
 spec:
   replicas: {{ if .Values.stopped }}0{{ else }}{{ .Values.replicas }}{{ end }}
