@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 3cac587ddbdffc53c976bfe5aac119b36220e9ca076e8608e39f226144f8280b
+# b72e32a439f6e311f2efa4671c374d9241586a3e189ef5c67b7c2bc29f0d9d29
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

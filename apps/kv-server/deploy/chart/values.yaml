@@ -87,7 +87,7 @@ tls:
 
 # Continuous backup. The backup agent runs in a separate Deployment.
 backup:
-  # The archive URL, such as s3://bucket/prod. Default: no backup.
+  # The archive's S3 URL, such as s3://bucket/prod. Default: no backup.
   to: ''
   # The retention period.
   keep: 14d

@@ -294,7 +294,7 @@ test.runIf(isInstalled('helm')).each([
     setting,
     'podAnnotations.mesh=off,extraVolumes[0].name=ca,extraVolumeMounts[0].name=ca',
     'global.imageRegistry=mirror.test,image.repository=team/coracle,image.tag=v',
-    'image.pullSecrets[0].name=a,global.imagePullSecrets[0]=b,global.imagePullSecrets[1].name=c',
+    'image.pullSecrets[0].name=a,image.pullSecrets[1]=b,global.imagePullSecrets[0]=b,global.imagePullSecrets[1].name=c',
   )
   const { metadata, spec } = object.spec.template ?? object
   expect(metadata.annotations.mesh).toBe('off')

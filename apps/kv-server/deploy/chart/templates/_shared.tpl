@@ -32,8 +32,8 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- if eq (toString $context.enabled) "false" }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end -}}
 automountServiceAccountToken: false
 securityContext: {{- toYaml (omit $context "enabled") | nindent 2 }}
-{{- $pullSecrets := .Values.image.pullSecrets | default list }}
-{{- range (.Values.global | default dict).imagePullSecrets }}
+{{- $pullSecrets := list }}
+{{- range concat (.Values.image.pullSecrets | default list) ((.Values.global | default dict).imagePullSecrets | default list) }}
 {{- $pullSecrets = append $pullSecrets (kindIs "string" . | ternary (dict "name" .) .) }}
 {{- end }}
 {{- with uniq $pullSecrets }}
