@@ -12,7 +12,9 @@ export async function startStores(): Promise<{
   network: ReturnType<typeof memoryNetwork>
   stores: [StartedKvStore, StartedKvStore, StartedKvStore]
 }> {
-  const { environment } = virtualWorld()
+  const virtual = virtualWorld().environment
+  // Without `timeOfDay`, schedules would follow the real clock.
+  const environment = { ...virtual, timeOfDay: () => Date.UTC(2026, 0) + virtual.now() }
   const network = memoryNetwork({ environment })
   const membership = bootstrapMembership(ids.map((id) => ({ id, address: '' })))
   const start = async (id: string): Promise<StartedKvStore> => {
