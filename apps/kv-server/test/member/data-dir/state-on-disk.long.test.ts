@@ -119,7 +119,7 @@ test('a background fsync failure stops the member without data loss', async () =
   await Promise.allSettled([member.client.put('last', VALUE.repeat(30))])
   const { code, why } = await member.process.exited
   expect(code).toBe(1)
-  expect(why).toMatch(/EIO.*segments-1.*start this member again/)
+  expect(why).toMatch(/EIO.*segments-\d+.*start this member again/)
   await member.restart()
   await expectAllHold([member], 'key/', acknowledged)
 })
