@@ -109,7 +109,7 @@ export async function findStartPoint(
     if (isOwn) return { ...(await bridgeGap(context, end, signal)), ...times }
   }
   if (isOwn && comparison === 'diverged') {
-    const message = `timeline ${timeline.name} ends at revision ${last.revision}, and may have writes that this cluster lacks, for example after a recovery. Restores now default to a new timeline: select the old one to get those writes`
+    const message = `timeline ${timeline.name} ends at revision ${last.revision}, and may have writes that this cluster lacks, for example after a recovery. Restores now default to a new timeline: select the previous timeline to restore those writes`
     context.log({ level: 'warn', type: 'backup-diverged', message })
   }
   const parent = isOwn ? { timeline: timeline.name, revision: status.revision } : status.parent

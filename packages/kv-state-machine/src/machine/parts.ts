@@ -1,4 +1,4 @@
-/** Creates and connects the components that both state machines consist of. */
+/** Creates and connects the components of both state machines. */
 import { checkMethods, checkObject, checkOptional } from '@coracle/raft-core/checks'
 import { AuthObservers } from '../auth/auth-commands.ts'
 import type { Checkpoints } from '../engine/checkpoint/checkpoints.ts'

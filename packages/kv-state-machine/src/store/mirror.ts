@@ -30,7 +30,7 @@ import type { ProgressWatch, Watches } from './watches.ts'
 const LOCAL = { maxLagMs: Number.POSITIVE_INFINITY }
 /**
  * How often `reached` checks the member's revision. Writes to other keys do not notify a mirror, so
- * that they cost nothing while nobody waits.
+ * that they cost nothing while no caller is waiting.
  */
 const PROGRESS_POLL_MS = 20
 

@@ -67,9 +67,10 @@ async function snapshotHasAuth({ dataDir }: ServerConfig, storage: Storage): Pro
   try {
     await using state = openState({ dataDir, fsync: false }, { location })
     const { stateMachine } = state
-    await stateMachine.loadSnapshot(new AbortController())
+    const { signal } = new AbortController()
+    await stateMachine.loadSnapshot({ signal })
     await stateMachine.writeSnapshot(snapshot.meta, snapshot.chunks)
-    await stateMachine.adopt(new AbortController())
+    await stateMachine.adopt({ signal })
     return stateMachine.auth.enabled
   } finally {
     await remove()

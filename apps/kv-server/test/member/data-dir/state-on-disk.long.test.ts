@@ -119,7 +119,8 @@ test('a background fsync failure stops the member without data loss', async () =
   await Promise.allSettled([member.client.put('last', VALUE.repeat(30))])
   const { code, why } = await member.process.exited
   expect(code).toBe(1)
-  expect(why).toMatch(/EIO.*segments-\d+.*start this member again/)
+  // The initial snapshot uses the file numbers 1 and 2.
+  expect(why).toMatch(/EIO.*segments-3.*start this member again/)
   await member.restart()
   await expectAllHold([member], 'key/', acknowledged)
 })
