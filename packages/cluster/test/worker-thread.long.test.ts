@@ -101,7 +101,7 @@ test('status().appliedTerm advances with the state machine, and not with the ter
   const elect = ({ node }: typeof a) =>
     eventually(async () => {
       const leader = [a, b, lagging].find((each) => each.node.status().role === 'leader')
-      await leader?.node.transferLeadership(node.id)
+      if (leader?.node !== node) await leader?.node.transferLeadership(node.id)
       expect(node.status().role).toBe('leader')
     })
   await elect(a)
