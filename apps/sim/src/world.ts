@@ -19,14 +19,16 @@ export class RecordedWorld {
   }
   readonly trace: Trace
   violation: Violation | null = null
-  readonly #timing: { readonly tickMs: number; readonly electionMs: number }
+  /** Checks that run after the scenario, before the run ends. */
+  readonly finalChecks: (() => Promise<unknown>)[] = []
+  readonly timing: { readonly tickMs: number; readonly electionMs: number }
 
   constructor(
     traceLines: number,
     timing: { readonly tickMs: number; readonly electionMs: number },
   ) {
     this.trace = new Trace(this.clock, traceLines)
-    this.#timing = timing
+    this.timing = timing
   }
 
   record(kind: string, detail: string): void {
@@ -45,22 +47,26 @@ export class RecordedWorld {
 
   /** Sleeps for the given number of election timeouts. */
   sleepTimeouts(timeouts: number): Promise<void> {
-    return this.clock.sleep(timeouts * this.#timing.electionMs)
+    return this.clock.sleep(timeouts * this.timing.electionMs)
   }
 
   /** Polls a condition, and reports a liveness violation on timeout. */
   async eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.#timing.electionMs
+    const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.timing.electionMs
     while (!(await isTrue())) {
       if (this.clock.now >= deadline) this.violated('liveness', `timed out waiting until ${what}`)
-      await this.clock.sleep(this.#timing.tickMs)
+      await this.clock.sleep(this.timing.tickMs)
     }
   }
 
   /** Advances virtual time until `work` completes or an invariant is violated. */
   async run(work: Promise<unknown>, of: Pick<Report, 'seed' | 'plan'>): Promise<Report> {
     let isOver = false
-    this.spawn(work.then(() => (isOver = true)))
+    const finish = async (): Promise<void> => {
+      for (const check of this.finalChecks) await check()
+      isOver = true
+    }
+    this.spawn(work.then(finish))
     await this.clock.run(() => isOver || this.violation !== null)
     return {
       ...of,

@@ -1,10 +1,79 @@
 import type { SimulatedHost } from './host.ts'
 import type { HostWorld } from './world.ts'
 
+/** Affects `host`, and resolves when the fault has ended, after about `ms`. */
+export type Fault<Host> = (host: Host, ms: number) => Promise<unknown>
+
+/** The hosts of a deployment, and how faults affect them. */
+export interface FaultTarget<Host> {
+  hosts(): readonly Host[]
+  /** Starts a crashed host. Must ignore a host that is up or no longer deployed. */
+  start(host: Host): void
+  /** Chooses the host for the next fault. Default: a random host. */
+  pickHost?(): Host
+  /** The longest fault, in election timeouts. Most faults are much shorter. Default: 10. */
+  readonly maxTimeouts?: number
+  /** Faults that only this product has, by name. They are mixed with the common faults. */
+  readonly extra?: Readonly<Record<string, Fault<Host>>>
+}
+
 /**
- * Faults that need no operator, by name. Each one affects `host`, and resolves when it has ended,
- * after `ms`. They can overlap. `start` must ignore a host that is up or no longer deployed.
+ * Injects the faults that every deployment must survive without an operator: crashes, power loss,
+ * pauses, slow disks, partitions, slow links and DNS failures. `Invariants` has an example.
  */
+export class Faults<Host extends SimulatedHost<unknown>> {
+  readonly #world: HostWorld
+  readonly #target: FaultTarget<Host>
+  readonly #enabled: readonly (readonly [string, Fault<Host>])[]
+
+  constructor(world: HostWorld, target: FaultTarget<Host>) {
+    const common = transientFaults(
+      world,
+      () => target.hosts(),
+      (host) => target.start(host),
+    )
+    const all = world.random.shuffle(Object.entries({ ...common, ...target.extra }))
+    this.#world = world
+    this.#target = target
+    // A run with few kinds of faults repeats them, which reaches states that a uniform mix does not.
+    this.#enabled = all.slice(0, world.random.whole(3, all.length))
+  }
+
+  /** Injects one random fault, and resolves when it has ended. Faults can overlap. */
+  async inject(host: Host = this.#pickHost()): Promise<void> {
+    const { random, timing } = this.#world
+    const [name, fault] = random.pick(this.#enabled)
+    const timeouts = random.next() * random.pick([1, 4, this.#target.maxTimeouts ?? 10])
+    this.#world.record(`fault: ${name}`, host.address)
+    await fault(host, timeouts * timing.electionMs)
+  }
+
+  /**
+   * Injects overlapping faults while `work` runs, on average one per `meanTimeouts` election
+   * timeouts. Resolves when `work` and the last fault have ended.
+   */
+  async during(work: () => Promise<unknown>, meanTimeouts = 2): Promise<void> {
+    const world = this.#world
+    const injected: Promise<void>[] = []
+    let isOver = false
+    const scheduleNext = (): void => {
+      world.clock.after(world.random.exponential(meanTimeouts * world.timing.electionMs), () => {
+        if (isOver) return
+        injected.push(this.inject())
+        scheduleNext()
+      })
+    }
+    scheduleNext()
+    await work()
+    isOver = true
+    await Promise.all(injected)
+  }
+
+  #pickHost(): Host {
+    return this.#target.pickHost?.() ?? this.#world.random.pick(this.#target.hosts())
+  }
+}
+
 export function transientFaults<Host extends SimulatedHost<unknown>>(
   { clock, random, network }: HostWorld,
   hosts: () => readonly Host[],
@@ -38,6 +107,14 @@ export function transientFaults<Host extends SimulatedHost<unknown>>(
     },
     async partition({ address }, ms) {
       for (const other of hosts()) if (random.chance(0.8)) network.partition(address, other.address)
+      await clock.sleep(ms)
+      network.heal()
+    },
+    async 'one-way partition'({ address }, ms) {
+      const isIncoming = random.chance(0.5)
+      for (const other of hosts())
+        if (isIncoming) network.cut(other.address, address)
+        else network.cut(address, other.address)
       await clock.sleep(ms)
       network.heal()
     },

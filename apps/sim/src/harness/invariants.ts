@@ -12,29 +12,55 @@ export interface Service<Host> {
   hosts(): readonly Host[]
   /** Returns the host's view if it is a leader that accepts requests. */
   leaderView(host: Host): View | null
-  /** Resolves with whether the write was acknowledged. */
+  /**
+   * Sends one write, without retrying, and resolves with whether it was acknowledged. Must call the
+   * product before its first `await`, so that writes are issued in the order of their numbers.
+   */
   write(host: Host, write: number): Promise<boolean>
-  /** Makes a linearizable read. Resolves with all applied writes, or null if the read failed. */
+  /**
+   * Makes a linearizable read. Resolves with all applied writes in the order in which they were
+   * applied, or with null if the read failed or the host is down.
+   */
   read(host: Host): Promise<readonly number[] | null>
+  /** The reason why the product does not guarantee `call order`. Disables that invariant. */
+  readonly unorderedBecause?: string
 }
 
 /** Clients give up after this many election timeouts, because a crashed host never responds. */
 const CLIENT_TIMEOUTS = 5
 /** The interval at which leaders are compared, in election timeouts. */
 const WATCH_TIMEOUTS = 0.125
+/** The mean interval between the checker's own reads, in election timeouts. */
+const AUDIT_TIMEOUTS = 3
 
 /**
  * Checks the invariants of every deployment:
  *
- * - `one cluster`: two clusters never serve, unless one of them started during a partition.
+ * - `one cluster`: two clusters never serve, unless their leaders could not reach each other.
  * - `no lost write`: a read returns every acknowledged write whose loss no operator has confirmed.
  * - `liveness`: after the faults stop, every host serves writes and reads.
+ *
+ * From its construction on, the checker compares the leaders and reads from random hosts. When the
+ * scenario ends, it writes and reads at every host. A deployment only has to send all of its writes
+ * through `write`, `underLoad` or `track`:
+ *
+ * ```ts
+ * const invariants = new Invariants(world, { hosts, leaderView, write, read })
+ * const faults = new Faults(world, { hosts, start })
+ * await invariants.underLoad(() => faults.during(() => replaceMember()))
+ * // A client of the deployment's own, whose write `Service.read` must report too.
+ * await invariants.track((write) => transferWithRetries(write))
+ * // Before the restored cluster starts.
+ * invariants.confirmLoss(writesInBackup)
+ * ```
  */
 export class Invariants<Host extends SimulatedHost<unknown>> {
   readonly #world: HostWorld
   readonly #service: Service<Host>
-  #acknowledged: readonly number[] = []
+  /** Replaced whenever an operator confirms a loss. */
+  #acknowledged: number[] = []
   #writes = 0
+  #isStopped = false
   /** Pairs of cluster IDs that first served together after a partition. */
   readonly #splits = new Set<string>()
 
@@ -42,37 +68,69 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     this.#world = world
     this.#service = service
     world.spawn(this.#watchLeaders())
+    world.spawn(this.#audit())
+    world.finalChecks.push(() => this.finish())
+  }
+
+  /** The acknowledged writes that must not be lost. */
+  get acknowledged(): readonly number[] {
+    return [...this.#acknowledged]
   }
 
   /** Makes one write, and resolves with whether it was acknowledged. */
-  async write(host: Host): Promise<boolean> {
+  write(host: Host): Promise<boolean> {
+    return this.track(async (write) => !!(await this.#request(this.#service.write(host, write))))
+  }
+
+  /**
+   * Numbers a write that the caller sends, and records its acknowledgement. `send` may retry, has
+   * no timeout, and resolves with whether the write was acknowledged.
+   */
+  async track(send: (write: number) => Promise<boolean>): Promise<boolean> {
+    const acknowledged = this.#acknowledged
     const write = (this.#writes += 1)
-    if (!(await this.#request(this.#service.write(host, write)))) return false
-    this.#acknowledged = [...this.#acknowledged, write]
+    if (!(await send(write))) return false
+    acknowledged.push(write)
     this.#world.tally.acknowledged += 1
     return true
   }
 
   /** Makes one read and checks it. Resolves with the applied writes, or null if the read failed. */
   async read(host: Host): Promise<readonly number[] | null> {
-    const before = this.#acknowledged
+    const before = this.acknowledged
     const found = await this.#request(this.#service.read(host))
     if (found === null) return null
     this.#world.tally.reads += 1
-    const lost = before.filter((write) => !found.includes(write))
+    const applied = new Set(found)
+    const lost = before.filter((write) => !applied.has(write) && this.#acknowledged.includes(write))
     if (lost.length > 0)
       this.#world.violated('no lost write', `${host.address} lacks the writes ${lost.join()}`)
     return found
   }
 
-  /** Records that an operator accepts the loss of all writes so far, except those in `kept`. */
+  /**
+   * Records that an operator accepts the loss of all writes so far, including those in flight,
+   * except the writes in `kept`.
+   */
   confirmLoss(kept: readonly number[]): void {
     this.#world.record('operator: confirm loss', `${kept.length} writes must remain`)
-    this.#acknowledged = this.#acknowledged.filter((write) => kept.includes(write))
+    this.#acknowledged = [...kept]
+    this.#writes = Math.max(this.#writes, ...kept)
+  }
+
+  /**
+   * Makes the final check at `hosts`, and stops checking. Runs by itself at the end of the run. Call
+   * it earlier to shut the deployment down, or if some hosts are not expected to serve.
+   */
+  async finish(hosts: readonly Host[] = this.#service.hosts()): Promise<void> {
+    if (this.#isStopped) return
+    await this.checkProgress(hosts)
+    this.#world.record('check: final reads', `${hosts.length} hosts`)
+    this.#isStopped = true
   }
 
   /** Sends writes and reads to random hosts while `work` runs. */
-  async underLoad(work: () => Promise<void>): Promise<void> {
+  async underLoad(work: () => Promise<unknown>): Promise<void> {
     const world = this.#world
     const load = { isOver: false }
     const run = async (): Promise<void> => {
@@ -101,10 +159,20 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     return Promise.race([request, this.#world.sleepTimeouts(CLIENT_TIMEOUTS).then(() => null)])
   }
 
+  async #audit(): Promise<void> {
+    const world = this.#world
+    const random = world.random.derive('audit')
+    while (!this.#isStopped) {
+      const hosts = this.#service.hosts().filter(({ running }) => running !== null)
+      if (hosts.length > 0 && this.#acknowledged.length > 0)
+        world.spawn(this.read(random.pick(hosts)))
+      await world.sleepTimeouts(2 * AUDIT_TIMEOUTS * random.next())
+    }
+  }
+
   async #watchLeaders(): Promise<void> {
     const world = this.#world
-    for (;;) {
-      await world.sleepTimeouts(WATCH_TIMEOUTS)
+    for (; !this.#isStopped; await world.sleepTimeouts(WATCH_TIMEOUTS)) {
       const leaders = this.#service.hosts().flatMap((host) => {
         const view = this.#service.leaderView(host)
         return view
@@ -115,7 +183,7 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
         for (const b of leaders) {
           if (isSameCluster(a, b)) continue
           const pair = `${String(a.clusterId)} ${String(b.clusterId)}`
-          if (Math.max(a.sinceMs, b.sinceMs) < world.network.partitionedUntilMs)
+          if (world.network.werePartitioned(a.address, b.address, Math.max(a.sinceMs, b.sinceMs)))
             this.#splits.add(pair)
           if (!this.#splits.has(pair))
             world.violated('one cluster', `${a.address} and ${b.address} lead different clusters`)

@@ -54,8 +54,8 @@ export class AddressNetwork extends VirtualNetwork {
   requests = 0
   /** Called when a response is sent. Returns an extra delay in milliseconds. */
   onResponse: (address: string, response: string) => number = () => 0
-  /** The end of the latest partition, or infinity while there is one. */
-  partitionedUntilMs: number = -Infinity
+  /** The end of each route's latest partition, or infinity while it lasts. */
+  readonly #cutUntilMs = new Map<string, number>()
   readonly #world: RecordedWorld
   readonly #options: Conditions
   readonly #dropped = new Set<string>()
@@ -76,7 +76,7 @@ export class AddressNetwork extends VirtualNetwork {
   }
 
   override cut(from: string, to: string): void {
-    this.partitionedUntilMs = Infinity
+    this.#cutUntilMs.set(`${from}>${to}`, Infinity)
     super.cut(from, to)
   }
 
@@ -87,8 +87,14 @@ export class AddressNetwork extends VirtualNetwork {
   }
 
   override heal(): void {
-    this.partitionedUntilMs = Math.min(this.partitionedUntilMs, this.clock.now)
+    for (const [route, untilMs] of this.#cutUntilMs)
+      this.#cutUntilMs.set(route, Math.min(untilMs, this.clock.now))
     super.heal()
+  }
+
+  /** Whether traffic between two addresses was dropped, in either direction, after `sinceMs`. */
+  werePartitioned(a: string, b: string, sinceMs: number): boolean {
+    return [`${a}>${b}`, `${b}>${a}`].some((route) => (this.#cutUntilMs.get(route) ?? -1) > sinceMs)
   }
 
   /** Serves requests at the client's address. Returns a function that stops listening. */

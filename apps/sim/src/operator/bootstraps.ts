@@ -71,6 +71,7 @@ export async function restore(original: Deployment, name: string): Promise<Deplo
   const environment = steadyEnvironment(world.clock, world.random)
   await restoreBackup(member?.backup() ?? [], { storage: host.disk.open(), environment })
   restored.lastSequence = original.lastSequence
+  restored.invariants.confirmLoss(original.invariants.acknowledged)
   await restored.startAll(restored.hosts)
   if (restored.clusterId === original.clusterId)
     world.violated(

@@ -1,11 +1,10 @@
 /** Operator actions on disks and backups, while transient faults overlap and clients keep writing. */
 import { recoverMember } from '@coracle/cluster'
-import { transientFaults } from '../harness/faults.ts'
+import { Faults } from '../harness/faults.ts'
 import type { Deployment } from './deployment.ts'
 import { prepareRestore } from './disasters.ts'
 import type { Host } from './host.ts'
 import type { Operation } from './rollouts.ts'
-import { ELECTION_MS } from './world.ts'
 
 type Action = (host: Host) => Promise<void> | void
 
@@ -20,25 +19,19 @@ export const combineFaults: Operation = async (deployment) => {
   const start = (host: Host): void => {
     if (!host.isUp && deployment.hosts.includes(host)) deployment.start(host)
   }
-  const faults = Object.entries(transientFaults(world, () => deployment.hosts, start))
-  await invariants.underLoad(async () => {
-    const ongoing: Promise<void>[] = []
-    for (let left = random.whole(4, 12); left > 0; left--) {
-      await world.sleepTimeouts(random.exponential(1.5))
+  const faults = new Faults(world, { hosts: () => deployment.hosts, start })
+  const operate = async (): Promise<void> => {
+    for (let left = random.whole(1, 4); left > 0; left--) {
+      await world.sleepTimeouts(random.exponential(4))
       const host = random.pick(deployment.hosts)
-      if (random.chance(0.3)) {
-        const [name, act] = random.pick(actions)
-        world.record(`operator: ${name}`, host.address)
-        await act(host)
-        for (const each of random.shuffle(deployment.hosts)) start(each)
-      } else {
-        const [name, inject] = random.pick(faults)
-        world.record(`fault: ${name}`, host.address)
-        ongoing.push(inject(host, random.next() * random.pick([1, 4, 10]) * ELECTION_MS))
-      }
+      const [name, act] = random.pick(actions)
+      world.record(`operator: ${name}`, host.address)
+      await act(host)
+      for (const each of random.shuffle(deployment.hosts)) start(each)
     }
-    await Promise.all(ongoing)
-  })
+    await world.sleepTimeouts(random.exponential(2))
+  }
+  await invariants.underLoad(() => faults.during(operate))
   await deployment.checkProgress()
   await deployment.waitUntilHealthy()
   await deployment.retire(deployment.hosts.slice(deployment.voters))

@@ -32,7 +32,6 @@ export class Deployment {
   clusterId: number | null = null
   /** The highest sequence number issued so far. */
   lastSequence = 0
-  #calls = 0
   #hostCount = 0
 
   constructor(name: string, world: World) {
@@ -140,8 +139,14 @@ export class Deployment {
 
   /** Requests the next sequence number from a random member, retrying until it succeeds. */
   async call({ mustSucceed }: { readonly mustSucceed: boolean }): Promise<void> {
+    await this.invariants.track(async (write) => {
+      await this.#retry(encodeCall(write), mustSucceed)
+      return true
+    })
+  }
+
+  async #retry(command: Uint8Array, mustSucceed: boolean): Promise<void> {
     const { world } = this
-    const command = encodeCall(256 * this.name.charCodeAt(0) + (this.#calls += 1))
     const sinceMs = world.clock.now
     const sequence: { value?: number } = {}
     let attempt: RunningMember<number> | null = null
@@ -165,7 +170,6 @@ export class Deployment {
       )
       return false
     })
-    world.tally.acknowledged += 1
     if (sequence.value !== (this.lastSequence += 1))
       world.violated(
         'exact count',
