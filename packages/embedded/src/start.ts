@@ -23,9 +23,10 @@ import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-cor
 import { checkArray, checkObject, omitUndefined } from '@coracle/raft-core/checks'
 import manifest from '../package.json' with { type: 'json' }
 import { type EmbeddedBackupOptions, prepareBackupAgent } from './backups/continuous.ts'
-import { type Keys, locateLog, openKeys, resolveLocation } from './directory.ts'
+import { resolveLocation } from './directory.ts'
 import { Forwarding } from './forwarding.ts'
 import { MetricsPage, type MetricsSource } from './metrics.ts'
+import { type Platform, systemPlatform } from './platform.ts'
 
 /** Options for {@link startEmbedded}: the `@coracle/cluster` member options plus server options. */
 export interface EmbeddedOptions
@@ -61,6 +62,8 @@ export interface EmbeddedOptions
    * for an 8 GiB quota and a transaction limit of 65,536 operations and 16 MiB.
    */
   readonly limits?: NonNullable<EtcdServerOptions['limits']>
+  /** @internal */
+  readonly platform?: Platform | undefined
 }
 
 /**
@@ -138,25 +141,28 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
     logRedaction,
     logRedactionSecret,
     backup,
+    platform = systemPlatform,
     ...rest
   } = options
-  const member = omitUndefined(rest)
+  const { location, ...member } = omitUndefined(rest)
   for (const name of UNSUPPORTED)
     if (name in member) throw new TypeError(`an embedded server has no option ${name}`)
   checkArray('listenClients', listenClients)
   checkObject('limits', limits)
   const { maxRequestBytes = Math.min(member.maxCommandBytes ?? Infinity, MAX_REQUEST_BYTES) } =
     limits
-  const location = await locateLog(member.location)
-  const startBackup = backup === undefined ? null : await prepareBackupAgent(backup, member)
+  const raftLog = await platform.selectLog(location)
+  const startBackup = backup === undefined ? null : await prepareBackupAgent(backup, options)
   const log = guardLog(member.log ?? consoleLog)
   const space = loggedDiskSpace(log)
-  const keys = openKeys(member.location, space)
+  const keys = platform.openKeys(location, space)
+  const timing = omitUndefined({ environment: platform.environment })
   const forwarding = new Forwarding()
   const page = new MetricsPage(log, systemEnvironment())
   const metrics = page.ofServer
   try {
     const server = await startClusteredServer({
+      ...timing,
       listen: listenClients,
       corsOrigins,
       ...(browserHosts === undefined ? {} : { browserHosts }),
@@ -177,7 +183,8 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
           maxCommandBytes: maxRequestBytes,
           ...member,
           ...parts,
-          location,
+          ...raftLog,
+          ...timing,
           space,
           wrapNetwork: forwarding.wrapNetwork,
           ...(member.workerThread === true
@@ -211,7 +218,7 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
 
 function toEmbedded(
   server: ClusteredServer<RunningMember<KvResult>>,
-  keys: Keys,
+  keys: AsyncDisposable,
   backup: Pick<RunningBackup, 'close'> | undefined,
 ): Embedded {
   let closed: Promise<void> | undefined

@@ -1,3 +1,4 @@
+import type { Environment as ClientEnvironment } from '@coracle/etcd-client/carrier'
 import { type Environment, runAfter } from '@coracle/raft-core'
 
 interface Timer {
@@ -9,12 +10,15 @@ interface Timer {
 
 /** A running clock that can also be advanced manually. */
 export class AdjustableClock implements Environment {
+  /** Generates lease IDs, if the base environment does. A simulation needs reproducible IDs. */
+  readonly randomBytes?: NonNullable<ClientEnvironment['randomBytes']>
   readonly #base: Environment
   readonly #timers = new Set<Timer>()
   #aheadMs = 0
 
-  constructor(base: Environment) {
+  constructor(base: Environment & Pick<ClientEnvironment, 'randomBytes'>) {
     this.#base = base
+    if (base.randomBytes) this.randomBytes = base.randomBytes
   }
 
   now(): number {
