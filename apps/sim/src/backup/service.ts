@@ -1,9 +1,7 @@
-import { type Platform, type RunningBackup, startBackup } from '@coracle/backup'
-import { type LogEvent, restoreSnapshot, type RunningMember, startMember } from '@coracle/cluster'
-import { Forwarding } from '@coracle/embedded'
-import { type ClusteredServer, startClusteredServer } from '@coracle/etcd-api'
+import type { Platform } from '@coracle/backup'
+import { type LogEvent, restoreSnapshot } from '@coracle/cluster'
+import { type EmbeddedBackupOptions, startEmbedded } from '@coracle/embedded'
 import type { EtcdClient } from '@coracle/etcd-client'
-import { clientOver } from '@coracle/etcd-client/carrier'
 import {
   encodeSnapshot,
   type KvContents,
@@ -18,8 +16,6 @@ import { ARCHIVE } from './bucket.ts'
 import type { Dependencies } from './dependencies.ts'
 import { createPlatform, drawBytes } from './platform.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
-
-type Server = ClusteredServer<RunningMember<KvResult>>
 
 interface Running {
   readonly node: RaftNode<KvResult>
@@ -61,64 +57,36 @@ export class Service extends SimulatedHost<Running, World> {
     await restoreSnapshot({ term: 1, index: 1 }, encodeSnapshot(contents), options)
   }
 
-  /** Starts and stops the components in the same order as `@coracle/embedded`. */
   async #serve(process: Process, ready: (running: Running) => void): Promise<unknown> {
-    const server = await this.#startServer(process)
-    const { member } = server
-    const client = this.#connect(server, process.environment)
-    const agent = await this.#startAgent(client, process.environment)
-    const shutdown = new Promise<null>((resolve) =>
-      ready({ node: member.node, client, shutDown: () => resolve(null) }),
-    )
-    const cause = await Promise.race([shutdown, agent.stopped, member.stopped])
-    await Promise.all([member.retire?.(), agent.close().then(() => client.close())])
-    await server.close()
+    const { random, plan } = this.world
+    const { address } = process
+    const randomBytes = (length: number): Buffer => drawBytes(random, length)
+    const environment = { ...process.environment, randomBytes }
+    const { client, member, close } = await startEmbedded({
+      address,
+      founders: this.#deployment.addresses,
+      location: '/data',
+      network: process.clusterNetwork(),
+      tickMs: TICK_MS,
+      electionTicks: ELECTION_MS / TICK_MS,
+      snapshotEntries: plan.snapshotEntries,
+      keepEntries: 10,
+      autoCompaction: null,
+      backup: this.#backupOptions(environment),
+      log: (event) => this.#log(event),
+      platform: {
+        environment,
+        selectLog: async () => ({ storage: this.disk.open() }),
+        openKeys: () => ({ stateMachine: kvStateMachine(), async [Symbol.asyncDispose]() {} }),
+      },
+    })
+    ready({ node: member.node, client, shutDown: () => this.world.spawn(close()) })
+    const cause = await member.stopped
+    await close()
     return cause
   }
 
-  async #startServer(process: Process): Promise<Server> {
-    const { address, environment } = process
-    const forwarding = new Forwarding()
-    const server = await startClusteredServer({
-      environment,
-      cluster: (parts) =>
-        startMember({
-          ...parts,
-          address,
-          founders: this.#deployment.addresses,
-          storage: this.disk.open(),
-          network: forwarding.wrapNetwork(process.clusterNetwork()),
-          environment,
-          tickMs: TICK_MS,
-          electionTicks: ELECTION_MS / TICK_MS,
-          snapshotEntries: this.world.plan.snapshotEntries,
-          keepEntries: 10,
-          log: (event) => this.#log(event),
-        }),
-      parts: {
-        name: address,
-        stateMachine: kvStateMachine(),
-        forward: forwarding.forward,
-        waitForMajority: true,
-        statistics: false,
-      },
-    })
-    forwarding.server = server
-    return server
-  }
-
-  #connect({ carrier }: Server, environment: Environment): EtcdClient {
-    return clientOver(carrier, {
-      environment: {
-        ...environment,
-        // The client cancels each of its timers when the timer first fires.
-        every: (ms, action) => runAfter(environment, ms, action),
-        randomBytes: (length) => drawBytes(this.world.random, length),
-      },
-    })
-  }
-
-  #startAgent(client: EtcdClient, environment: Environment): Promise<RunningBackup> {
+  #backupOptions(environment: Environment): EmbeddedBackupOptions {
     const { random, plan, timeOfDay } = this.world
     const { intervalMs, fullIntervalMs, keepMs, fileBytes } = plan
     const clock: Platform['clock'] = {
@@ -127,20 +95,20 @@ export class Service extends SimulatedHost<Running, World> {
       after: (ms, action) => runAfter(environment, ms, action),
     }
     const store = this.#deployment.bucket.connect(this.address, clock)
-    return startBackup(client, {
+    return {
       to: ARCHIVE,
       intervalMs,
       fullIntervalMs,
       keepMs,
       verifyIntervalMs: 2 * intervalMs,
-      log: (event) => this.#log(event),
       platform: createPlatform({ clock, random, store, fileBytes }),
-    })
+    }
   }
 
   #log({ type, message, fields }: LogEvent): void {
     const { timelines, history } = this.#deployment
     this.world.record(`event: ${type}`, `${this.address}: ${message}`)
+    if (type === 'backup-stopped') this.world.violated('no unexpected stop', message)
     if (type !== 'backup-working') return
     timelines.set(String(fields?.['timeline']), history)
     this.#deployment.active = this.address
