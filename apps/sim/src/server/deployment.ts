@@ -1,47 +1,47 @@
 import { encodeCommand } from '@coracle/kv-state-machine'
-import { transientFaults } from '../harness/faults.ts'
+import { Faults } from '../harness/faults.ts'
+import { Invariants } from '../harness/invariants.ts'
 import { Host } from './host.ts'
 import type { Flags, Member } from './member.ts'
 import type { World } from './world.ts'
 
 type BootstrapFlags = Required<Pick<Flags, `initial-cluster${'' | '-token' | '-state'}`>>
 
-const MAX_FAULT_MS = 6_000
-const encoder = new TextEncoder()
-const PUT = {
-  value: new Uint8Array(),
-  lease: 0n,
-  prevKv: false,
-  ignoreValue: false,
-  ignoreLease: false,
-}
+const PUT = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }
+const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
 
-/** The machines of one service, their clients, and the invariants that the clients can observe. */
+/** The machines of one service, and their clients. */
 export class Deployment {
   readonly world: World
   readonly hosts: Host[] = []
+  readonly invariants: Invariants<Host>
   token = 'token-0'
-  /** The acknowledged keys of each cluster, in the order in which the clusters began to serve. */
-  readonly #acknowledged = new Map<string, string[]>()
-  /** The keys with which the next cluster starts, or null if the operator has not requested one. */
-  #next: readonly string[] | null = []
-  /** The faults that this run enables. */
-  readonly #faults: readonly [string, (host: Host, ms: number) => Promise<void>][]
-  #writes = 0
+  readonly #faults: Faults<Host>
+  /** The names of the clusters, in the order in which they began to serve. */
+  readonly #clusters: string[] = []
+  /** The writes with which the next cluster starts, or null if the operator has not requested one. */
+  #next: readonly number[] | null = []
 
   constructor(world: World) {
+    const hosts = (): readonly Host[] => this.hosts
     this.world = world
-    const faults = transientFaults(
-      world,
-      () => this.hosts,
-      (host) => host.resume(),
-    )
-    this.#faults = Object.entries(faults).filter(() => world.random.chance(0.6))
-  }
-
-  /** The keys that the current cluster must contain. */
-  get keys(): readonly string[] {
-    return [...this.#acknowledged.values()].at(-1) ?? []
+    this.invariants = new Invariants(world, {
+      hosts,
+      // The leader of a replaced cluster has no quorum, but needs a timeout to find that out.
+      leaderView: ({ running }) => {
+        if (running === null || running.cluster !== this.#clusters.at(-1)) return null
+        const status = running.node.status()
+        return status.role === 'leader' ? { ...status, clusterId: running.cluster } : null
+      },
+      write: async ({ running }, write) => running !== null && (await put(running, write)),
+      read: async ({ running }) => running && (await readAll(running)),
+    })
+    this.#faults = new Faults(world, {
+      hosts,
+      start: (host) => host.resume(),
+      maxTimeouts: 6,
+      extra: { shutdown: async (host) => host.shutDown() },
+    })
   }
 
   get leader(): Member | undefined {
@@ -51,7 +51,10 @@ export class Deployment {
 
   addHosts(count: number): readonly Host[] {
     const first = this.hosts.length + 1
-    const added = Array.from({ length: count }, (_, at) => new Host(this.world, `m${first + at}`))
+    const added = Array.from(
+      { length: count },
+      (_, at) => new Host(this.world, `m${first + at}`, (member) => this.#checkCluster(member)),
+    )
     this.hosts.push(...added)
     return added
   }
@@ -65,59 +68,27 @@ export class Deployment {
     }
   }
 
-  /** Records the operator's decision to replace the cluster with one that contains `keys`. */
-  expectNewCluster(keys: readonly string[]): void {
-    this.#next = keys
+  /** Records the operator's decision to replace the cluster with one that contains `writes`. */
+  expectNewCluster(writes: readonly number[]): void {
+    this.#next = writes
   }
 
   /** Runs `work` while clients write and faults occur. Resolves when the last fault has ended. */
   async underFaults(work: () => Promise<unknown>): Promise<void> {
     const { world } = this
-    const { random } = world
-    const active: Promise<void>[] = []
-    const inject = (): void => {
-      const [name, fault] = random.pick(this.#faults)
-      const host = random.pick(this.hosts)
-      world.record(`fault: ${name}`, host.name)
-      active.push(fault(host, random.next() * MAX_FAULT_MS))
-    }
-    const repeat = async (maxMs: number, action: () => void): Promise<void> => {
-      for (; world.hasFaults; await world.sleepUpTo(maxMs)) action()
-    }
     world.hasFaults = true
-    const loops = [repeat(1_500, () => world.spawn(this.write()))]
-    if (this.#faults.length > 0) loops.push(repeat(3_000, inject))
-    await work()
-    await world.sleepUpTo(3_000)
-    world.hasFaults = false
-    await Promise.all([...loops, ...active])
+    await this.invariants.underLoad(() =>
+      this.#faults.during(async () => {
+        await work()
+        await world.sleepUpTo(3_000)
+        world.hasFaults = false
+      }, 1.5),
+    )
   }
 
-  /** Sends a write to a random ready member. Returns whether it was acknowledged. */
-  async write(): Promise<boolean> {
-    const { world } = this
-    const hosts = this.hosts.filter(({ running }) => running !== null)
-    if (hosts.length === 0) return false
-    const { running, process } = world.random.pick(hosts)
-    const { cluster, node } = running as Member
-    const newest = [...this.#acknowledged.keys()].at(-1)
-    const isReplaced = this.#acknowledged.has(cluster) && cluster !== newest
-    const key = `key-${++this.#writes}`
-    const command = encodeCommand({ type: 'put', request: { ...PUT, key: encoder.encode(key) } })
-    // A proposal never settles if its process crashes.
-    const proposed = node.propose(command).catch(() => null)
-    const outcome = await Promise.race([proposed, world.clock.sleep(8_000)])
-    if (!outcome || !process?.isAlive()) return false
-    world.tally.acknowledged += 1
-    world.record('acknowledged', `${key} by ${process.address} of ${cluster}`)
-    if (isReplaced || (!this.#acknowledged.has(cluster) && this.#next === null))
-      world.violated('one cluster', `both ${newest} and ${cluster} serve writes`)
-    if (!this.#acknowledged.has(cluster)) {
-      this.#acknowledged.set(cluster, [...(this.#next ?? [])])
-      this.#next = null
-    }
-    this.#acknowledged.get(cluster)?.push(key)
-    return true
+  /** Sends a write to a random machine. Returns whether it was acknowledged. */
+  write(): Promise<boolean> {
+    return this.invariants.write(this.world.random.pick(this.hosts))
   }
 
   /** Waits until the hosts are the voters of one working cluster, and checks their data. */
@@ -139,28 +110,38 @@ export class Deployment {
       return urls === wanted && started.length === hosts.length && membershipIndex <= commitIndex
     }
     await world.eventually(`the voters are running at ${wanted}`, () => hosts.every(hasConverged))
-    await world.eventually('a write succeeds', () => this.write())
-    const { keys } = this
-    const count = keys.length
-    for (const host of hosts) {
-      await world.eventually(`${host.name} serves a read`, () =>
-        host.running === null
-          ? false
-          : host.running.node.read().then(
-              () => true,
-              () => false,
-            ),
-      )
-      const { stateMachine, cluster } = host.running as Member
-      if (cluster !== [...this.#acknowledged.keys()].at(-1))
-        world.violated('one cluster', `${host.name} serves reads from ${cluster}`)
-      for (const key of keys.slice(0, count)) {
-        const result = stateMachine.range({ key: encoder.encode(key) })
-        if (result.type !== 'range' || result.count === 0)
-          world.violated('no acknowledged write is lost', `${host.name} lacks ${key}`)
-      }
-      host.expectedExit = null
-    }
+    await this.invariants.checkProgress(hosts)
+    for (const host of hosts) host.expectedExit = null
     await world.eventually('the membership is stable', () => hosts.every(hasConverged))
   }
+
+  /**
+   * Unlike the libraries, the server never starts a second cluster because of a partition. The old
+   * cluster may serve until the one that the operator requested is ready.
+   */
+  #checkCluster({ cluster }: Member): void {
+    if (this.#clusters.includes(cluster)) return
+    if (this.#next === null)
+      this.world.violated('one cluster', `${cluster} serves after ${this.#clusters.at(-1)}`)
+    else this.invariants.confirmLoss(this.#next)
+    this.#clusters.push(cluster)
+    this.#next = null
+  }
+}
+
+function put({ node }: Member, write: number): Promise<boolean> {
+  const request = { ...PUT, key: Buffer.from(`${write}`), value: new Uint8Array() }
+  return node.propose(encodeCommand({ type: 'put', request })).then(
+    () => true,
+    () => false,
+  )
+}
+
+async function readAll({ node, stateMachine }: Member): Promise<readonly number[] | null> {
+  if ((await node.read().catch(() => null)) === null) return null
+  const result = stateMachine.range(ALL_KEYS)
+  if (result.type !== 'range') return null
+  return result.kvs
+    .toSorted((a, b) => a.createRevision - b.createRevision)
+    .map(({ key }) => Number(Buffer.from(key).toString()))
 }

@@ -1,14 +1,14 @@
-import { StorageError } from '@coracle/raft-core'
+import { type Storage, StorageError } from '@coracle/raft-core'
 import * as server from '@coracle/server/startup'
-import { VirtualDisk } from '@coracle/simulator/world'
+import { VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
-import { type Flags, type Member, runServer } from './member.ts'
-import { peerClientOf } from './peer-port.ts'
+import { type Flags, type Machine, type Member, runServer } from './member.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 export const DATA_DIR = '/data'
 const LOG_DIR = server.storageLocation({ dataDir: DATA_DIR })
+const STATE_DIR = server.stateLocation({ dataDir: DATA_DIR })
 
 /** A machine whose supervisor restarts the server after each exit or crash. */
 export class Host extends SimulatedHost<Member, World> {
@@ -21,11 +21,14 @@ export class Host extends SimulatedHost<Member, World> {
   complaint = ''
   /** The small files in the data directory, by path. */
   smallFiles: Map<string, string> = new Map()
+  readonly #onReady: (member: Member) => void
   #hasLog = false
+  #shutdown = new AbortController()
 
-  constructor(world: World, name: string) {
+  constructor(world: World, name: string, onReady: (member: Member) => void) {
     super(world, name)
     this.name = name
+    this.#onReady = onReady
     this.#register()
   }
 
@@ -44,6 +47,11 @@ export class Host extends SimulatedHost<Member, World> {
   stop(): void {
     this.flags = null
     this.crash()
+  }
+
+  /** Sends SIGTERM. The supervisor starts the server again after it has exited. */
+  shutDown(): void {
+    if (this.isUp) this.#shutdown.abort()
   }
 
   /** Starts the server again after a crash, unless the operator has stopped it. */
@@ -85,15 +93,16 @@ export class Host extends SimulatedHost<Member, World> {
       await step()
     }
     return {
-      exists: (path) => (path === LOG_DIR ? this.#hasLog : this.smallFiles.has(path)),
+      exists: (path) =>
+        [LOG_DIR, STATE_DIR].includes(path) ? this.#hasLog : this.smallFiles.has(path),
       read: (path) => new TextEncoder().encode(this.smallFiles.get(path)),
       replace: (path, text) => write(() => this.smallFiles.set(path, text)),
       remove: (path) => write(() => this.smallFiles.delete(path)),
-      empty: () => write(() => this.#deleteLog()),
+      empty: () => write(() => this.#deleteData()),
     }
   }
 
-  async openLog(createIfMissing: boolean): ReturnType<server.FirstStartContext['openStorage']> {
+  async openLog(createIfMissing: boolean): Promise<Storage> {
     this.#hasLog ||= createIfMissing
     if (!this.#hasLog)
       throw new StorageError('CORRUPT', 'the Raft log is missing', { location: LOG_DIR })
@@ -105,9 +114,10 @@ export class Host extends SimulatedHost<Member, World> {
     this.world.clock.after(100 + this.world.random.next() * 3_000, () => this.resume())
   }
 
-  #deleteLog(): void {
+  #deleteData(): void {
     const { clock, random, disk: conditions } = this.world
     this.disk = new VirtualDisk({ clock, random, conditions, injected() {} })
+    this.files = new VirtualFiles({ clock, random, conditions, injected() {} })
     this.#hasLog = false
   }
 
@@ -127,22 +137,37 @@ export class Host extends SimulatedHost<Member, World> {
       'election-timeout': ELECTION_MS,
       'snapshot-count': world.plan.snapshotEntries,
       'snapshot-catchup-entries': 2,
+      // Compaction by age reads the system clock.
+      'auto-compaction-retention': '0',
       ...flags,
     }
+    const { signal } = (this.#shutdown = new AbortController())
     this.launch({
-      main: async (process, onReady) =>
-        runServer(settings, { world, process, context: this.#contextOf(process), onReady }),
+      main: async (process, ready) =>
+        runServer(settings, {
+          process,
+          signal,
+          files: this.filesFor(process),
+          openStorage: (_config, { createIfMissing }) => this.openLog(createIfMissing),
+          openState: () => (world.plan.isDurable ? this.openFiles() : null),
+          log: this.#createLog(),
+          onReady: (member) => {
+            this.#onReady(member)
+            ready(member)
+          },
+        }),
       exited: (cause) => {
+        this.#reboot()
+        if (signal.aborted && (cause === undefined || cause === signal.reason)) return
         this.complaint = String(cause)
         world.record('exit', `${this.name}: ${this.complaint}`)
         if (!(cause instanceof server.DirectoryError) || !this.expectedExit?.test(cause.message))
           world.violated('no unexpected stop', `${this.name} stopped: ${this.complaint}`)
-        this.#reboot()
       },
     })
   }
 
-  #contextOf(process: Process): server.FirstStartContext {
+  #createLog(): Machine['log'] {
     const logAt =
       (level: string) =>
       (...parts: unknown[]): void => {
@@ -150,14 +175,6 @@ export class Host extends SimulatedHost<Member, World> {
         if (level === 'warn') this.complaint = text
         this.world.record(`${level}: ${String(parts.at(-1))}`, `${this.name} ${text}`)
       }
-    return {
-      environment: process.environment,
-      peerClient: peerClientOf(process),
-      dns: { lookUpAddresses: (name) => process.lookUp(name), lookUpServices: async () => [] },
-      files: this.filesFor(process),
-      openStorage: (_config, { createIfMissing }) => this.openLog(createIfMissing),
-      log: { info: logAt('info'), warn: logAt('warn') } as server.FirstStartContext['log'],
-      signal: new AbortController().signal,
-    }
+    return { debug() {}, info: logAt('info'), warn: logAt('warn'), error: logAt('error') } as never
   }
 }

@@ -1,26 +1,23 @@
-/** Connects the server's startup logic to a simulated process, as `runMember` does to a real one. */
-import { createEtcdServices, type EtcdServices } from '@coracle/etcd-api'
-import { type KvResult, type KvStateMachine, kvStateMachine } from '@coracle/kv-state-machine'
-import { describeEvent, type RaftNode } from '@coracle/raft-core'
+/** The platform on which a simulated process runs the server's own assembly. */
+import { createEtcdServices } from '@coracle/etcd-api'
+import { durableKvStateMachine, type KvResult } from '@coracle/kv-state-machine'
+import type { RaftNode, StateFiles } from '@coracle/raft-core'
 import * as server from '@coracle/server/startup'
 import type { Process } from '../harness/process.ts'
-import { servePeers } from './peer-port.ts'
-import type { World } from './world.ts'
+import { peerClientOf, servePeers } from './peer-port.ts'
 
 /** A member that has reported that it is ready to serve clients. */
-export interface Member {
+export interface Member extends Pick<server.PeerRouteContext, 'stateMachine' | 'answerForwarded'> {
   /** The name that peers compare in their handshake. */
   readonly cluster: string
   readonly node: RaftNode<KvResult>
-  readonly stateMachine: KvStateMachine
-  readonly services: EtcdServices
 }
 
-export interface Platform {
-  readonly world: World
+export interface Machine extends Pick<server.Platform, 'files' | 'openStorage' | 'log' | 'signal'> {
   readonly process: Process
-  readonly context: server.FirstStartContext
-  readonly onReady: (member: Member) => void
+  /** Opens the files of the key-value store. Returns null if the store is in memory. */
+  openState(): StateFiles | null
+  onReady(member: Member): void
 }
 
 /** The flags that differ from their defaults. */
@@ -28,55 +25,50 @@ export type Flags = Partial<server.Settings>
 
 let defaults: server.Settings | undefined
 
-export function runServer(given: Flags, platform: Platform): Promise<void> {
-  const { context } = platform
+export function runServer(given: Flags, machine: Machine): Promise<void> {
+  const { process, files } = machine
   // Parse only once, because parsing takes longer than the rest of a start.
   defaults ??= (server.parseCommandLine([], {}) as { settings: server.Settings }).settings
   const settings = { ...defaults, ...given }
-  const isInitialized = server.isInitialized(settings['data-dir'], context.files)
-  const flags = server.resolveConfig(settings, { isInitialized })
-  return server.withRejoin(flags, context, (each) => runMember(each, platform))
+  const isInitialized = server.isInitialized(settings['data-dir'], files)
+  const platform: server.Platform = {
+    ...machine,
+    environment: process.environment,
+    peerClient: peerClientOf(process),
+    dns: { lookUpAddresses: (name) => process.lookUp(name), lookUpServices: async () => [] },
+    // The public type of the services omits `endInitialSync`.
+    serveClients: async (_, options) => createEtcdServices(options) as unknown as server.ClientApi,
+    openResources: (config) => openResources(config, machine),
+  }
+  return server.withRejoin(
+    server.resolveConfig(settings, { isInitialized }),
+    platform,
+    async (flags) => server.runServer(flags, await server.loadIdentity(flags, files), platform),
+  )
 }
 
-async function runMember(flags: server.ServerConfig, platform: Platform): Promise<void> {
-  const { world, process, context } = platform
-  const { environment, signal } = context
-  const claimed = await server.loadIdentity(flags, context.files)
-  const { config, address } = await server.prepareMember(flags, claimed, context)
+async function openResources(
+  config: server.ServerConfig,
+  machine: Machine,
+): Promise<server.Resources> {
+  const { process } = machine
   const cluster = server.formatClusterName(config)
-  await using storage = await context.openStorage(config, { createIfMissing: false })
-  await using transport = process.transport(config.member.nodeId, cluster)
-  const stateMachine = kvStateMachine()
-  const started = await server.startMemberNode<KvResult>(config, {
-    context,
-    address,
+  const storage = await machine.openStorage(config, { createIfMissing: false })
+  const transport = process.transport(config.member.nodeId, cluster)
+  const state = machine.openState()
+  const stateMachine = state && durableKvStateMachine(state, { eventLoop: process.environment })
+  let served: server.PeerRouteContext | undefined
+  let stopServing: (() => void) | undefined
+  return {
     storage,
     transport,
-    stateMachine: stateMachine.cooperative(environment),
-    trace: (event) => {
-      if (/^(?:role|membership|snapshot|node|peer)-/.test(event.type))
-        world.record(`event: ${event.type}`, `${config.name}: ${describeEvent(event)}`)
+    ...(stateMachine && { stateMachine }),
+    peers: { serve: (context) => (stopServing = servePeers(process, (served = context))) },
+    onReady: () => machine.onReady({ ...(served as unknown as Member), cluster }),
+    supervise: (serve) => serve(),
+    async [Symbol.asyncDispose]() {
+      stopServing?.()
+      for (const part of [transport, stateMachine, storage]) await part?.[Symbol.asyncDispose]()
     },
-  })
-  await using node = started.node
-  await using services = createEtcdServices({
-    node,
-    stateMachine,
-    environment,
-    cluster: { ...config.api.cluster, id: config.clusterId },
-    member: config.member,
-    electionTimeoutMs: config.electionMs,
-    limits: { requestTimeoutMs: server.requestTimeoutMs(config) },
-  })
-  const identity = {
-    clusterId: config.clusterId.toString(16),
-    origin: config.origin,
-    tokenHash: server.hashClusterToken(config.clusterToken),
   }
-  using _ = servePeers(process, { ...identity, node, stateMachine, storage }, services)
-  const ready = server.publishAfterBootstrap(started, config, { signal })
-  const member = { cluster, node, stateMachine, services }
-  world.spawn(ready.then((isReady) => isReady && platform.onReady(member)))
-  if (address !== null) world.spawn(server.recordNewAddress({ node, ready }, config, context))
-  await server.untilStopped(started, config, context)
 }

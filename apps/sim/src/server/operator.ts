@@ -38,7 +38,7 @@ function changeMembership(
     const { membership, membershipIndex, commitIndex } = leader.node.status()
     const request = toRequest(membership.peers.find(({ address }) => address === url))
     if (request === undefined) return membershipIndex <= commitIndex
-    return 'response' in (await leader.services.answerForwarded(`/${path}`, request))
+    return 'response' in (await leader.answerForwarded(`/${path}`, request))
   })
 }
 
@@ -53,7 +53,7 @@ export async function restoreSnapshot(
 ): Promise<void> {
   host.wipe()
   // Prepare the volume on another machine, because a crash of the host would block the restore.
-  const workstation = new Host(host.world, 'workstation')
+  const workstation = new Host(host.world, 'workstation', () => {})
   await using storage = await workstation.openLog(true)
   await storage.load()
   // The first start replaces this membership.

@@ -1,6 +1,11 @@
 /** Carries the server's peer requests over the simulated network instead of HTTP. */
-import type { EtcdServices, ForwardedAnswer } from '@coracle/etcd-api'
-import { parseClusterView, type PeerClient, toClusterView } from '@coracle/server/startup'
+import type { ForwardedAnswer } from '@coracle/etcd-api'
+import {
+  parseClusterView,
+  type PeerClient,
+  type PeerRouteContext,
+  toClusterView,
+} from '@coracle/server/startup'
 import type { Process } from '../harness/process.ts'
 
 const MEMBERS = 'members'
@@ -8,20 +13,15 @@ const MEMBERS = 'members'
 type Forwarded = [clusterId: string, path: string, request: number[]]
 type Answer = Exclude<ForwardedAnswer, { response: Uint8Array }> | number[]
 
-/** Serves peer requests until the result is disposed. */
-export function servePeers(
-  process: Process,
-  sources: Parameters<typeof toClusterView>[0],
-  services: EtcdServices,
-): Disposable {
-  const stop = process.listen(async (text) => {
-    if (text === MEMBERS) return JSON.stringify(await toClusterView(sources))
+/** Serves peer requests. Returns a function that stops listening. */
+export function servePeers(process: Process, member: PeerRouteContext): () => void {
+  return process.listen(async (text) => {
+    if (text === MEMBERS) return JSON.stringify(await toClusterView(member))
     const [clusterId, path, request] = JSON.parse(text) as Forwarded
-    if (clusterId !== sources.clusterId) throw new Error('cluster ID mismatch')
-    const answer = await services.answerForwarded(path, Uint8Array.from(request))
+    if (clusterId !== member.clusterId) throw new Error('cluster ID mismatch')
+    const answer = await member.answerForwarded(path, Uint8Array.from(request))
     return JSON.stringify(('response' in answer ? [...answer.response] : answer) satisfies Answer)
   })
-  return { [Symbol.dispose]: stop }
 }
 
 /** Each simulated member has a single peer URL. */

@@ -173,7 +173,7 @@ async function restore(deployment: Deployment): Promise<void> {
   const { world, hosts } = deployment
   const { stateMachine } = (hosts[0] as Host).running as Member
   const snapshot = { contents: stateMachine.contents(), hasList: world.random.chance(0.5) }
-  deployment.expectNewCluster([...deployment.keys])
+  deployment.expectNewCluster(deployment.invariants.acknowledged)
   if (world.random.chance(0.5)) for (const host of hosts) host.stop()
   for (const host of hosts)
     host.expectedExit = new RegExp(`${OTHER_ORIGIN.source}|${RAN_BEFORE.source}`)

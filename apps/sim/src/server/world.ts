@@ -14,6 +14,8 @@ export interface Plan {
   /** If true, a request to an address with no listener times out instead of being refused. */
   readonly hasBlackHoles: boolean
   readonly snapshotEntries: number
+  /** If false, the key-value store is in memory, which makes a run cheaper. */
+  readonly isDurable: boolean
   /** Mean disk latency. Slow disks make crashes during a write likely. */
   readonly diskMs: number
 }
@@ -32,6 +34,7 @@ export class World extends HostWorld {
       meanDelayMs: random.pick([1, 20]),
       hasBlackHoles: random.chance(0.3),
       snapshotEntries: random.pick([8, 10_000]),
+      isDurable: random.chance(0.25),
       diskMs: random.pick([1, 40]),
     }
     super(random, traceLines, toSettings(plan, TICK_MS, ELECTION_MS))

@@ -3,7 +3,7 @@
  * another member's Raft log (Raft paper, §5.2).
  */
 import { existsSync } from 'node:fs'
-import { access, chmod, constants, readdir, readFile, stat } from 'node:fs/promises'
+import { access, chmod, constants, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import { memberIdOf } from '@coracle/etcd-api'
@@ -304,9 +304,12 @@ export async function clearParts(dataDir: string, files: Files): Promise<void> {
  * Adds a checksum to a `member.json` file written by an older release. Call this only after
  * verifying that the file matches the Raft log.
  */
-export async function addIdentityChecksum({ dataDir }: ServerConfig): Promise<void> {
-  if (!(await readFile(join(dataDir, FILE))).includes('"checksum"'))
-    await amendIdentity(dataDir, {}, localFiles)
+export async function addIdentityChecksum(
+  { dataDir }: ServerConfig,
+  files: Files = localFiles,
+): Promise<void> {
+  if (!new TextDecoder().decode(files.read(join(dataDir, FILE))).includes('"checksum"'))
+    await amendIdentity(dataDir, {}, files)
 }
 
 /** Records that the member was removed, so that it does not start again. */

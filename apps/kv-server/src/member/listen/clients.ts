@@ -14,8 +14,9 @@ import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'
 import { loadRedactionSecret } from '../config/redaction-secret.ts'
 import { formatUrl } from '../config/urls.ts'
 import { splitPeerUrls } from '../peers/addresses.ts'
+import type { StartupContext } from '../peers/context.ts'
 import { isPasswordOrigin } from '../peers/origin.ts'
-import { type PeerRequestOptions, forwardCall } from '../peers/peer-client.ts'
+import type { PeerRequestOptions } from '../peers/peer-client.ts'
 import type { Security } from '../tls/security.ts'
 
 export interface ClientApiParts extends Pick<
@@ -24,8 +25,6 @@ export interface ClientApiParts extends Pick<
 > {
   readonly metrics: EtcdMetrics
   readonly log: Log
-  /** The TLS configuration. Default: no TLS. */
-  readonly security?: Security
   /** Decides whether to accept a client connection. By default, all are accepted. */
   readonly admit?: (socket: Socket) => boolean
   /** Defragments the storage. Default: no-op. */
@@ -35,15 +34,44 @@ export interface ClientApiParts extends Pick<
 /** The time allowed for in-flight requests to drain during a graceful shutdown. */
 const SHUTDOWN_MS = 5_000
 
+/** The part of a running client API that the member uses. */
+export type ClientApi = Pick<
+  RunningEtcdServer,
+  'answerForwarded' | 'raiseAlarm' | 'endInitialSync' | typeof Symbol.asyncDispose
+>
+
+/** Listens on the client URLs, and serves the API and the console. */
 export async function serveClients(
   config: ServerConfig,
-  parts: ClientApiParts,
-): Promise<RunningEtcdServer> {
-  const { node, stateMachine, metrics, admit, defragment, isDiskFull, log, security } = parts
-  const { isCatchingUp, audit } = parts
-  const { api } = config
+  options: EtcdServerOptions,
+  security: Security | undefined,
+): Promise<ClientApi> {
   const server: ReturnType<typeof etcdServer> = etcdServer({
+    ...options,
+    ...security?.forClients,
+    ...(config.servesConsole
+      ? { onHttp: memberConsole(() => server, config.maxRequestBytes) }
+      : {}),
+  })
+  const api = await server
+  security?.renewClients(api)
+  return api
+}
+
+export async function toApiOptions(
+  config: ServerConfig,
+  parts: ClientApiParts & Pick<StartupContext, 'environment' | 'peerClient'>,
+): Promise<EtcdServerOptions> {
+  const { node, stateMachine, metrics, admit, defragment, isDiskFull, log } = parts
+  const { isCatchingUp, audit, environment, peerClient } = parts
+  const { api } = config
+  const forwarding = {
+    clusterId: config.clusterId.toString(16),
+    timeoutMs: requestTimeoutMs(config),
+  }
+  return {
     ...api,
+    environment,
     node,
     stateMachine,
     metrics,
@@ -54,10 +82,7 @@ export async function serveClients(
     },
     member: { id: config.member.id },
     forward: (call) =>
-      forwardCall(call, {
-        ...toPeerRequestOptions(config, security),
-        timeoutMs: requestTimeoutMs(config),
-      }).catch((error: unknown) => {
+      peerClient.forward(call, forwarding).catch((error: unknown) => {
         // Do not log failed console requests. The console polls unresponsive members repeatedly,
         // and already displays the error.
         if (!call.path.startsWith('/coracle.Inspection/'))
@@ -82,17 +107,12 @@ export async function serveClients(
     limits: { ...api.limits, requestTimeoutMs: requestTimeoutMs(config) },
     auth: { ...api.auth, tokens: await loadAuthToken(config.authToken) },
     ...(config.autoCompaction === null ? {} : { autoCompaction: config.autoCompaction }),
-    ...security?.forClients,
     listen: config.listenClients.map(formatUrl),
     listenHttp: config.listenHttp.map(formatUrl),
     listenMetrics: config.listenMetrics.map(formatUrl),
     serverVersion: manifest.version,
-    ...(config.servesConsole
-      ? { onHttp: memberConsole(() => server, config.maxRequestBytes) }
-      : {}),
     shutdownTimeoutMs: SHUTDOWN_MS,
-  })
-  return server
+  }
 }
 
 /** Returns the cluster ID and current TLS options for requests to peers. */

@@ -1,6 +1,6 @@
 import { describeMigration } from '@coracle/etcd-api'
 import type { KvStateMachine } from '@coracle/kv-state-machine'
-import type { Log } from '../../base/log/log.ts'
+import type { StartupContext } from '../peers/context.ts'
 
 const CHECK_INTERVAL_MS = 1_000
 const CHECKS_PER_REMINDER = 60
@@ -11,17 +11,17 @@ const CHECKS_PER_REMINDER = 60
  */
 export function remindOfMigration(
   stateMachine: KvStateMachine,
-  log: Log,
+  { environment, log }: Pick<StartupContext, 'environment' | 'log'>,
   signal: AbortSignal,
 ): void {
   let last: string | null = null
   let checks = 0
-  const timer = setInterval(() => {
+  const stop = environment.every(CHECK_INTERVAL_MS, () => {
     const text = describeMigration(stateMachine)
     checks = text === last ? checks + 1 : 0
     if (text !== null && checks % CHECKS_PER_REMINDER === 0) log.warn({}, text)
     if (text === null && last !== null) log.info({}, 'the migration is finished')
     last = text
-  }, CHECK_INTERVAL_MS)
-  signal.addEventListener('abort', () => clearInterval(timer))
+  })
+  signal.addEventListener('abort', stop)
 }

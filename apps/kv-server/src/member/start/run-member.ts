@@ -1,5 +1,5 @@
 /** Runs a member until it is stopped, is removed from the cluster, or fails. */
-import { recoverCluster, systemEnvironment } from '@coracle/raft-core'
+import { recoverCluster } from '@coracle/raft-core'
 import { explain } from '../../base/log/explain.ts'
 import type { Log } from '../../base/log/log.ts'
 import { openAuditLog } from '../audit/audit-lines.ts'
@@ -7,14 +7,7 @@ import type { ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { loggedDiskSpace } from '../data-dir/disk-space.ts'
 import { localFiles } from '../data-dir/files.ts'
-import {
-  claimDirectory,
-  DirectoryError,
-  recordFence,
-  recordRemoval,
-  RemovedError,
-  addIdentityChecksum,
-} from '../data-dir/identity.ts'
+import { claimDirectory, DirectoryError, recordFence, RemovedError } from '../data-dir/identity.ts'
 import { systemDns } from '../discovery/dns.ts'
 import { connectionLimits, limitConnections } from '../listen/connection-limits.ts'
 import { withHealthSocket } from '../listen/health-socket.ts'
@@ -24,17 +17,16 @@ import { clearSockets } from '../listen/unix-sockets.ts'
 import { warnOfOpenPort } from '../peers/access.ts'
 import { joinPeerUrls } from '../peers/addresses.ts'
 import { RejoinError } from '../peers/bootstrap-gate.ts'
-import { recordNewAddress } from '../peers/address-change.ts'
-import { httpPeerClient } from '../peers/peer-client.ts'
-import { peerServer } from '../peers/peer-server.ts'
-import { openSecurity } from '../tls/security.ts'
+import { type PeerServer, peerServer } from '../peers/peer-server.ts'
+import { openSecurity, type Security } from '../tls/security.ts'
+import { type Resources, runServer } from './assembly.ts'
 import { type DiskFaults, diskFaults } from './disk-faults.ts'
 import { firstSteps } from './first-steps.ts'
 import { tuningGarbageCollection } from './garbage-collection.ts'
 import { hasData } from './has-data.ts'
-import { prepareMember, untilStopped, withRejoin } from './lifecycle.ts'
+import { withRejoin } from './lifecycle.ts'
 import { howToReplace } from './replacement.ts'
-import { type Server, startServer } from './server.ts'
+import { systemPlatform } from './server.ts'
 import { openServiceManager, type ServiceManager } from './service-manager.ts'
 import { openState } from './state.ts'
 import { openStorage } from './storage.ts'
@@ -115,32 +107,42 @@ interface Reporters extends Pick<RunOptions, 'log' | 'printHint'> {
 }
 
 async function runUntil(
-  { stop, onFault }: DiskFaults,
+  faults: DiskFaults,
   flags: ServerConfig,
-  { log, printHint, manager }: Reporters,
+  reporters: Reporters,
 ): Promise<void> {
+  const { log } = reporters
   await using audit = await openAuditLog(flags, log)
   const claimed = await claimDirectory(flags, log)
   using security = await openSecurity(flags, log)
-  const context = {
-    environment: systemEnvironment(),
-    peerClient: httpPeerClient(() => security.peerRequestTls()),
+  using peers = peerServer()
+  await runServer(flags, claimed, {
+    ...systemPlatform(security),
     dns: systemDns(),
-    files: localFiles,
     openStorage,
     log,
-    signal: stop,
-  }
-  const { config, address } = await prepareMember(flags, claimed, context)
-  if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
+    signal: faults.stop,
+    async openResources(config) {
+      if (flags.forceNewCluster && claimed !== null) await forceNewCluster(config, log)
+      return { ...(await openResources(config, faults, { ...reporters, security, peers })), audit }
+    },
+  })
+}
+
+async function openResources(
+  config: ServerConfig,
+  { stop, onFault }: DiskFaults,
+  parts: Reporters & { readonly security: Security; readonly peers: PeerServer },
+): Promise<Resources> {
+  const { log, printHint, manager, security, peers } = parts
   await clearSockets(config)
-  using peers = peerServer()
   const limits = connectionLimits(config)
   const space = loggedDiskSpace(config.dataDir, log, stop)
   const state = openState(config, { waitForSpace: space, onFault })
+  const { stateMachine } = state
   // Report background errors from the Raft storage. Foreground write errors already stop the node.
   const onError = (error: Error, { isFatal }: { readonly isFatal: boolean }): void =>
-    state.stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
+    stateMachine.disk?.report({ kind: 'write', file: null, error, isFatal })
   const storage = await openStorage(config, { waitForSpace: space, onError })
   const transport = await openTransport(config, {
     log,
@@ -149,59 +151,40 @@ async function runUntil(
     onHttp: (socket) => peers.accept(socket),
   })
   security.renewPeers(transport)
-  const defragment = (): Promise<void> => storage.defragment()
-  try {
-    const admit = limitConnections(limits.clients, log)
-    const { stateMachine } = state
-    const own = { storage, transport, stateMachine }
-    const parts = {
-      ...own,
-      security,
-      log,
-      audit,
-      peers,
-      admit,
-      address,
-      defragment,
-      isDiskFull: space.isFull,
-    }
-    const server = await startServer(config, { ...parts, signal: stop })
-    await addIdentityChecksum(config).catch((error: unknown) => log.warn(String(error)))
-    const moving = address === null ? null : recordNewAddress(server, config, context)
-    const greeting = announceReady(server, config, { printHint, manager })
-    let isRejoining = false
-    try {
-      logStart(config, log)
-      using _ = warnOfOpenPort(config, stateMachine, log)
-      await tuningGarbageCollection(() => untilStopped(server, config, context))
-    } catch (error) {
-      isRejoining = error instanceof RejoinError
-      throw error
-    } finally {
-      if (!isRejoining) manager.stopping()
-      space[Symbol.dispose]()
-      await server[Symbol.asyncDispose]()
-      await Promise.all([moving, greeting])
-    }
-  } catch (error) {
-    if (error instanceof RemovedError) await recordRemoval(config)
-    throw error
-  } finally {
-    await peers.drain()
-    await transport[Symbol.asyncDispose]()
-    await state[Symbol.asyncDispose]()
-    await storage[Symbol.asyncDispose]()
+  return {
+    storage,
+    transport,
+    stateMachine,
+    security,
+    peers,
+    admit: limitConnections(limits.clients, log),
+    defragment: () => storage.defragment(),
+    isDiskFull: space.isFull,
+    onReady() {
+      manager.ready()
+      printHint(firstSteps(config))
+    },
+    async supervise(serve) {
+      let isRejoining = false
+      try {
+        logStart(config, log)
+        using _ = warnOfOpenPort(config, stateMachine, log)
+        await tuningGarbageCollection(serve)
+      } catch (error) {
+        isRejoining = error instanceof RejoinError
+        throw error
+      } finally {
+        if (!isRejoining) manager.stopping()
+        space[Symbol.dispose]()
+      }
+    },
+    async [Symbol.asyncDispose]() {
+      await peers.drain()
+      await transport[Symbol.asyncDispose]()
+      await state[Symbol.asyncDispose]()
+      await storage[Symbol.asyncDispose]()
+    },
   }
-}
-
-async function announceReady(
-  { ready }: Server,
-  config: ServerConfig,
-  { printHint, manager }: Omit<Reporters, 'log'>,
-): Promise<void> {
-  if (!(await ready)) return
-  manager.ready()
-  printHint(firstSteps(config))
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Assembles a member from its storage, transport, state machine, Raft node and client API. */
-import { etcdMetrics, type RunningEtcdServer } from '@coracle/etcd-api'
+import { etcdMetrics, type EtcdServerOptions } from '@coracle/etcd-api'
 import {
   isFromEtcd,
   type DurableKvStateMachine,
@@ -8,14 +8,28 @@ import {
   type KvStateMachine,
   kvStateMachine,
 } from '@coracle/kv-state-machine'
-import { type RaftNode, type Storage, systemEnvironment, type Transport } from '@coracle/raft-core'
+import {
+  type Environment,
+  type RaftNode,
+  runAfter,
+  type Storage,
+  systemEnvironment,
+  type Transport,
+} from '@coracle/raft-core'
 import { formatFamilies } from '@coracle/etcd-protocol/metrics'
 import type { Log } from '../../base/log/log.ts'
 import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'
 import { formatEndpoint } from '../config/urls.ts'
 import { localFiles } from '../data-dir/files.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
-import { toPeerRequestOptions, type ClientApiParts, serveClients } from '../listen/clients.ts'
+import {
+  type ClientApi,
+  type ClientApiParts,
+  serveClients,
+  toApiOptions,
+  toPeerRequestOptions,
+} from '../listen/clients.ts'
+import type { StartupContext } from '../peers/context.ts'
 import { compareWith, type Comparison, differing, formatFindings } from '../peers/corruption.ts'
 import { httpPeerClient } from '../peers/peer-client.ts'
 import type { PeerServer } from '../peers/peer-server.ts'
@@ -32,7 +46,25 @@ import {
 } from './publish.ts'
 import { logEvents } from './raft-events.ts'
 
+/** The clock and I/O of a server. The simulator injects its own implementations. */
+export interface ServerPlatform extends Omit<StartupContext, 'log'> {
+  serveClients(config: ServerConfig, options: EtcdServerOptions): Promise<ClientApi>
+}
+
+export function systemPlatform(security: Security | undefined): ServerPlatform {
+  return {
+    environment: systemEnvironment(),
+    peerClient: httpPeerClient(() => security?.peerRequestTls() ?? null),
+    files: localFiles,
+    serveClients: (config, options) => serveClients(config, options, security),
+  }
+}
+
 export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine' | 'metrics'> {
+  /** Default: {@link systemPlatform}. */
+  readonly platform?: ServerPlatform
+  /** The TLS configuration. Default: no TLS. */
+  readonly security?: Security
   readonly storage: Storage
   readonly transport: Transport
   /**
@@ -41,7 +73,7 @@ export interface ServerParts extends Omit<ClientApiParts, 'node' | 'stateMachine
    */
   readonly stateMachine?: DurableKvStateMachine
   /** The optional server for HTTP requests from peers. */
-  readonly peers?: PeerServer
+  readonly peers?: Pick<PeerServer, 'serve'>
   /** This member's new peer URLs, if they changed since the last start. */
   readonly address?: string | null
   /** Cancels startup, which can be slow with a large snapshot. */
@@ -70,17 +102,17 @@ export interface Server extends AsyncDisposable {
 export async function startServer(config: ServerConfig, parts: ServerParts): Promise<Server> {
   const { log, storage, transport, peers, address = null, signal } = parts
   checkPublishable(config)
-  const environment = systemEnvironment()
+  const { platform = systemPlatform(parts.security) } = parts
+  const { environment, peerClient, files } = platform
   const durable = parts.stateMachine?.cooperative(environment)
   const stateMachine = parts.stateMachine ?? kvStateMachine()
   const metrics = {
-    ...etcdMetrics(),
+    ...etcdMetrics({ environment }),
     addOthers: async (own: string) => own + formatPriority(config),
   }
   const logEvent = logEvents(log)
-  const peerClient = httpPeerClient(() => parts.security?.peerRequestTls() ?? null)
   const { node, bootstrapFailure } = await startMemberNode<KvResult>(config, {
-    context: peers ? { environment, peerClient, files: localFiles, log } : null,
+    context: peers ? { environment, peerClient, files, log } : null,
     address,
     ...(signal === undefined ? {} : { signal }),
     storage: metrics.measureStorage(storage),
@@ -108,8 +140,8 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
     let member: Member | null = null
     const isCatchingUp = (): boolean => member?.isReady !== true
     const served = { node, stateMachine, metrics, defragment, isCatchingUp }
-    const api = await serveClients(config, { ...parts, ...served })
-    parts.security?.renewClients(api)
+    const options = await toApiOptions(config, { ...parts, ...served, environment, peerClient })
+    const api = await platform.serveClients(config, options)
     const { answerForwarded } = api
     peers?.serve({
       clusterId: config.clusterId.toString(16),
@@ -121,7 +153,14 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       durable,
       answerForwarded,
     })
-    member = new Member(config, { ...parts, node, stateMachine, api, bootstrapFailure })
+    member = new Member(config, {
+      ...parts,
+      node,
+      stateMachine,
+      api,
+      bootstrapFailure,
+      environment,
+    })
     return member
   } catch (error) {
     await node[Symbol.asyncDispose]()
@@ -177,7 +216,8 @@ async function checkInitialCorruption(
 interface MemberParts extends Pick<Server, 'bootstrapFailure'> {
   readonly node: RaftNode<KvResult>
   readonly stateMachine: KvStateMachine
-  readonly api: RunningEtcdServer
+  readonly api: ClientApi
+  readonly environment: Environment
   readonly log: Log
   readonly security?: Security
 }
@@ -191,7 +231,8 @@ class Member implements Server {
    * is applied, which implies that all earlier entries are applied too.
    */
   isReady = false
-  readonly #api: RunningEtcdServer
+  readonly #api: ClientApi
+  readonly #environment: Environment
   readonly #stateMachine: KvStateMachine
   readonly #log: Log
   readonly #electionMs: number
@@ -201,12 +242,13 @@ class Member implements Server {
   constructor(config: ServerConfig, parts: MemberParts) {
     this.node = parts.node
     this.#api = parts.api
+    this.#environment = parts.environment
     this.#stateMachine = parts.stateMachine
     this.#log = parts.log
     this.#electionMs = config.electionMs
     this.bootstrapFailure = parts.bootstrapFailure
     this.ready = this.#publish(config)
-    remindOfMigration(parts.stateMachine, parts.log, this.#disposed.signal)
+    remindOfMigration(parts.stateMachine, parts, this.#disposed.signal)
     const requestOptions = (): ReturnType<typeof toPeerRequestOptions> =>
       toPeerRequestOptions(config, parts.security)
     if (config.corruptCheckMs > 0)
@@ -296,13 +338,17 @@ class Member implements Server {
   async #transferLeadership(): Promise<void> {
     const { role, membership } = this.node.status()
     if (role !== 'leader' || membership.voters.length < 2) return
+    const timeout = new AbortController()
+    const cancel = runAfter(this.#environment, 2 * this.#electionMs, () =>
+      timeout.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+    )
     try {
-      await this.node.transferLeadership(undefined, {
-        signal: AbortSignal.timeout(2 * this.#electionMs),
-      })
+      await this.node.transferLeadership(undefined, { signal: timeout.signal })
       this.#log.info({ 'leader-id': this.node.status().leader }, 'leadership transfer finished')
     } catch (error) {
       this.#log.warn({ error: String(error) }, 'leadership transfer failed; stopping anyway')
+    } finally {
+      cancel()
     }
   }
 }
