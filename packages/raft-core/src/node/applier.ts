@@ -140,7 +140,7 @@ export class Applier<Result> {
     for (const entry of entries) {
       this.#bytesApplied += entry.data.length
       const result = entry.type === 'command' ? results[answered++] : undefined
-      if (this.#proposals.hasPlaced) this.#proposals.applied(entry.index, entry.term, result)
+      this.#proposals.applied(entry.index, entry.term, result)
     }
     this.#appliedTerm = last.term
     this.#proposals.appliedTerm(last.term)

@@ -111,8 +111,8 @@ export class RunLoop<Result> {
     this.#inbox = new Inbox(scheduler, options)
     this.#addresses = new Addresses(transport, parts.contacts)
     const firstId = randomFirstId(environment)
-    this.#proposals = new Proposals(options, firstId)
-    this.#forwarding = new Forwarding({ ...parts, proposals: this.#proposals })
+    this.#proposals = new Proposals(options)
+    this.#forwarding = new Forwarding({ ...parts, proposals: this.#proposals, firstId })
     this.#reads = new Reads(options, firstId)
     this.operations = new Operations({ raft, scheduler, ticker, options, transport })
     const writes = new WriteQueue(storage, (work) => lifetime.spawn(work))
@@ -416,7 +416,7 @@ export class RunLoop<Result> {
     if (leader === null) return
     // Proposals may have been lost while the leader was unreachable, which goes undetected if the
     // term is unchanged. Shorten their deadline to one election timeout.
-    this.#proposals.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
+    this.#proposals.forwarded.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
     this.#proposals.retry()
     this.#reads.retry()
   }

@@ -11,7 +11,12 @@ test('behaves like a Map by index, even if proposals enter and leave out of orde
       const model = new Map<number, Proposal<null>>()
       for (const [serial, [method, index]] of steps.entries()) {
         if (method === 'add') {
-          const proposal = { serial, index } as Proposal<null>
+          const proposal = {
+            serial,
+            index,
+            stage: null,
+            command: Uint8Array.of(1),
+          } as Proposal<null>
           expect(placed.add(proposal)).toBe(model.get(index))
           model.set(index, proposal)
         } else if (method === 'take') {
@@ -24,6 +29,7 @@ test('behaves like a Map by index, even if proposals enter and leave out of orde
           for (const proposal of expected) model.delete(proposal.index)
         }
         expect(placed.size).toBe(model.size)
+        expect(placed.bytes).toBe(model.size)
       }
     }),
   )
