@@ -232,6 +232,14 @@ export interface BatchCopy {
   readonly after: LogIndex
 }
 
+/** The place of a batch among those of its sender. The leader appends them in that order. */
+export interface BatchOrder {
+  /** Identifies the sender's incarnation. Batch ids increase within an incarnation. */
+  readonly incarnation: number
+  /** The id of the batch that the leader must have appended first, or 0 if there is none. */
+  readonly previous: number
+}
+
 /** Proposals that a follower forwards to the leader (§8). */
 export interface Propose extends Header<'propose'> {
   /** The id of this batch, chosen by the sender and never reused. */
@@ -243,6 +251,8 @@ export interface Propose extends Header<'propose'> {
   readonly copy?: BatchCopy
   /** Set if the batch is small and may overtake earlier batches. Older releases omit this field. */
   readonly urgent?: true
+  /** Omitted if the batch is urgent or empty, or the sender runs an older release. */
+  readonly order?: BatchOrder
 }
 
 export interface ProposeReply extends Header<'propose-reply'> {
@@ -257,6 +267,12 @@ export interface ProposeReply extends Header<'propose-reply'> {
    * rejected this command as too large.
    */
   readonly first: Position
+  /**
+   * Set if the rejection of a batch with an `order` is final. It is the id of the last batch that
+   * the leader appended for that incarnation, or 0. No copy of a later batch that is pending at the
+   * sender will be appended. Older releases omit this field.
+   */
+  readonly lastAppended?: number
 }
 
 /**

@@ -286,13 +286,30 @@ describe('a message from an older version', () => {
 
   const REPLIES = ['heartbeat-reply', 'append-entries-reply'] as const
 
-  /** Version 9 added one trailing byte to these types, and version 10 to the replies. */
-  function asVersion8(message: Message): Uint8Array {
-    const hasFlag = ['append-entries', 'heartbeat', 'propose', ...REPLIES].includes(message.type)
+  /** Version 10 added one trailing byte to these types. */
+  function asVersion9(message: Message): Uint8Array {
+    const hasFlag = ['propose', 'propose-reply', ...REPLIES].includes(message.type)
     return encodeMessage(message)
+      .slice(0, hasFlag ? -1 : undefined)
+      .with(0, 9)
+  }
+
+  /** Version 9 added one trailing byte to these types. */
+  function asVersion8(message: Message): Uint8Array {
+    const hasFlag = ['append-entries', 'heartbeat', 'propose'].includes(message.type)
+    return asVersion9(message)
       .slice(0, hasFlag ? -1 : undefined)
       .with(0, 8)
   }
+
+  test('version 9 messages have no `order` or `lastAppended` field', () => {
+    fc.assert(
+      fc.property(anyMessage, (message) => {
+        expect(decodeMessage(asVersion9(message), message)).toEqual(message)
+      }),
+      { seed: 10 },
+    )
+  })
 
   test.each(REPLIES)('a version 9 %s message has no `standby` field', (type) => {
     fc.assert(
@@ -396,9 +413,7 @@ describe('a message from an older version', () => {
   test('decodes version 1 messages whose layout has not changed', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
-        fc.pre(
-          ![...NAMED, 'heartbeat-reply', 'append-entries-reply', 'propose'].includes(message.type),
-        )
+        fc.pre(![...NAMED, ...REPLIES, 'propose', 'propose-reply'].includes(message.type))
         expect(decodeMessage(encodeMessage(message).with(0, 1), message)).toEqual(message)
       }),
     )

@@ -29,6 +29,8 @@ export interface Plan {
   readonly reads: number
   /** Fraction of reads that are non-linearizable. */
   readonly weakReads: number
+  /** Fraction of writes that are urgent, and may overtake others. Default: 0. */
+  readonly urgentWrites?: number
   /** Fraction of nodes that use a newer protocol version. */
   readonly laterVersions: number
   /**
@@ -194,6 +196,7 @@ function draw(random: Random): DrawnPlan {
     burst,
     reads: random.pick([0.2, 0.5, 0.5, 0.8]),
     weakReads: live.pick([0, 0.3, 0.7]),
+    urgentWrites: random.derive('urgent writes').pick([0, 0, 0.1, 0.9]),
     laterVersions: live.pick([0, 0, 0.5]),
     earlierVersions: failover.pick([0, 0, 0.4]),
     durableStates: durable.chance(0.3) ? durable.pick([0.5, 1]) : 0,

@@ -3,6 +3,7 @@
  */
 import type { RaftEvent } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
+import { numbered } from '../src/machine/observed-machine.ts'
 import {
   Audience,
   type DiskView,
@@ -60,6 +61,14 @@ const VIOLATIONS: Record<string, [why: string, story: (tell: Required<Observer>)
       answered(write, { type: 'done', index: 2, term: 1 })
       reached(b, 1, '')
       ended(['b'])
+    },
+  ],
+  'proposals apply in call order': [
+    'proposal 1 of a is applied after its proposal 2',
+    ({ asked, applied }) => {
+      for (const number of [1, 2]) asked({ ...write, number })
+      for (const [at, number] of [2, 1].entries())
+        applied(b, { index: at + 1, term: 1, data: numbered(number, new Uint8Array(0)) })
     },
   ],
   'no stale read': [

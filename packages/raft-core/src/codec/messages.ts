@@ -14,8 +14,10 @@ import type {
   MessageType,
   PreVote,
   Propose,
+  ProposeReply,
   Receipt,
 } from '../messages.ts'
+import type { Mutable } from '../mutable.ts'
 import { DEFAULT_PRIORITY } from '../options.ts'
 import type { Entry, NodeId, Term } from '../types.ts'
 import { CodecError, Reader, Writer } from './bytes.ts'
@@ -198,9 +200,7 @@ function writeFields(writer: Writer, message: Message): void {
     case 'propose':
       return writePropose(writer, message)
     case 'propose-reply':
-      writer.u64(message.id)
-      writer.u64(message.accepted)
-      return writePosition(writer, message.first)
+      return writeProposeReply(writer, message)
     case 'removed':
       writer.u64(message.index)
       return writeMembership(writer, message.membership)
@@ -227,6 +227,8 @@ const PENDING_IDS_SINCE = 9
 const URGENT_SINCE = 9
 /** The message format version that added the `standby` field. */
 const STANDBY_SINCE = 10
+/** The message format version that added the order of forwarded batches. */
+const ORDER_SINCE = 10
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
@@ -371,11 +373,8 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
     }
     case 'propose':
       return readPropose(reader, source, term)
-    case 'propose-reply': {
-      const id = reader.u64()
-      const accepted = reader.u64()
-      return { type, from, to, term, id, accepted, first: readPosition(reader) }
-    }
+    case 'propose-reply':
+      return readProposeReply(reader, source, term)
     case 'removed': {
       const index = reader.u64()
       return { type, from, to, term, index, membership: readMembership(reader) }
@@ -474,15 +473,41 @@ function writePropose(writer: Writer, message: Propose): void {
     writer.u64(message.copy.after)
   }
   writer.boolean(message.urgent === true)
+  writer.boolean(message.order !== undefined)
+  if (message.order !== undefined) {
+    writer.u64(message.order.incarnation)
+    writer.u64(message.order.previous)
+  }
 }
 
 function readPropose(reader: Reader, { from, to, version }: Source, term: Term): Propose {
   const id = reader.u64()
   const commands = readCommands(reader)
-  const hasCopy = version >= COPIES_SINCE && reader.boolean()
-  const copy = hasCopy ? { copy: { number: reader.u32(), after: reader.u64() } } : {}
-  const message: Propose = { type: 'propose', from, to, term, id, commands, ...copy }
-  return version >= URGENT_SINCE && reader.boolean() ? { ...message, urgent: true } : message
+  const message: Mutable<Propose> = { type: 'propose', from, to, term, id, commands }
+  if (version >= COPIES_SINCE && reader.boolean())
+    message.copy = { number: reader.u32(), after: reader.u64() }
+  if (version >= URGENT_SINCE && reader.boolean()) message.urgent = true
+  if (version >= ORDER_SINCE && reader.boolean())
+    message.order = { incarnation: reader.u64(), previous: reader.u64() }
+  return message
+}
+
+function writeProposeReply(writer: Writer, message: ProposeReply): void {
+  writer.u64(message.id)
+  writer.u64(message.accepted)
+  writePosition(writer, message.first)
+  writer.boolean(message.lastAppended !== undefined)
+  if (message.lastAppended !== undefined) writer.u64(message.lastAppended)
+}
+
+function readProposeReply(reader: Reader, { from, to, version }: Source, term: Term): ProposeReply {
+  const id = reader.u64()
+  const accepted = reader.u64()
+  const first = readPosition(reader)
+  const reply: ProposeReply = { type: 'propose-reply', from, to, term, id, accepted, first }
+  return version >= ORDER_SINCE && reader.boolean()
+    ? { ...reply, lastAppended: reader.u64() }
+    : reply
 }
 
 function readCommands(reader: Reader): readonly Uint8Array[] {

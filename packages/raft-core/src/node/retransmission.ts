@@ -5,7 +5,8 @@
  * - A follower resends only to a leader that advertises deduplication.
  * - The leader answers a duplicate with the original log position. If the deduplication record may
  *   have been evicted, the leader rejects the batch.
- * - After resending, the follower ignores rejections, because another attempt may be accepted.
+ * - After resending, the follower ignores rejections, because another attempt may be accepted. The
+ *   exception is a final rejection (see batch-order.ts).
  *
  * The model in apps/sim/models checks these rules for every interleaving.
  */

@@ -12,9 +12,9 @@ const copies = (world: World) => only(world.sent, 'propose').filter(({ from }) =
  * Proposes a command on follower b while the network drops messages that match `loses`. Then
  * notifies b that its messages to the leader were lost.
  */
-async function proposeLosing(world: World, loses: (message: Message) => boolean) {
+async function proposeLosing(world: World, loses: (message: Message) => boolean, isUrgent = false) {
   world.loses = loses
-  const outcome = watchOutcome(world.at('b').node.propose(text('x')))
+  const outcome = watchOutcome(world.at('b').node.propose(text('x'), { isUrgent }))
   await world.settle()
   world.receiver('b').onUnreachable('a')
   await world.settle()
@@ -68,10 +68,13 @@ describe('retransmission of forwarded proposals', () => {
     }
     expect(copies(world).map(({ copy }) => copy?.number)).toEqual([1, 2, 3, 4])
   })
+})
 
+// The order of batches also prevents duplicates, but does not cover urgent ones.
+describe.each([false, true])('deduplication, with isUrgent: %s', (isUrgent) => {
   test('the leader deduplicates a resent proposal that is already in its log', async () => {
     await using world = await World.of(ids)
-    const outcome = await proposeLosing(world, toFollower)
+    const outcome = await proposeLosing(world, toFollower, isUrgent)
     await world.tick(1)
     expect(only(world.sent, 'propose-reply').map(({ accepted }) => accepted)).toEqual([1, 1])
     await expectOnce(world)
@@ -80,7 +83,7 @@ describe('retransmission of forwarded proposals', () => {
 
   test('a proposal is applied only once if the original message arrives after the retry', async () => {
     await using world = await World.of(ids)
-    await proposeLosing(world, isBatch)
+    await proposeLosing(world, isBatch, isUrgent)
     await expectOnce(world)
     await world.deliver(copies(world)[0]!)
     await expectOnce(world)
@@ -88,7 +91,7 @@ describe('retransmission of forwarded proposals', () => {
 
   test('a resent proposal is applied only once even after its deduplication record is evicted', async () => {
     await using world = await World.of(ids)
-    await proposeLosing(world, toFollower)
+    await proposeLosing(world, toFollower, isUrgent)
     const batch = { ...copies(world)[0]!, from: 'c', commands: [text('other')] }
     for (let id = 0; id < 4_100; id++) {
       world.receiver('a').onMessage({ ...batch, id })
@@ -102,7 +105,7 @@ describe('retransmission of forwarded proposals', () => {
 
   test('a resent proposal is applied only once even if the leader restarted', async () => {
     await using world = await World.of(ids)
-    await proposeLosing(world, toFollower)
+    await proposeLosing(world, toFollower, isUrgent)
     await world.restart('a')
     world.heal()
     await world.tick(1)

@@ -209,6 +209,8 @@ export class World implements AsyncDisposable {
   readonly #beats = new Map<NodeId, Map<() => void, number>>()
   #inFlight: Message[] = []
   #seed = 0
+  /** Replaces the random generator of every node. */
+  random: (() => number) | null = null
   /** The simulated time, in milliseconds. */
   timeMs = 0
   /** Simulated milliseconds per tick. By default, time does not advance. */
@@ -333,7 +335,7 @@ export class World implements AsyncDisposable {
       now: () => this.timeMs * (this.clockRates.get(id) ?? 1),
       random: () => {
         state = (state * 48_271) % 2_147_483_647
-        return state / 2_147_483_647
+        return this.random?.() ?? state / 2_147_483_647
       },
       schedule: (turn) => this.#turns.push(turn),
       every: (intervalMs, beat) => {

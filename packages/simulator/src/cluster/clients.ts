@@ -23,11 +23,13 @@ const MAX_DRAWS = 1_000
 export class Clients {
   readonly #parts: ClientsParts
   readonly #load: Load
+  readonly #urgency: Random
   #number = 0
   #isOver = false
 
   constructor(parts: ClientsParts) {
     this.#parts = parts
+    this.#urgency = parts.random.derive('urgency')
     const { reads, keys, maxValueLength } = parts.plan
     this.#load = { reads, keys, maxValueLength }
     for (let client = 1; client <= parts.plan.clients; client++)
@@ -129,16 +131,18 @@ export class Clients {
   }
 
   async #write(client: number, id: NodeId, input: unknown): Promise<number | null> {
-    const { cluster, workload } = this.#parts
+    const { cluster, plan, workload } = this.#parts
     this.#number += 1
     const number = this.#number
     const calledAt = this.#now
     const command = numbered(number, workload.encode(input))
+    const isUrgent = this.#urgency.chance(plan.urgentWrites ?? 0)
     const asked = await cluster.host(id).request(
       'propose',
       number,
-      (node) => node.propose(command),
+      (node) => node.propose(command, { isUrgent }),
       (applied) => applied,
+      { isUrgent },
     )
     if (asked === null || didNotHappen(asked.ending)) return null
     this.#record(number, { input, calledAt, output: asked.answer?.result, client })

@@ -296,7 +296,7 @@ export class Host {
     number: number,
     send: (node: RaftNode) => Promise<Answer>,
     positionOf: (answer: Answer) => { readonly index: number; readonly term: number },
-    about: Partial<Pick<Request, 'newcomers' | 'expectedIndex' | 'consistency'>> = {},
+    about: Partial<Pick<Request, 'newcomers' | 'expectedIndex' | 'consistency' | 'isUrgent'>> = {},
   ): Promise<{ readonly ending: Ending; readonly answer: Answer | null }> | null {
     const life = this.#running
     if (life === null || life.node === null) return null

@@ -20,8 +20,8 @@ export function unknownMessage(random: Random): Uint8Array {
 }
 
 /**
- * Emulates an older node by removing the fields for leader priorities and proposal retransmission.
- * In odd-numbered terms, also removes the deduplication records (`receipts`).
+ * Emulates an older node by removing the fields for leader priorities, proposal retransmission and
+ * batch order. In odd-numbered terms, also removes the deduplication records (`receipts`).
  */
 export function asEarlierVersion(message: Message): Message {
   if ('priority' in message) {
@@ -29,7 +29,11 @@ export function asEarlierVersion(message: Message): Message {
     return earlier
   }
   if (message.type === 'propose') {
-    const { copy: _, ...earlier } = message
+    const { copy: _, order: __, ...earlier } = message
+    return earlier
+  }
+  if (message.type === 'propose-reply') {
+    const { lastAppended: _, ...earlier } = message
     return earlier
   }
   if (message.type !== 'append-entries' && message.type !== 'heartbeat') return message

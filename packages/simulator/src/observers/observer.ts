@@ -62,6 +62,8 @@ export interface Request {
   readonly calledAt: number
   /** The proposal's sequence number, which is embedded in its command. */
   readonly number: number
+  /** Whether the proposal may overtake earlier ones. Default false. */
+  readonly isUrgent?: boolean
   /** The new nodes added by a membership change. */
   readonly newcomers: readonly NodeId[]
   /**

@@ -13,6 +13,7 @@ import { noStaleRead } from './no-stale-read.ts'
 import { oneMembershipHistory } from './one-membership-history.ts'
 import { persistBeforeApply } from './persist-before-apply.ts'
 import { persistBeforeSend } from './persist-before-send.ts'
+import { proposalOrder } from './proposal-order.ts'
 import { proposalOutcome } from './proposal-outcome.ts'
 import { requestsComplete } from './requests-complete.ts'
 import { stateMachineSafety } from './state-machine-safety.ts'
@@ -32,6 +33,7 @@ export const PROPERTIES: readonly Property[] = [
   membershipChangeOutcome,
   noLostWrite,
   proposalOutcome,
+  proposalOrder,
   noStaleRead,
   boundedStaleness,
   linearizableHistory,
