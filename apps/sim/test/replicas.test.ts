@@ -24,6 +24,7 @@ test('Clients.finish() waits until a removed member has been replaced', async ()
     // Block replication so that the member is still lagging when the final check starts.
     for (const host of fleet.hosts) world.network.cut(host.address, removed.address)
     const clients = new Clients(world, fleet, ledger)
+    clients.start()
     await world.eventually('a write is acknowledged', () => world.tally.acknowledged > 0)
     const finished = clients.finish()
     await fleet.leader!.replica!.remove(id)

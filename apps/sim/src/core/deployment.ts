@@ -1,21 +1,34 @@
-import { bootstrapMembership, type Membership, RaftError } from '@coracle/raft-core'
+import { bootstrapMembership, type Membership } from '@coracle/raft-core'
+import { Faults } from '../harness/faults.ts'
+import { Invariants } from '../harness/invariants.ts'
+import { succeeds } from '../harness/requests.ts'
 import type { World } from '../operator/world.ts'
 import { type Configuration, Host } from './host.ts'
 
-/** The hosts of one run, and the checks of their data. */
+/** The hosts of one run. */
 export class Deployment {
   readonly world: World
-  /** The keys that the original cluster has acknowledged. */
-  readonly #acknowledged: string[] = []
-  #writes = 0
+  readonly invariants: Invariants<Host>
+  hosts: readonly Host[] = []
 
   constructor(world: World) {
     this.world = world
+    this.invariants = new Invariants(world, {
+      hosts: () => this.hosts,
+      leaderView: ({ kv, clusterId }) => {
+        const status = kv?.node.status()
+        return status?.role === 'leader' ? { ...status, clusterId } : null
+      },
+      write: (host, write) => host.write(write),
+      read: (host) => host.read(),
+    })
   }
 
   /** Creates a host with empty disks. It replaces any earlier host with this id. */
   create(id: string): Host {
-    return new Host(this.world, id)
+    const host = new Host(this.world, id)
+    this.hosts = [...this.hosts.filter((each) => each.id !== id), host]
+    return host
   }
 
   /** Creates the other hosts of a cluster of three or five, next to host `a`. */
@@ -40,29 +53,17 @@ export class Deployment {
   }
 
   /** Bootstraps the original cluster, and writes to it through every member. */
-  async bootstrap(hosts: readonly Host[]): Promise<void> {
-    await this.start(hosts, () => ({ membership: listOf(hosts) }))
-    for (let rounds = this.world.random.whole(2, 8); rounds > 0; rounds--) await this.serve(hosts)
+  async bootstrap(hosts: readonly Host[], storesOwner = true): Promise<void> {
+    await this.start(hosts, () => ({ membership: listOf(hosts), storesOwner }))
+    for (let rounds = this.world.random.whole(1, 6); rounds > 0; rounds--)
+      await this.invariants.checkProgress(hosts)
   }
 
-  /** Waits until each host has written a key, and checks that it has exactly the cluster's keys. */
-  async serve(hosts: readonly Host[]): Promise<void> {
-    for (const host of hosts) {
-      const key = `key ${(this.#writes += 1)}`
-      await this.retry(`${host.id} wrote a key`, async () => host.kv?.put(key, host.id))
-      this.#acknowledged.push(key)
-      this.world.tally.acknowledged += 1
-      await this.retry(`${host.id} read the keys`, () => this.checkKeys(host))
-    }
-  }
-
-  /** Makes one linearizable read, which must fail or return exactly the acknowledged keys. */
-  async checkKeys({ id, kv }: Host): Promise<void> {
-    const { pairs = [] } = (await kv?.range({ prefix: '' })) ?? {}
-    const found = pairs.map(({ keyText }) => keyText).join()
-    this.world.tally.reads += 1
-    if (found !== this.#acknowledged.toSorted().join())
-      this.world.violated('no lost write', `${id} serves the keys [${found}]`)
+  /** Injects the common faults while clients write. */
+  async injectTransientFaults(timeouts: number): Promise<void> {
+    const { world } = this
+    const faults = new Faults(world, { hosts: () => this.hosts, start: (host) => host.resume() })
+    await this.invariants.underLoad(() => faults.during(() => world.sleepTimeouts(timeouts), 1))
   }
 
   async retry(what: string, request: () => Promise<unknown>): Promise<void> {
@@ -78,15 +79,4 @@ export class Deployment {
 
 export function listOf(hosts: readonly Host[]): Membership {
   return bootstrapMembership(hosts.map(({ peer }) => peer))
-}
-
-/** Resolves with false if the request rejects with a RaftError. */
-export async function succeeds(request: Promise<unknown>): Promise<boolean> {
-  try {
-    await request
-    return true
-  } catch (error) {
-    if (error instanceof RaftError) return false
-    throw error
-  }
 }

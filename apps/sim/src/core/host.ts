@@ -8,13 +8,17 @@ import {
 import { describeEvent, type NodeId, type Peer } from '@coracle/raft-core'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
+import { succeeds } from '../harness/requests.ts'
 import { ELECTION_MS, type World } from '../operator/world.ts'
 
 const ELECTION_TICKS = 10
 
 export type Configuration = Partial<
   Pick<KvStoreOptions, 'membership' | 'contacts' | 'address' | 'stateMachine'>
->
+> & {
+  /** Whether the storage records its owner. Default: true. */
+  readonly storesOwner?: boolean
+}
 
 /** A machine that runs `startKvStore` with a durable state machine. */
 export class Host extends SimulatedHost<KvStore, World> {
@@ -22,6 +26,9 @@ export class Host extends SimulatedHost<KvStore, World> {
   /** The state machine of the latest start. */
   stateMachine: KvStateMachine | null = null
   readonly warnings: string[] = []
+  /** Whether the host is allowed to serve a second cluster, so that clients must avoid it. */
+  isForeign = false
+  #configuration: Configuration = {}
 
   constructor(world: World, id: NodeId) {
     super(world, `${id}:1`)
@@ -37,8 +44,29 @@ export class Host extends SimulatedHost<KvStore, World> {
     return { id: this.id, address: this.address }
   }
 
+  write(write: number): Promise<boolean> {
+    return succeeds(this.isForeign ? undefined : this.kv?.put(`${write}`, this.id))
+  }
+
+  /** Returns the keys in the order of their creation, or null if the read failed. */
+  async read(): Promise<readonly number[] | null> {
+    const range = this.isForeign ? undefined : this.kv?.range({ prefix: '' })
+    if (range === undefined || !(await succeeds(range))) return null
+    const pairs = (await range).pairs.toSorted((a, b) => a.createRevision - b.createRevision)
+    const writes = pairs.map(({ keyText }) => Number(keyText))
+    if (writes.includes(NaN))
+      this.world.violated('one cluster', `${this.id} serves the keys of another cluster`)
+    return writes
+  }
+
+  /** Starts a new process with the previous configuration, unless the host is up. */
+  resume(): void {
+    if (!this.isUp) this.world.spawn(this.start(this.#configuration))
+  }
+
   /** Starts a new process. Rejects if `startKvStore` does. */
   start(configuration: Configuration): Promise<KvStore> {
+    this.#configuration = configuration
     return new Promise((resolve, reject) => {
       this.launch({
         main: async (process, ready) => {
@@ -55,13 +83,16 @@ export class Host extends SimulatedHost<KvStore, World> {
     })
   }
 
-  async #startStore(process: Process, configuration: Configuration): Promise<KvStore> {
+  async #startStore(
+    process: Process,
+    { storesOwner, ...configuration }: Configuration,
+  ): Promise<KvStore> {
     const { world } = this
     this.stateMachine = configuration.stateMachine ?? durableKvStateMachine(this.openFiles())
     return await startKvStore({
       ...configuration,
       id: this.id,
-      storage: this.disk.open(),
+      storage: this.openStorage(storesOwner),
       transport: process.transport(this.id),
       stateMachine: this.stateMachine,
       environment: process.environment,

@@ -1,11 +1,15 @@
 /** Ordinary mistakes that users of the core packages make between two starts. */
 import { RaftError } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
+import { succeeds } from '../harness/requests.ts'
 import { ELECTION_MS } from '../operator/world.ts'
-import { type Deployment, listOf, succeeds } from './deployment.ts'
-import type { Configuration, Host } from './host.ts'
+import { type Deployment, listOf } from './deployment.ts'
+import { type Configuration, Host } from './host.ts'
 
-export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Promise<void>>> = {
+/** When a scenario resolves, all of the deployment's hosts must belong to one cluster. */
+export type Scenario = (deployment: Deployment) => Promise<void>
+
+export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   async 'the list grows'(deployment) {
     const { world } = deployment
     const { a, others, configure } = await restartWithLongerList(deployment)
@@ -14,6 +18,12 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
       world.spawn(a.pause(2.3 * ELECTION_MS))
       await deployment.start(others, configure, 0)
       for (const { process } of others) process?.handlers?.onUp?.(a.id)
+    } else if (world.capabilities.peerStatus === 'declared' && world.random.chance(0.5)) {
+      // The new nodes take longer than their election timeouts to connect.
+      for (const { address } of others) world.network.partition(a.address, address)
+      await deployment.start(others, configure, 0)
+      await world.sleepTimeouts(2.3)
+      world.network.heal()
     } else await deployment.start(others, configure)
     await deployment.expectWarning(a, /ignores the membership/)
     await deployment.expectWarning(a, /rejects/)
@@ -36,8 +46,8 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     await deployment.start(others, configure)
     for (const host of others) await deployment.expectWarning(host, /does not bootstrap/)
     a.crash()
-    const kv = await deployment.create('a').start(configure())
-    await deployment.retry('a new cluster was bootstrapped', () => kv.put('key', 'new'))
+    deployment.invariants.confirmLoss([])
+    await deployment.create('a').start(configure())
   },
 
   async 'the list grows during a partition'(deployment) {
@@ -47,13 +57,15 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     await deployment.world.eventually('the new cluster reported the conflict', () =>
       others.some(({ warnings }) => warnings.some((each) => each.includes('its member "a"'))),
     )
-    await deployment.serve([a])
+    await deployment.invariants.checkProgress([a])
+    for (const host of others) host.crash()
+    deployment.hosts = [a]
   },
 
   async 'a majority is erased'(deployment) {
-    const { a, others, configure } = await eraseMajority(deployment)
+    const { others, configure } = await eraseMajority(deployment)
     await deployment.start(others, configure)
-    await deployment.serve([a, ...others])
+    await deployment.invariants.checkProgress()
   },
 
   async 'a majority is erased during a partition'(deployment) {
@@ -63,12 +75,19 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     await deployment.expectWarning(a, /rejects its member/)
     if (a.kv?.node.status().lastIndex !== lastIndex)
       deployment.world.violated('no lost write', "another cluster has changed a's log")
+    // Erase the second cluster, so that its hosts rejoin the original one.
+    for (const host of others) host.crash()
+    await deployment.world.sleepTimeouts(0.5)
+    const erased = others.map(({ id }) => deployment.create(id))
+    await deployment.start(erased, configure)
+    await deployment.invariants.checkProgress()
   },
 
   async 'members move'(deployment) {
     const { world } = deployment
     const hosts = [deployment.create('a'), ...deployment.createOthers()]
-    await deployment.bootstrap(hosts)
+    const { storesOwner } = world.capabilities
+    await deployment.bootstrap(hosts, storesOwner)
     const share = world.random.pick([0.6, 1])
     for (const host of hosts) {
       host.crash()
@@ -76,16 +95,15 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     }
     const membership = listOf(hosts)
     const configure = world.random.pick<(host: Host) => Configuration>([
-      ({ address }) => ({ address, contacts: membership.peers }),
-      () => ({ membership }),
+      ({ address }) => ({ address, contacts: membership.peers, storesOwner }),
+      () => ({ membership, storesOwner }),
     ])
     await deployment.start(hosts, configure, 3)
-    await deployment.serve(hosts)
   },
 
   async 'the state does not belong to the log'(deployment) {
     const { world } = deployment
-    const other = deployment.create('a')
+    const other = new Host(world, 'a')
     const configuration = { membership: listOf([other]) }
     const kv = await other.start(configuration)
     for (let left = world.random.whole(1, 15); left > 0; left--) await kv.put('other', `${left}`)
@@ -95,12 +113,12 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     const a = deployment.create('a')
     await deployment.bootstrap([a])
     await a.kv?.node.snapshot()
-    await deployment.serve([a])
+    await deployment.invariants.checkProgress([a])
     a.crash()
     const { disk, files, stateMachine } = a
     const mistake = world.random.pick(['deleted log', 'foreign state', 'used state machine'])
     world.record(`mistake: ${mistake}`, a.id)
-    if (mistake === 'deleted log') a.disk = deployment.create('a').disk
+    if (mistake === 'deleted log') a.disk = new Host(world, 'a').disk
     if (mistake === 'foreign state') a.files = other.files
     const used = mistake === 'used state machine' && stateMachine !== null ? { stateMachine } : {}
     const error: unknown = await a.start({ ...configuration, ...used }).catch((cause) => cause)
@@ -110,7 +128,6 @@ export const SCENARIOS: Readonly<Record<string, (deployment: Deployment) => Prom
     a.crash()
     Object.assign(a, { disk, files })
     await a.start(configuration)
-    await deployment.serve([a])
   },
 }
 
@@ -133,7 +150,7 @@ async function restartWithLongerList(deployment: Deployment): Promise<Setup> {
 async function eraseMajority(deployment: Deployment): Promise<Setup> {
   const [a, erased] = [deployment.create('a'), deployment.createOthers()]
   await deployment.bootstrap([a, ...erased])
-  await deployment.serve([a])
+  await deployment.invariants.checkProgress([a])
   for (const host of [a, ...erased]) host.crash()
   // Let the messages in flight expire, because the network would deliver them to a new process.
   await deployment.world.sleepTimeouts(0.5)
@@ -151,7 +168,10 @@ async function bootstrapWithout(
   configure: () => Configuration,
 ): Promise<void> {
   const { world } = deployment
-  for (const { address } of others) world.network.partition(a.address, address)
+  for (const host of others) {
+    world.network.partition(a.address, host.address)
+    host.isForeign = true
+  }
   await deployment.start(others, configure, 0)
   for (const { kv } of others)
     for (let left = world.random.whole(0, 40); left > 0; left--)
@@ -189,13 +209,14 @@ async function addMembers(deployment: Deployment, a: Host, others: readonly Host
       await leader.addMember(host.peer)
     })
   }
-  await deployment.serve(hosts)
+  await deployment.invariants.checkProgress(hosts)
   for (const host of others) {
     host.crash()
     const [first] = (await host.disk.open().load()).memberships
     if (first?.index === 1 && decodeMembership(first.data).voters.length > 1)
       deployment.world.violated('log matching', `${host.id} kept its own first entry`)
   }
+  for (const host of others) host.resume()
 }
 
 function leads({ kv }: Host): boolean {

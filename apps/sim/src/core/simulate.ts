@@ -1,7 +1,7 @@
 import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
 import { Deployment } from './deployment.ts'
-import { SCENARIOS } from './scenarios.ts'
+import { type Scenario, SCENARIOS } from './scenarios.ts'
 
 /** Runs `startKvStore` without the higher-level packages, and makes one configuration mistake. */
 export function simulateCore(options: {
@@ -12,5 +12,10 @@ export function simulateCore(options: {
   const world = new World(seed, traceLines)
   const [scenario, run] = world.random.pick(Object.entries(SCENARIOS))
   world.record(`scenario: ${scenario}`, 'starts')
-  return world.run(run(new Deployment(world)), { seed, plan: { scenario, ...world.plan } })
+  return world.run(operate(new Deployment(world), run), { seed, plan: { scenario, ...world.plan } })
+}
+
+async function operate(deployment: Deployment, scenario: Scenario): Promise<void> {
+  await scenario(deployment)
+  if (deployment.world.random.chance(0.25)) await deployment.injectTransientFaults(6)
 }

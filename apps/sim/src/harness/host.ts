@@ -1,4 +1,4 @@
-import type { StateFiles } from '@coracle/raft-core'
+import { type ClusterId, type StateFiles, type Storage, wrapStorage } from '@coracle/raft-core'
 import { VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
 import { Process } from './process.ts'
 import type { HostWorld } from './world.ts'
@@ -25,6 +25,8 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
   process: Process | null = null
   /** The value that the program passed to `ready`, or null while it is starting or down. */
   running: Running | null = null
+  /** The cluster ID in the storage from `openStorage`, or null until it is committed. */
+  clusterId: ClusterId | null = null
 
   constructor(world: World, address: string) {
     this.world = world
@@ -55,6 +57,22 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
       program.exited(cause, wasReady)
     }
     world.spawn(program.main(process, ready).then(exit, exit))
+  }
+
+  /** Opens the Raft log. Unless `storesOwner` is true, it does not report its owner. */
+  openStorage(storesOwner = true, hooks?: Parameters<VirtualDisk['open']>[0]): Storage {
+    const storage = this.disk.open(hooks)
+    return wrapStorage(storage, {
+      load: async () => {
+        const { owner = null, ...stored } = await storage.load()
+        this.clusterId = owner?.cluster ?? null
+        return storesOwner ? { ...stored, owner } : stored
+      },
+      append: (batch) => {
+        if (batch.owner !== undefined) this.clusterId = batch.owner.cluster
+        return storage.append(batch)
+      },
+    })
   }
 
   /** Opens the files of a durable state machine, which then keeps the snapshots. */

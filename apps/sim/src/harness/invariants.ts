@@ -1,9 +1,12 @@
-import type { NodeStatus } from '@coracle/raft-core'
+import type { Membership, NodeId } from '@coracle/raft-core'
 import type { SimulatedHost } from './host.ts'
 import type { HostWorld } from './world.ts'
 
 /** A member's identity and membership. */
-export interface View extends Pick<NodeStatus, 'id' | 'membership'> {
+export interface View {
+  readonly id: NodeId
+  readonly membership: Pick<Membership, 'removed'>
+  /** Null if the member does not know it yet. */
   readonly clusterId: unknown
 }
 
@@ -78,8 +81,9 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
   }
 
   /** Makes one write, and resolves with whether it was acknowledged. */
-  write(host: Host): Promise<boolean> {
-    return this.track(async (write) => !!(await this.#request(this.#service.write(host, write))))
+  async write(host: Host): Promise<boolean> {
+    const tracked = this.track((write) => this.#service.write(host, write))
+    return (await this.#orTimeout(tracked)) ?? false
   }
 
   /**
@@ -96,9 +100,13 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
   }
 
   /** Makes one read and checks it. Resolves with the applied writes, or null if the read failed. */
-  async read(host: Host): Promise<readonly number[] | null> {
+  read(host: Host): Promise<readonly number[] | null> {
+    return this.#orTimeout(this.#checkRead(host))
+  }
+
+  async #checkRead(host: Host): Promise<readonly number[] | null> {
     const before = this.acknowledged
-    const found = await this.#request(this.#service.read(host))
+    const found = await this.#service.read(host)
     if (found === null) return null
     this.#world.tally.reads += 1
     const applied = new Set(found)
@@ -155,7 +163,9 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     return applied
   }
 
-  #request<Value>(request: Promise<Value>): Promise<Value | null> {
+  /** A request that times out keeps running, so that a late response is still checked. */
+  #orTimeout<Value>(request: Promise<Value>): Promise<Value | null> {
+    this.#world.spawn(request)
     return Promise.race([request, this.#world.sleepTimeouts(CLIENT_TIMEOUTS).then(() => null)])
   }
 
@@ -165,7 +175,7 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     while (!this.#isStopped) {
       const hosts = this.#service.hosts().filter(({ running }) => running !== null)
       if (hosts.length > 0 && this.#acknowledged.length > 0)
-        world.spawn(this.read(random.pick(hosts)))
+        world.spawn(this.#checkRead(random.pick(hosts)))
       await world.sleepTimeouts(2 * AUDIT_TIMEOUTS * random.next())
     }
   }
@@ -175,7 +185,7 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     for (; !this.#isStopped; await world.sleepTimeouts(WATCH_TIMEOUTS)) {
       const leaders = this.#service.hosts().flatMap((host) => {
         const view = this.#service.leaderView(host)
-        return view
+        return view && view.clusterId !== null
           ? { ...view, address: host.address, sinceMs: host.process?.startedAtMs ?? 0 }
           : []
       })

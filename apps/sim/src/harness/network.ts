@@ -1,6 +1,7 @@
 import {
   type Message,
   type NodeId,
+  type OpenSnapshot,
   type Peer,
   type Transport,
   wrapHandlers,
@@ -8,13 +9,17 @@ import {
 } from '@coracle/raft-core'
 import { type NetworkConditions, type Random, VirtualNetwork } from '@coracle/simulator/world'
 import type { RecordedWorld } from '../world.ts'
+import type { Capabilities } from './capabilities.ts'
 import { Dns } from './dns.ts'
 
-export interface Conditions extends Partial<NetworkConditions> {
-  /** If true, a request to an address with no listener times out instead of being refused. */
+type World = RecordedWorld & { readonly capabilities: Capabilities }
+
+export interface Conditions extends Partial<Omit<NetworkConditions, 'hasBulkLane'>> {
+  /**
+   * If true, a request to an address with no listener times out instead of being refused, and
+   * transports cannot detect that a peer has exited.
+   */
   readonly hasBlackHoles?: boolean
-  /** Whether transports call `onUp`, which the transport contract leaves optional. Default: true. */
-  readonly reportsConnections?: boolean
 }
 
 /** The network's view of a process. */
@@ -56,16 +61,16 @@ export class AddressNetwork extends VirtualNetwork {
   onResponse: (address: string, response: string) => number = () => 0
   /** The end of each route's latest partition, or infinity while it lasts. */
   readonly #cutUntilMs = new Map<string, number>()
-  readonly #world: RecordedWorld
+  readonly #world: World
   readonly #options: Conditions
   readonly #dropped = new Set<string>()
   readonly #listeners = new Map<string, { readonly client: Client; readonly handle: Handler }>()
 
-  constructor(world: RecordedWorld, random: Random, conditions: Conditions) {
+  constructor(world: World, random: Random, conditions: Conditions) {
     super({
       clock: world.clock,
       random,
-      conditions: { ...RELIABLE, ...conditions },
+      conditions: { ...RELIABLE, ...conditions, hasBulkLane: world.capabilities.hasBulkLane },
       hostOf: (name) => name.slice(name.indexOf('@') + 1),
       injected: (fault) => world.coverage.add(`fault: ${fault}`),
       misunderstood: (why) => world.violated('messages decode', why),
@@ -150,11 +155,17 @@ export class AddressNetwork extends VirtualNetwork {
    */
   transport(client: Client, id: NodeId, cluster = ''): Transport {
     const own = nameOf({ id, address: client.address }, cluster)
-    const { reportsConnections = true } = this.#options
+    const { peerStatus, maxMessageBytes, hasNodeId, forwardsSnapshotBase } =
+      this.#world.capabilities
+    const detectsExits = peerStatus !== 'none' && this.#options.hasBlackHoles !== true
     let peers = new Map<NodeId, string>()
     let isOpen = true
     const isAlive = (): boolean => isOpen && client.isAlive()
-    const inner = this.attach({ ...client, id: own, isAlive, isLaterVersion: false, sent() {} })
+    const sent = ({ type }: Message, { length }: Uint8Array): void => {
+      if (length > (maxMessageBytes ?? Infinity))
+        this.#world.violated('transport contract', `${id} sent ${length} bytes in one ${type}`)
+    }
+    const inner = this.attach({ ...client, id: own, isAlive, isLaterVersion: false, sent })
     const locate = (peer: NodeId): string =>
       nameOf({ id: peer, address: this.dns.route(peers.get(peer) ?? '') }, cluster)
     const outgoing = <Sent extends Message>(message: Sent): Sent => ({
@@ -167,17 +178,23 @@ export class AddressNetwork extends VirtualNetwork {
       from: idOf(message.from),
       to: id,
     })
+    const forward = (open: OpenSnapshot): OpenSnapshot =>
+      forwardsSnapshotBase ? open : ({ bytes, checksum }) => open({ bytes, checksum })
+    const isCurrent = (name: string): boolean => name === locate(idOf(name))
     return wrapTransport(inner, {
+      ...(hasNodeId && { nodeId: id }),
+      ...(maxMessageBytes !== undefined && { maxMessageBytes }),
+      ...(peerStatus === 'declared' && { reportsPeerStatus: true }),
       start: (handlers) =>
         inner.start(
           wrapHandlers(handlers, {
             onMessage: (message) =>
               this.#dropped.has(message.from) || handlers.onMessage(incoming(message)),
-            onSnapshot: (message, open) => handlers.onSnapshot(incoming(message), open),
+            onSnapshot: (message, open) => handlers.onSnapshot(incoming(message), forward(open)),
             onUnreachable: (name) => handlers.onUnreachable(idOf(name)),
-            onDown: (name) => handlers.onDown?.(idOf(name)),
-            onUp: (name) =>
-              reportsConnections && name === locate(idOf(name)) && handlers.onUp?.(idOf(name)),
+            onDown: (name) =>
+              isCurrent(name) && this.handlersOf(name) === null && handlers.onDown?.(idOf(name)),
+            onUp: (name) => peerStatus !== 'none' && isCurrent(name) && handlers.onUp?.(idOf(name)),
           }),
         ),
       setPeers(all) {
@@ -187,16 +204,19 @@ export class AddressNetwork extends VirtualNetwork {
         if (!isAlive() || !peers.has(message.to)) return
         this.#world.tally.messages += 1
         const addressed = outgoing(message)
-        if (this.handlersOf(addressed.to) === null) this.lose(own, addressed.to)
-        else this.carry(addressed)
+        if (this.handlersOf(addressed.to) !== null) return this.carry(addressed)
+        this.lose(own, addressed.to)
+        if (detectsExits) this.reportDown(addressed.to, own)
       },
       sendSnapshot: (message, open, options) =>
         isAlive()
           ? inner.sendSnapshot(outgoing(message), open, options)
           : Promise.reject(new Error('the transport is closed')),
       [Symbol.asyncDispose]: async () => {
-        if (isOpen) this.leave(own)
+        if (!isOpen) return
         isOpen = false
+        this.leave(own)
+        if (detectsExits) for (const peer of peers.keys()) this.reportDown(own, locate(peer))
       },
     })
   }

@@ -1,23 +1,26 @@
-import { type Deployment, failureOf } from './deployment.ts'
+import { succeeds } from '../harness/requests.ts'
+import type { Deployment } from './deployment.ts'
 
 /**
  * Number of concurrent writers. Chosen to fill the leader's replication window and to propose
  * several commands per Raft tick.
  */
 const WRITERS = 56
-const COMMAND = new Uint8Array(1_000)
+const COMMAND_BYTES = 1_000
 /**
  * Followers must receive a new commit index within 0.4 election timeouts (two heartbeat intervals).
  */
 const MAX_COMMIT_DELAY = 0.4
 
 /** Saturates the leader's network links. Writer start times are staggered to prevent batching. */
-export async function createBacklog({ world, victim }: Deployment): Promise<void> {
-  const write = async (): Promise<void> => {
-    while (victim.node !== null) await failureOf(victim.node.propose(COMMAND))
+export async function createBacklog(deployment: Deployment): Promise<void> {
+  const { world, victim, invariants } = deployment
+  const keepWriting = async (): Promise<void> => {
+    while (deployment.hasLoad)
+      await invariants.track((write) => succeeds(victim.propose(write, COMMAND_BYTES)))
   }
   for (let writer = 0; writer < WRITERS; writer++) {
-    world.spawn(write())
+    world.spawn(keepWriting())
     await world.sleepTimeouts(0.03)
   }
 }

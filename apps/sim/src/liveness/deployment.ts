@@ -1,4 +1,7 @@
-import { RaftError, type RaftNode } from '@coracle/raft-core'
+import type { RaftNode } from '@coracle/raft-core'
+import { Faults } from '../harness/faults.ts'
+import { Invariants } from '../harness/invariants.ts'
+import { succeeds } from '../harness/requests.ts'
 import { Host } from './host.ts'
 import { KEEP_ENTRIES } from './plan.ts'
 import type { World } from './world.ts'
@@ -8,6 +11,9 @@ export class Deployment {
   readonly world: World
   readonly victim: Host
   readonly healthy: readonly Host[]
+  readonly invariants: Invariants<Host>
+  /** Cleared before the final check, to stop the sustained load. */
+  hasLoad = true
   readonly #hosts: readonly Host[]
 
   constructor(world: World) {
@@ -19,6 +25,15 @@ export class Deployment {
       .filter((address) => address !== this.victim.address)
       .map((address) => new Host(world, address, founders, priorities[1]))
     this.#hosts = [this.victim, ...this.healthy]
+    this.invariants = new Invariants(world, {
+      hosts: () => this.#hosts,
+      leaderView: ({ node, clusterId }) => {
+        const status = node?.status()
+        return status?.role === 'leader' ? { ...status, clusterId } : null
+      },
+      write: (host, write) => succeeds(host.propose(write)),
+      read: (host) => host.read(),
+    })
   }
 
   get leader(): Host | undefined {
@@ -56,8 +71,16 @@ export class Deployment {
   async atLeader(request: (node: RaftNode) => Promise<unknown>): Promise<void> {
     await this.world.eventually('a leader completed a request', async () => {
       const node = this.leader?.node
-      return node ? (await failureOf(request(node))) === null : false
+      return node ? await succeeds(request(node)) : false
     })
+  }
+
+  /** Injects the common faults into all members, and resolves when they serve again. */
+  async injectTransientFaults(timeouts: number): Promise<void> {
+    const { world, invariants } = this
+    const faults = new Faults(world, { hosts: () => this.#hosts, start: (host) => host.start() })
+    await invariants.underLoad(() => faults.during(() => world.sleepTimeouts(timeouts)))
+    await invariants.checkProgress()
   }
 
   /** Blocks the faulty member's traffic in the given directions. */
@@ -75,20 +98,13 @@ export class Deployment {
    */
   async makeVictimNeedSnapshot(): Promise<void> {
     this.victim.crash()
-    const commands = Array.from({ length: 3 * KEEP_ENTRIES }, () => Uint8Array.of(0))
-    await this.atLeader((node) => Promise.all(commands.map((command) => node.propose(command))))
+    await this.world.eventually('the log has grown', async () => {
+      const { leader, invariants } = this
+      if (leader === undefined) return false
+      const writes = Array.from({ length: 3 * KEEP_ENTRIES }, () => invariants.write(leader))
+      return (await Promise.all(writes)).every(Boolean)
+    })
     await this.world.sleepTimeouts(3)
     this.victim.start()
-  }
-}
-
-/** Resolves with the request's RaftError, or null on success. */
-export async function failureOf(request: Promise<unknown>): Promise<RaftError | null> {
-  try {
-    await request
-    return null
-  } catch (error) {
-    if (error instanceof RaftError) return error
-    throw error
   }
 }

@@ -8,17 +8,16 @@ import {
   type RaftEvent,
   type RaftNode,
   startNode,
-  type StateMachine,
   type Transport,
   wrapHandlers,
   wrapTransport,
 } from '@coracle/raft-core'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
+import { encodeWrite, SequenceMachine } from '../harness/sequence-machine.ts'
 import { ELECTION_MS, KEEP_ENTRIES, SNAPSHOT_BYTES } from './plan.ts'
 import type { World } from './world.ts'
 
-const CHUNK = new Uint8Array(2_000)
 /**
  * The simulation fails if a host has more pending incoming snapshot transfers than this limit. The
  * count includes transfers that the host will reject.
@@ -42,6 +41,7 @@ export class Host extends SimulatedHost<RaftNode, World> {
   shouldDrop: (message: Message) => boolean = () => false
   readonly #founders: readonly string[]
   readonly #priority: number
+  #stateMachine = new SequenceMachine(this.world)
 
   constructor(world: World, address: string, founders: readonly string[], priority: number) {
     super(world, address)
@@ -54,7 +54,17 @@ export class Host extends SimulatedHost<RaftNode, World> {
     return this.running
   }
 
+  /** Proposes a command of the given size. Returns undefined if the host is down. */
+  propose(write: number, bytes?: number): Promise<unknown> | undefined {
+    return this.node?.propose(encodeWrite(write, bytes))
+  }
+
+  async read(): Promise<readonly number[] | null> {
+    return this.node && (await this.#stateMachine.read(this.node))
+  }
+
   start(): void {
+    if (this.isUp) return
     this.launch({
       main: async (process, ready) => {
         const { node, stopped } = await this.#startProduct(process)
@@ -72,9 +82,10 @@ export class Host extends SimulatedHost<RaftNode, World> {
     const { product, tickMs, stateBytes, snapshotEntries } = world.plan
     const founders = this.#founders
     const attach = (id: NodeId): Transport => this.#attach(id, process)
+    this.#stateMachine = new SequenceMachine(world, stateBytes)
     const options = {
-      stateMachine: createFixedSizeState(stateBytes),
-      storage: this.disk.open(),
+      stateMachine: this.#stateMachine,
+      storage: this.openStorage(product === 'cluster' || world.capabilities.storesOwner),
       environment: process.environment,
       trace: (event: RaftEvent) => this.#record(event),
       leaderPriority: this.#priority,
@@ -163,24 +174,5 @@ export class Host extends SimulatedHost<RaftNode, World> {
     this.isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
     if (!this.isRemoved)
       this.world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
-  }
-}
-
-/**
- * Creates a state machine whose snapshots have a constant size, as if clients kept overwriting the
- * same keys.
- */
-function createFixedSizeState(bytes: number): StateMachine<null> {
-  return {
-    durableIndex: 0,
-    apply: (commands) => commands.map(() => null),
-    async *snapshot() {
-      for (let sent = 0; sent < bytes; sent += CHUNK.length) yield CHUNK
-    },
-    async restore(chunks) {
-      let restored = 0
-      for await (const chunk of chunks) restored += chunk.length
-      if (restored !== bytes) throw new Error(`the snapshot has ${restored} of ${bytes} bytes`)
-    },
   }
 }

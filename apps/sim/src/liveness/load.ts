@@ -1,5 +1,5 @@
-import type { RaftNode } from '@coracle/raft-core'
-import { type Deployment, failureOf } from './deployment.ts'
+import { failureOf } from '../harness/requests.ts'
+import type { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 import { ELECTION_MS, KEEP_ENTRIES, LOADS, SNAPSHOT_BYTES } from './plan.ts'
 
@@ -14,14 +14,16 @@ export class SustainedLoad {
   #strictFromMs = Infinity
 
   constructor(deployment: Deployment) {
-    const { world, healthy } = deployment
+    const { world, healthy, invariants } = deployment
     const { writers, commandBytes, intervalMs } = LOADS[world.plan.load]
-    const command = new Uint8Array(commandBytes)
     this.#deployment = deployment
     const targets = world.random.chance(0.5) ? healthy : [world.random.pick(healthy)]
+    const write = (host: Host): Promise<boolean> =>
+      invariants.track((number) => this.#send('writes', host, host.propose(number, commandBytes)))
+    const read = (host: Host): Promise<boolean> => this.#send('reads', host, host.node?.read())
     for (let writer = 0; writer < writers; writer++)
-      world.spawn(this.#run('writes', targets, intervalMs, (node) => node.propose(command)))
-    world.spawn(this.#run('reads', healthy, ELECTION_MS, (node) => node.read()))
+      world.spawn(this.#repeat(write, targets, intervalMs))
+    world.spawn(this.#repeat(read, healthy, ELECTION_MS))
   }
 
   /** Repeatedly checks the liveness invariants for the given number of election timeouts. */
@@ -49,24 +51,33 @@ export class SustainedLoad {
       world.violated('bounded log', `${address} retains ${retained} entries before its snapshot`)
   }
 
-  async #run(
-    kind: 'writes' | 'reads',
+  async #repeat(
+    send: (host: Host) => Promise<unknown>,
     hosts: readonly Host[],
     intervalMs: number,
-    send: (node: RaftNode) => Promise<unknown>,
   ): Promise<void> {
-    const { world } = this.#deployment
-    for (;;) {
-      const { node, address } = world.random.pick(hosts)
-      if (node === null) throw new Error(`${address} is not running`)
-      const request = { atMs: world.clock.now }
-      this.#pending.add(request)
-      const failure = await failureOf(send(node))
-      this.#pending.delete(request)
-      if (failure === null) world.tally[kind === 'reads' ? 'reads' : 'acknowledged'] += 1
-      else if (request.atMs >= this.#strictFromMs)
-        world.violated(`${kind} keep completing`, `at ${address}: ${failure.message}`)
-      await world.clock.sleep(Math.max(1, request.atMs + intervalMs - world.clock.now))
+    const { clock, random } = this.#deployment.world
+    while (this.#deployment.hasLoad) {
+      const nextMs = clock.now + intervalMs
+      await send(random.pick(hosts))
+      await clock.sleep(Math.max(1, nextMs - clock.now))
     }
+  }
+
+  /** Waits for a response, and resolves with whether the request succeeded. */
+  async #send(
+    kind: 'writes' | 'reads',
+    { address }: Host,
+    response: Promise<unknown> | undefined,
+  ): Promise<boolean> {
+    const { world } = this.#deployment
+    if (response === undefined) throw new Error(`${address} is not running`)
+    const request = { atMs: world.clock.now }
+    this.#pending.add(request)
+    const failure = await failureOf(response)
+    this.#pending.delete(request)
+    if (failure !== null && request.atMs >= this.#strictFromMs)
+      world.violated(`${kind} keep completing`, `at ${address}: ${failure.message}`)
+    return failure === null
   }
 }

@@ -1,6 +1,7 @@
 import type { Message } from '@coracle/raft-core'
+import { failureOf } from '../harness/requests.ts'
 import { checkCommitDelay, createBacklog } from './backlog.ts'
-import { type Deployment, failureOf } from './deployment.ts'
+import type { Deployment } from './deployment.ts'
 import { ELECTION_MS, KEEP_ENTRIES, type Plan } from './plan.ts'
 
 /**
@@ -29,6 +30,12 @@ const LIGHT_LOAD = { ...EQUAL, load: 'light' } as const
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'no fault': { plan: EQUAL, gracePeriod: 0, inject() {} },
+  'transient faults': {
+    plan: LIGHT_LOAD,
+    gracePeriod: 5,
+    duration: 5,
+    inject: (deployment) => deployment.injectTransientFaults(15),
+  },
   'member is down': { inject: ({ victim }) => victim.crash() },
   'member receives nothing': { inject: (deployment) => deployment.cut('incoming') },
   'member sends nothing': { inject: (deployment) => deployment.cut('outgoing') },

@@ -18,7 +18,8 @@ export function simulateLiveness(options: {
 }): Promise<Report> {
   const { seed, traceLines } = options
   const random = createRandom(`liveness ${seed}`)
-  const name = options.plan?.scenario ?? random.pick(Object.keys(SCENARIOS))
+  const drawn = random.chance(0.1) ? 'transient faults' : random.pick(Object.keys(SCENARIOS))
+  const name = options.plan?.scenario ?? drawn
   const scenario = SCENARIOS[name]
   if (scenario === undefined) throw new RangeError(`there is no scenario "${name}"`)
   const plan = drawPlan(random, { scenario: name, ...scenario.plan, ...options.plan })
@@ -36,4 +37,6 @@ async function run(world: World, scenario: Scenario): Promise<void> {
   await world.sleepTimeouts(gracePeriod)
   await load.check(duration, maxElections)
   await scenario.verify?.(deployment)
+  deployment.hasLoad = false
+  await deployment.invariants.finish(deployment.healthy)
 }

@@ -8,9 +8,14 @@ export class World extends HostWorld {
 
   constructor(plan: Plan, random: Random, traceLines: number) {
     const { tickMs, roundTripMs, hasBulkLane } = plan
-    const link = { minDelayMs: roundTripMs / 2, bytesPerMs: BYTES_PER_MS, hasBulkLane }
+    const link = { minDelayMs: roundTripMs / 2, bytesPerMs: BYTES_PER_MS }
     const network = { ...link, hasBlackHoles: true }
-    super(random, traceLines, { tickMs, electionMs: ELECTION_MS, network })
+    super(random, traceLines, {
+      tickMs,
+      electionMs: ELECTION_MS,
+      network,
+      capabilities: { hasBulkLane },
+    })
     this.plan = plan
   }
 }

@@ -67,9 +67,8 @@ export async function restore(original: Deployment, name: string): Promise<Deplo
   const { world } = original
   const restored = new Deployment(name, world)
   const host = world.random.pick(addFounders(restored))
-  const { member } = world.random.pick(original.hosts)
   const environment = steadyEnvironment(world.clock, world.random)
-  await restoreBackup(member?.backup() ?? [], { storage: host.disk.open(), environment })
+  await restoreBackup(await original.backUp(), { storage: host.disk.open(), environment })
   restored.lastSequence = original.lastSequence
   restored.invariants.confirmLoss(original.invariants.acknowledged)
   await restored.startAll(restored.hosts)

@@ -1,8 +1,9 @@
 import type { ClusterOptions, RunningMember } from '@coracle/cluster'
 import { type Membership, RaftError } from '@coracle/raft-core'
 import { Invariants } from '../harness/invariants.ts'
+import { succeeds } from '../harness/requests.ts'
+import { encodeWrite } from '../harness/sequence-machine.ts'
 import { Host } from './host.ts'
-import { encodeCall } from './sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 /**
@@ -137,10 +138,22 @@ export class Deployment {
     return applied
   }
 
+  /** Takes a backup at a random member, retrying while its state machine rejects snapshots. */
+  async backUp(): Promise<readonly Uint8Array[]> {
+    const { member } = this.world.random.pick(this.hosts)
+    let chunks: Uint8Array[] = []
+    const download = async (): Promise<void> => {
+      chunks = []
+      for await (const chunk of member?.backup() ?? []) chunks.push(chunk)
+    }
+    await this.world.eventually('a backup was taken', () => succeeds(download()))
+    return chunks
+  }
+
   /** Requests the next sequence number from a random member, retrying until it succeeds. */
   async call({ mustSucceed }: { readonly mustSucceed: boolean }): Promise<void> {
     await this.invariants.track(async (write) => {
-      await this.#retry(encodeCall(write), mustSucceed)
+      await this.#retry(encodeWrite(write), mustSucceed)
       return true
     })
   }

@@ -43,9 +43,9 @@ interface RecoveryPlan {
   readonly leftRunning: readonly Host[]
 }
 
-export async function prepareRestore({ world, hosts }: Deployment): Promise<Recover> {
-  const backup: Uint8Array[] = []
-  for await (const chunk of world.random.pick(hosts).member?.backup() ?? []) backup.push(chunk)
+export async function prepareRestore(deployment: Deployment): Promise<Recover> {
+  const { world } = deployment
+  const backup = await deployment.backUp()
   return async (host) => {
     host.wipe()
     const environment = steadyEnvironment(world.clock, world.random)

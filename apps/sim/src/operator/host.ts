@@ -1,8 +1,8 @@
 import { type ClusterOptions, type RunningMember, startMember } from '@coracle/cluster'
-import { RaftError } from '@coracle/raft-core'
 import { SimulatedHost } from '../harness/host.ts'
 import type { View } from '../harness/invariants.ts'
-import { encodeCall, SequenceMachine } from './sequence-machine.ts'
+import { succeeds } from '../harness/requests.ts'
+import { encodeWrite, SequenceMachine } from '../harness/sequence-machine.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 /** A host that runs a `@coracle/cluster` member. */
@@ -17,7 +17,7 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
    * misconfigure the host on purpose.
    */
   mayBeRejected = false
-  #stateMachine = new SequenceMachine()
+  #stateMachine = new SequenceMachine(this.world)
 
   /** The running member, or null while it is starting, closing or stopped. */
   get member(): RunningMember<number> | null {
@@ -29,20 +29,19 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
     return member && { ...member.node.status(), clusterId: member.health().clusterId }
   }
 
-  async write(call: number): Promise<boolean> {
-    return (await this.member?.node.propose(encodeCall(call)).then(() => true, failed)) ?? false
+  write(write: number): Promise<boolean> {
+    return succeeds(this.member?.node.propose(encodeWrite(write)))
   }
 
   async read(): Promise<readonly number[] | null> {
-    const stateMachine = this.#stateMachine
-    return (await this.member?.node.read().then(() => stateMachine.calls, failed)) ?? null
+    return this.member && (await this.#stateMachine.read(this.member.node))
   }
 
   start(options: ClusterOptions, onServing?: (member: RunningMember<number>) => void): void {
     const { world, address } = this
     this.errorCode = null
     this.warnings = []
-    this.#stateMachine = new SequenceMachine()
+    this.#stateMachine = new SequenceMachine(world)
     this.launch({
       main: async (process, ready) => {
         const member = await startMember({
@@ -91,9 +90,4 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
     if (!this.mayBeRejected || !['WRONG_STORAGE', 'REMOVED'].includes(this.errorCode))
       this.world.violated('no unexpected stop', `${this.address} stopped: ${String(cause)}`)
   }
-}
-
-function failed(error: unknown): null {
-  if (error instanceof RaftError) return null
-  throw error
 }

@@ -16,7 +16,6 @@ export interface Plan {
    * refused.
    */
   readonly hasBlackHoles: boolean
-  readonly reportsConnections: boolean
   readonly snapshotEntries: number
   /** Mean disk latency. */
   readonly diskMs: number
@@ -33,10 +32,9 @@ export class World extends HostWorld {
       hasBlackHoles: random.chance(0.3),
       snapshotEntries: random.pick([0, 6]),
       diskMs: random.pick([0.1, 1]),
-      reportsConnections: random.chance(0.5),
       ...fixed,
     }
-    super(random, traceLines, toSettings(plan, TICK_MS, ELECTION_MS))
+    super(random, traceLines, { ...toSettings(plan, TICK_MS, ELECTION_MS), maxMessageBytes: 2_048 })
     this.plan = plan
   }
 }

@@ -1,33 +1,49 @@
 import { ReplicaError } from '@coracle/replica'
+import { Invariants } from '../harness/invariants.ts'
 import type { Fleet } from './fleet.ts'
 import type { Host } from './host.ts'
 import type { Ledger, LedgerReplica, Operation } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
+/** An operation with an idempotency key, which may be retried at any time. */
+interface KeyedCall {
+  readonly operation: Operation
+  readonly acknowledge: () => void
+}
+
 /** Sends commands and reads to random replicas and validates every response. */
 export class Clients {
   /** Whether new requests are required to succeed. */
   expectsSuccess = false
+  readonly invariants: Invariants<Host<LedgerReplica>>
   readonly #world: World
   readonly #fleet: Fleet<LedgerReplica>
   readonly #ledger: Ledger
   /** IDs of operations that the cluster rejected. These operations must never be applied. */
   readonly #rejected: number[] = []
-  /** Operations with an idempotency key, which may be retried at any time. */
-  readonly #keyed: Operation[] = []
-  #nextId = 0
-  /**
-   * Number of operations known to be committed. A later read that sees fewer operations is stale.
-   */
-  #acknowledged = 0
+  readonly #keyed: KeyedCall[] = []
   #isStopped = false
 
   constructor(world: World, fleet: Fleet<LedgerReplica>, ledger: Ledger) {
     this.#world = world
     this.#fleet = fleet
     this.#ledger = ledger
-    world.spawn(this.#run())
+    this.invariants = new Invariants(world, {
+      hosts: () => fleet.hosts,
+      leaderView: (host) => host.leaderView,
+      write: async ({ replica }, id) => replica !== null && this.#call(replica, this.#draw(id)),
+      read: async ({ replica }) => {
+        if (replica === null) return null
+        const read = replica.read(({ ids }) => [...ids])
+        const ids = await this.#awaitResponse('read', read)
+        return typeof ids === 'string' ? null : ids
+      },
+    })
+  }
+
+  start(): void {
+    this.#world.spawn(this.#run())
   }
 
   /** Stops the load and checks that all replicas converge. */
@@ -58,7 +74,7 @@ export class Clients {
     }))
     try {
       for await (const { applied, timers } of progress ?? [])
-        if (applied >= this.#acknowledged && timers === 0) return
+        if (applied >= this.#ledger.history.length && timers === 0) return
     } catch (error) {
       if (!(error instanceof ReplicaError && error.code === 'UNAVAILABLE')) throw error
     }
@@ -69,61 +85,66 @@ export class Clients {
   async #run(): Promise<void> {
     const { clock, random } = this.#world
     while (!this.#isStopped) {
-      const { replica } = random.pick(this.#fleet.hosts)
-      if (replica !== null)
-        for (let burst = random.pick([1, 1, 3]); burst > 0; burst--)
-          this.#world.spawn(this.#request(replica))
+      const host = random.pick(this.#fleet.hosts)
+      for (let burst = random.pick([1, 1, 3]); burst > 0; burst--)
+        this.#world.spawn(this.#request(host))
       await clock.sleep(random.exponential(ELECTION_MS / 3))
     }
   }
 
-  #request(replica: LedgerReplica): Promise<void> {
+  async #request(host: Host<LedgerReplica>): Promise<unknown> {
     const { random } = this.#world
-    if (random.chance(0.2)) return this.#read(replica)
+    const { replica } = host
+    if (replica === null) return null
+    if (random.chance(0.2)) return await this.invariants.read(host)
     if (this.#keyed.length > 0 && random.chance(0.15))
-      return this.#call(replica, random.pick(this.#keyed))
-    const delayMs = random.chance(0.3) ? null : random.whole(0, 3 * ELECTION_MS)
-    const operation = {
-      id: this.#nextId++,
-      timer: `timer ${random.whole(1, 8)}`,
-      delayMs,
-    }
-    if (random.chance(0.15)) this.#keyed.push(operation)
-    return this.#call(replica, operation)
+      return await this.#callWithKey(replica, random.pick(this.#keyed))
+    if (random.chance(0.85)) return await this.invariants.write(host)
+    return await this.invariants.track(
+      (id) =>
+        new Promise((resolve) => {
+          const call = { operation: this.#draw(id), acknowledge: () => resolve(true) }
+          this.#keyed.push(call)
+          this.#world.spawn(this.#callWithKey(replica, call))
+        }),
+    )
   }
 
-  async #call(replica: LedgerReplica, operation: Operation): Promise<void> {
-    const world = this.#world
+  #draw(id: number): Operation {
+    const { random } = this.#world
+    const delayMs = random.chance(0.3) ? null : random.whole(0, 3 * ELECTION_MS)
+    return { id, timer: `timer ${random.whole(1, 8)}`, delayMs }
+  }
+
+  async #callWithKey(replica: LedgerReplica, { operation, acknowledge }: KeyedCall): Promise<void> {
+    if (await this.#call(replica, operation, `key ${operation.id}`)) acknowledge()
+  }
+
+  /** Resolves with whether the operation was acknowledged. */
+  async #call(
+    replica: LedgerReplica,
+    operation: Operation,
+    idempotencyKey?: string,
+  ): Promise<boolean> {
     const { id } = operation
-    const idempotencyKey = this.#keyed.includes(operation) ? `key ${id}` : undefined
     const position = await this.#awaitResponse(
       'call',
       replica.commands.append(operation, { idempotencyKey }),
     )
     if (position === 'UNAVAILABLE' && idempotencyKey === undefined) this.#rejected.push(id)
-    if (typeof position !== 'number') return
-    world.tally.acknowledged += 1
-    this.#acknowledged = Math.max(this.#acknowledged, position + 1)
+    if (typeof position !== 'number') return false
     if (this.#ledger.history[position] !== id)
-      world.violated('call outcome', `operation ${id} returned the wrong position ${position}`)
+      this.#world.violated(
+        'call outcome',
+        `operation ${id} returned the wrong position ${position}`,
+      )
+    return true
   }
 
-  async #read(replica: LedgerReplica): Promise<void> {
-    const least = this.#acknowledged
-    const seen = await this.#awaitResponse(
-      'read',
-      replica.read(({ ids }) => ids.length),
-    )
-    if (typeof seen !== 'number') return
-    this.#world.tally.reads += 1
-    if (seen < least)
-      this.#world.violated('no stale read', `a read saw ${seen} of ${least} operations`)
-  }
-
-  async #awaitResponse(
+  async #awaitResponse<Result>(
     kind: string,
-    request: Promise<number>,
-  ): Promise<number | 'UNAVAILABLE' | 'OUTCOME_UNKNOWN'> {
+    request: Promise<Result>,
+  ): Promise<Result | 'UNAVAILABLE' | 'OUTCOME_UNKNOWN'> {
     const { expectsSuccess } = this
     try {
       const answer = await request

@@ -1,23 +1,20 @@
-import { RaftError } from '@coracle/raft-core'
+import { type Fault, Faults } from '../harness/faults.ts'
+import { succeeds } from '../harness/requests.ts'
 import type { Fleet } from './fleet.ts'
 import type { AnyReplica, Host } from './host.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
 /**
- * Injects random recoverable faults until `untilMs`, then heals the network and starts any stopped
- * hosts.
+ * Injects the common faults, graceful restarts and disk losses for `plan.faultsMs`. Then ends the
+ * faults of the network and disks, and starts any stopped hosts.
  */
 export async function injectFaults<Running extends AnyReplica>(
   world: World,
   fleet: Fleet<Running>,
-  {
-    untilMs,
-    onFault,
-  }: { readonly untilMs: number; readonly onFault?: (host: Host<Running>) => void },
+  onFault?: (host: Host<Running>) => void,
 ): Promise<void> {
   const { clock, random, plan, network } = world
-  const duration = (): number => random.next() * random.pick([0.1, 2, 6]) * ELECTION_MS
   /**
    * The last member affected by a `disk lost` or `leave` fault. These two faults are suspended
    * until the member has been replaced.
@@ -28,63 +25,49 @@ export async function injectFaults<Running extends AnyReplica>(
     lost = { host, id: host.id }
     return true
   }
-  const faults: Readonly<Record<string, (host: Host<Running>) => void>> = {
-    restart(host) {
+  const extra: Record<string, Fault<Host<Running>>> = {
+    async restart(host) {
       // Allow the voter count to drop. During a graceful shutdown, unreachable voters may be
       // demoted to preserve quorum.
       fleet.minVoters = Math.min(fleet.minVoters, 3)
       host.restart()
     },
-    stall: (host) => world.spawn(host.pause(duration())),
-    crash(host) {
-      host.crash()
-      clock.after(duration(), () => fleet.hosts.includes(host) && host.start())
-    },
-    'cluster-wide power loss'() {
-      for (const host of fleet.hosts) host.crash()
-      for (const host of fleet.hosts) host.start()
-    },
-    partition(host) {
-      const isOneWay = random.chance(0.3)
-      for (const { address } of fleet.hosts) {
-        network.cut(address, host.address)
-        if (!isOneWay) network.cut(host.address, address)
-      }
-      clock.after(duration(), () => network.heal())
-    },
-    'disk lost'(host) {
+    async 'disk lost'(host) {
+      if (!mayLose(host)) return
       host.wipe()
       host.start()
     },
-    leave(host) {
+  }
+  // A `leave()` call that fails can still remove the member later, which would break the other
+  // scenarios.
+  if (plan.scenario === 'recovery')
+    extra['leave'] = async (host) => {
+      if (host.replica === null || !mayLose(host)) return
       // Allow the voter count to drop to one, because a cluster that is left with two voters
       // demotes one of them.
       fleet.minVoters = 1
-      if (host.replica !== null) world.spawn(host.replica.leave().catch(ignoreExpectedError))
+      world.spawn(succeeds(host.replica.leave()))
+    }
+  const faults = new Faults(world, {
+    hosts: () => fleet.hosts,
+    start: (host) => host.start(),
+    pickHost() {
+      const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
+      onFault?.(host)
+      return host
     },
-  }
-  while (clock.now < untilMs) {
-    await clock.sleep(random.exponential(plan.meanFaultMs))
-    const host = (random.chance(0.4) ? fleet.leader : undefined) ?? random.pick(fleet.hosts)
-    const [name, inject] = random.pick(Object.entries(faults))
-    onFault?.(host)
-    // Inject `leave` only in the `recovery` scenario. A `leave()` call that fails can still remove
-    // the member later, which would break the other scenarios.
-    if (name === 'leave' && (plan.scenario !== 'recovery' || host.replica === null)) continue
-    if ((name === 'leave' || name === 'disk lost') && !mayLose(host)) continue
-    world.record(`fault: ${name}`, host.address)
-    inject(host)
-  }
-  network.heal()
+    maxTimeouts: 6,
+    extra,
+  })
+  await faults.during(() => clock.sleep(plan.faultsMs), plan.meanFaultMs / ELECTION_MS)
   network.endFaults()
   for (const host of fleet.hosts) {
     host.disk.endFaults()
     host.start()
   }
-  // Most scenarios need a stable cluster, so wait for paused hosts to resume and for delayed
-  // messages to arrive.
+  // Most scenarios need a stable cluster, so wait for delayed messages to arrive.
   if (plan.scenario !== 'recovery' && plan.scenario !== 'mistake')
-    await clock.sleep(Math.max(6 * ELECTION_MS, plan.network.holdMs))
+    await clock.sleep(Math.max(3 * ELECTION_MS, plan.network.holdMs))
 }
 
 /**
@@ -115,8 +98,4 @@ export async function disruptBootstrap<Running extends AnyReplica>(
     return random.chance(0.3) ? random.next() * 2 * ELECTION_MS : 0
   }
   await clock.sleep(3 * plan.faultsMs)
-}
-
-function ignoreExpectedError(error: unknown): void {
-  if (!(error instanceof RaftError)) throw error
 }

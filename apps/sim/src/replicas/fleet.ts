@@ -22,6 +22,8 @@ export class Fleet<Running extends AnyReplica> {
     this.minVoters = founders.length
     const persisted = (host: Host<Running>, entry: Entry): void =>
       this.#checkMembership(host, entry)
+    // Give each address a DNS record, so that DNS faults affect it.
+    for (const name of [...founders, ...joiners]) world.network.dns.records.set(name, () => [name])
     this.hosts = [...founders, ...joiners].map(
       (address) => new Host(world, address, { program, persisted }),
     )

@@ -1,6 +1,7 @@
 import type { Entry, NodeId } from '@coracle/raft-core'
 import { type Machine, type Replica, type ReplicaOptions, startReplica } from '@coracle/replica'
 import { SimulatedHost } from '../harness/host.ts'
+import type { View } from '../harness/invariants.ts'
 import type { Process } from '../harness/process.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
@@ -45,6 +46,14 @@ export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost
     return this.running
   }
 
+  get leaderView(): View | null {
+    const { id, clusterId, replica } = this
+    // A replica does not list the removed members, which matter only after disaster recovery.
+    return replica?.status().role === 'leader'
+      ? { id, clusterId, membership: { removed: [] } }
+      : null
+  }
+
   start(): void {
     if (this.isUp || this.isDisabled) return
     this.launch({
@@ -79,7 +88,7 @@ export class Host<Running extends AnyReplica = AnyReplica> extends SimulatedHost
         ? { founders: random.shuffle(plan.founders) }
         : { join: random.pick(plan.founders) }),
       voters: plan.founders.length,
-      storage: this.disk.open({
+      storage: this.openStorage(true, {
         persisted: ({ entries }) => {
           for (const entry of entries) if (entry.type === 'membership') persisted(this, entry)
         },

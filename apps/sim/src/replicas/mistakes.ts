@@ -79,7 +79,7 @@ class BuggyRollout implements Program<BankReplica> {
       this.#restart(host)
       await world.clock.sleep(world.random.next() * ELECTION_MS)
     }
-    await injectFaults(world, this.#fleet, { untilMs: world.clock.now + world.plan.faultsMs })
+    await injectFaults(world, this.#fleet)
     // If every member ran the buggy release, all replicas may fail to start, because replaying the
     // Raft log with the corrected code produces a different state.
     const wasEverywhere = this.#deployed.size === hosts.length

@@ -1,6 +1,8 @@
 import { ReplicaError } from '@coracle/replica'
+import { Invariants } from '../harness/invariants.ts'
 import type { BankReplica, Mistake, PaymentResult } from './bank.ts'
 import type { Fleet } from './fleet.ts'
+import type { Host } from './host.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
@@ -21,24 +23,30 @@ export class PaymentClients {
    * the expected value.
    */
   readonly #balances = new Map<number, number>()
-  readonly #acknowledged: number[] = []
+  readonly #invariants: Invariants<Host<BankReplica>>
   readonly #rejected: number[] = []
   #change: string | null = null
-  #nextId = 1
   #isStopped = false
 
   constructor(world: World, fleet: Fleet<BankReplica>, mistake: Mistake) {
     this.#world = world
     this.#fleet = fleet
     this.#mistake = mistake
+    this.#invariants = new Invariants(world, {
+      hosts: () => fleet.hosts,
+      leaderView: (host) => host.leaderView,
+      write: async ({ replica }, id) => replica !== null && this.#pay(replica, id),
+      read: async ({ replica }) => replica && this.#read(replica),
+    })
   }
 
   async run(): Promise<void> {
     const { clock, random } = this.#world
     while (!this.#isStopped) {
-      const { replica } = random.pick(this.#fleet.hosts)
-      if (replica !== null)
-        this.#world.spawn(random.chance(0.25) ? this.#read(replica) : this.#pay(replica))
+      const host = random.pick(this.#fleet.hosts)
+      this.#world.spawn(
+        random.chance(0.25) ? this.#invariants.read(host) : this.#invariants.write(host),
+      )
       await clock.sleep(random.exponential(ELECTION_MS / 2))
     }
   }
@@ -50,28 +58,20 @@ export class PaymentClients {
   async finish(): Promise<void> {
     const world = this.#world
     this.#isStopped = true
+    await this.#invariants.finish()
     let agreed: readonly number[] | null = null
-    let acknowledged: readonly number[] = []
     const agree = async (): Promise<void> => {
-      for (const host of this.#fleet.hosts)
-        while (host.replica === null || !(await this.#pay(host.replica)))
-          await world.clock.sleep(ELECTION_MS)
-      // Capture the list of acknowledged payments first, because the state read below may not
-      // include later payments.
-      acknowledged = [...this.#acknowledged]
       while ((agreed = await this.#fetchAgreedIds()) === null) await world.clock.sleep(ELECTION_MS)
     }
     world.spawn(agree())
     await world.eventually('all replicas serve the same state', () => agreed !== null)
-    this.#checkOutcomes(agreed ?? [], acknowledged)
+    this.#checkOutcomes(agreed ?? [])
   }
 
-  #checkOutcomes(ids: readonly number[], acknowledged: readonly number[]): void {
+  #checkOutcomes(ids: readonly number[]): void {
     const world = this.#world
     const wasReported = WARNINGS.some((type) => `event: ${type}` in world.coverage.counts)
     if (this.#change !== null && !wasReported) world.violated('no silent change', this.#change)
-    const lost = acknowledged.find((id) => !ids.includes(id))
-    if (lost !== undefined) world.violated('call outcome', `payment ${lost} is lost`)
     const applied = this.#rejected.find((id) => ids.includes(id))
     if (applied !== undefined)
       world.violated('call outcome', `payment ${applied} was rejected but still applied`)
@@ -93,9 +93,8 @@ export class PaymentClients {
   }
 
   /** Submits a payment. Resolves with true if the payment was acknowledged. */
-  async #pay({ commands }: BankReplica): Promise<boolean> {
-    const { random, tally, coverage } = this.#world
-    const id = this.#nextId++
+  async #pay({ commands }: BankReplica, id: number): Promise<boolean> {
+    const { random, coverage } = this.#world
     const command = random.pick(Object.values(commands)) as (id: number) => Promise<PaymentResult>
     try {
       const paid = await command(id)
@@ -108,18 +107,20 @@ export class PaymentClients {
       else if (code !== 'OUTCOME_UNKNOWN' && !isTooLarge) throw error
       if (!isTooLarge) return false
     }
-    tally.acknowledged += 1
-    this.#acknowledged.push(id)
     return true
   }
 
-  async #read(replica: BankReplica): Promise<void> {
+  /** Resolves with the IDs of the applied payments, or null if the read failed. */
+  async #read(replica: BankReplica): Promise<readonly number[] | null> {
     const writes = this.#mistake === 'selector that writes'
-    const balances = await replica
-      .read((state) => (writes ? state.balances.reverse().toReversed() : state.balances))
+    const state = await replica
+      .read(({ balances, ids }) => ({
+        balances: writes ? balances.reverse().toReversed() : balances,
+        ids: [...ids],
+      }))
       .catch(ignoreExpectedError)
-    this.#world.tally.reads += 1
-    balances?.forEach((balance, position) => this.#checkBalance([position, balance]))
+    state?.balances.forEach((balance, position) => this.#checkBalance([position, balance]))
+    return state?.ids ?? null
   }
 
   #checkBalance([position, balance]: PaymentResult): void {

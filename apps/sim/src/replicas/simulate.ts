@@ -29,12 +29,17 @@ async function run(world: World): Promise<void> {
   const fleet = new Fleet(world, ledger)
   const scene = { world, fleet, ledger }
   for (const host of fleet.hosts) clock.after(random.next() * ELECTION_MS, () => host.start())
-  if (plan.scenario === 'bootstrap') return await disruptBootstrap(world, fleet)
   const clients = new Clients(world, fleet, ledger)
+  if (plan.scenario === 'bootstrap') {
+    await disruptBootstrap(world, fleet)
+    // A majority of the disks may be lost, so no host has to serve.
+    return await clients.invariants.finish([])
+  }
+  clients.start()
   const onFault = ({ address }: Host<LedgerReplica>): void => {
     if (plan.upgrades) ledger.releases.set(address, random.chance(0.8) ? 'v2' : 'v1')
   }
-  await injectFaults(world, fleet, { untilMs: plan.faultsMs, onFault })
+  await injectFaults(world, fleet, onFault)
   await fleet.waitUntilHealthy()
   world.record(`scenario: ${plan.scenario}`, 'begins')
   if (plan.scenario === 'dead voter') killVoter(scene)
