@@ -210,7 +210,7 @@ describe('restarts and older releases', () => {
     await using world = await World.of(ids)
     const handlers = world.receiver('a')
     const { onMessage } = handlers
-    const withoutOrder = ({ order: _, ...batch }: Propose): Propose => batch
+    const withoutOrder = ({ order: _order, ...batch }: Propose): Propose => batch
     handlers.onMessage = (each) => onMessage(each.type === 'propose' ? withoutOrder(each) : each)
     await proposeLost(world, 'first')
     await propose(world, 'second')
