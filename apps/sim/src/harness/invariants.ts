@@ -1,5 +1,6 @@
 import type { Membership, NodeId } from '@coracle/raft-core'
 import type { SimulatedHost } from './host.ts'
+import type { Process } from './process.ts'
 import type { HostWorld } from './world.ts'
 
 /** A member's identity and membership. */
@@ -41,6 +42,7 @@ const AUDIT_TIMEOUTS = 3
  *
  * - `one cluster`: two clusters never serve, unless their leaders could not reach each other.
  * - `no lost write`: a read returns every acknowledged write whose loss no operator has confirmed.
+ * - `call order`: the writes that one process was asked to make are applied in that order.
  * - `liveness`: after the faults stop, every host serves writes and reads.
  *
  * From its construction on, the checker compares the leaders and reads from random hosts. When the
@@ -63,6 +65,8 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
   /** Replaced whenever an operator confirms a loss. */
   #acknowledged: number[] = []
   #writes = 0
+  /** The process that made each write, for the writes that `call order` applies to. */
+  readonly #callers = new Map<number, Process>()
   #isStopped = false
   /** Pairs of cluster IDs that first served together after a partition. */
   readonly #splits = new Set<string>()
@@ -82,17 +86,19 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
 
   /** Makes one write, and resolves with whether it was acknowledged. */
   async write(host: Host): Promise<boolean> {
-    const tracked = this.track((write) => this.#service.write(host, write))
+    const tracked = this.track((write) => this.#service.write(host, write), host)
     return (await this.#orTimeout(tracked)) ?? false
   }
 
   /**
-   * Numbers a write that the caller sends, and records its acknowledgement. `send` may retry, has
-   * no timeout, and resolves with whether the write was acknowledged.
+   * Numbers a write that the caller sends, and records its acknowledgement. `send` has no timeout,
+   * and resolves with whether the write was acknowledged. If `host` is given, `send` must behave like
+   * `Service.write` at that host, and `call order` applies. Otherwise it may retry at any host.
    */
-  async track(send: (write: number) => Promise<boolean>): Promise<boolean> {
+  async track(send: (write: number) => Promise<boolean>, host?: Host): Promise<boolean> {
     const acknowledged = this.#acknowledged
     const write = (this.#writes += 1)
+    if (host?.process) this.#callers.set(write, host.process)
     if (!(await send(write))) return false
     acknowledged.push(write)
     this.#world.tally.acknowledged += 1
@@ -113,7 +119,23 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     const lost = before.filter((write) => !applied.has(write) && this.#acknowledged.includes(write))
     if (lost.length > 0)
       this.#world.violated('no lost write', `${host.address} lacks the writes ${lost.join()}`)
+    if (this.#service.unorderedBecause === undefined) this.#checkOrder(found)
     return found
+  }
+
+  #checkOrder(applied: readonly number[]): void {
+    const latest = new Map<Process, number>()
+    for (const write of applied) {
+      const caller = this.#callers.get(write)
+      if (caller === undefined) continue
+      const previous = latest.get(caller) ?? 0
+      if (write < previous)
+        this.#world.violated(
+          'call order',
+          `${caller.address} made write ${write} before ${previous}, which was applied first`,
+        )
+      latest.set(caller, write)
+    }
   }
 
   /**
@@ -137,14 +159,14 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     this.#isStopped = true
   }
 
-  /** Sends writes and reads to random hosts while `work` runs. */
+  /** Sends reads and bursts of writes to random hosts while `work` runs. */
   async underLoad(work: () => Promise<unknown>): Promise<void> {
     const world = this.#world
     const load = { isOver: false }
     const run = async (): Promise<void> => {
       while (!load.isOver) {
         const host = world.random.pick(this.#service.hosts())
-        await (world.random.chance(0.7) ? this.write(host) : this.read(host))
+        await (world.random.chance(0.7) ? this.#writeBurst(host) : this.read(host))
         await world.sleepTimeouts(world.random.exponential(0.5))
       }
     }
@@ -161,6 +183,18 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
         return found !== null
       })
     return applied
+  }
+
+  /** Makes several writes without waiting for their responses. */
+  async #writeBurst(host: Host): Promise<void> {
+    const world = this.#world
+    const writes = [this.write(host)]
+    for (let left = world.random.pick([0, 1, 3]); left > 0; left--) {
+      // Writes that are made in different event-loop iterations travel in different messages.
+      if (world.random.chance(0.7)) await world.sleepTimeouts(world.random.exponential(0.2))
+      writes.push(this.write(host))
+    }
+    await Promise.all(writes)
   }
 
   /** A request that times out keeps running, so that a late response is still checked. */

@@ -17,7 +17,7 @@ export async function createBacklog(deployment: Deployment): Promise<void> {
   const { world, victim, invariants } = deployment
   const keepWriting = async (): Promise<void> => {
     while (deployment.hasLoad)
-      await invariants.track((write) => succeeds(victim.propose(write, COMMAND_BYTES)))
+      await invariants.track((write) => succeeds(victim.propose(write, COMMAND_BYTES)), victim)
   }
   for (let writer = 0; writer < WRITERS; writer++) {
     world.spawn(keepWriting())

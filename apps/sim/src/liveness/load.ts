@@ -19,7 +19,10 @@ export class SustainedLoad {
     this.#deployment = deployment
     const targets = world.random.chance(0.5) ? healthy : [world.random.pick(healthy)]
     const write = (host: Host): Promise<boolean> =>
-      invariants.track((number) => this.#send('writes', host, host.propose(number, commandBytes)))
+      invariants.track(
+        (number) => this.#send('writes', host, host.propose(number, commandBytes)),
+        host,
+      )
     const read = (host: Host): Promise<boolean> => this.#send('reads', host, host.node?.read())
     for (let writer = 0; writer < writers; writer++)
       world.spawn(this.#repeat(write, targets, intervalMs))

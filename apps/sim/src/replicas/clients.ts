@@ -1,7 +1,7 @@
 import { ReplicaError } from '@coracle/replica'
 import { Invariants } from '../harness/invariants.ts'
 import type { Fleet } from './fleet.ts'
-import type { Host } from './host.ts'
+import { type Host, UNORDERED_BECAUSE } from './host.ts'
 import type { Ledger, LedgerReplica, Operation } from './ledger.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
@@ -32,6 +32,7 @@ export class Clients {
     this.invariants = new Invariants(world, {
       hosts: () => fleet.hosts,
       leaderView: (host) => host.leaderView,
+      unorderedBecause: UNORDERED_BECAUSE,
       write: async ({ replica }, id) => replica !== null && this.#call(replica, this.#draw(id)),
       read: async ({ replica }) => {
         if (replica === null) return null

@@ -9,6 +9,10 @@ import type { World } from './world.ts'
 /** The `Replica` methods that do not depend on the state machine type. */
 export type AnyReplica = Pick<Replica<unknown, unknown>, 'status' | 'close' | 'leave'>
 
+/** Why the `call order` invariant does not apply to replicas. */
+export const UNORDERED_BECAUSE =
+  'a replica resends a failed batch after later ones, so concurrent calls have no defined order'
+
 /** The application that the hosts run. */
 export interface Program<Running extends AnyReplica> {
   /**

@@ -2,7 +2,7 @@ import { ReplicaError } from '@coracle/replica'
 import { Invariants } from '../harness/invariants.ts'
 import type { BankReplica, Mistake, PaymentResult } from './bank.ts'
 import type { Fleet } from './fleet.ts'
-import type { Host } from './host.ts'
+import { type Host, UNORDERED_BECAUSE } from './host.ts'
 import { ELECTION_MS } from './plan.ts'
 import type { World } from './world.ts'
 
@@ -35,6 +35,7 @@ export class PaymentClients {
     this.#invariants = new Invariants(world, {
       hosts: () => fleet.hosts,
       leaderView: (host) => host.leaderView,
+      unorderedBecause: UNORDERED_BECAUSE,
       write: async ({ replica }, id) => replica !== null && this.#pay(replica, id),
       read: async ({ replica }) => replica && this.#read(replica),
     })
