@@ -13,17 +13,22 @@ const MAX_FILE_BYTES = 4_096
  * Reads the encryption key from a file. Rejects with a RangeError if the file is unreadable or
  * invalid. The error never includes the file contents.
  */
-export async function readKey(path: string): Promise<KeyObject> {
-  const content = await buffer(createReadStream(path, { end: MAX_FILE_BYTES })).catch(
-    (cause: unknown) => {
-      throw new RangeError(`the key file cannot be read: ${describe(cause)}`, { cause })
-    },
-  )
+export async function readKey(
+  path: string,
+  read: (path: string) => Promise<Buffer> = readKeyFile,
+): Promise<KeyObject> {
+  const content = await read(path).catch((cause: unknown) => {
+    throw new RangeError(`the key file cannot be read: ${describe(cause)}`, { cause })
+  })
   const key = parseKey(content)
   if (key !== null) return createSecretKey(key)
   throw new RangeError(
     `${path} is not a key: expected ${KEY_BYTES} random bytes (raw, hex or base64). Generate one with \`openssl rand -hex ${KEY_BYTES}\``,
   )
+}
+
+function readKeyFile(path: string): Promise<Buffer> {
+  return buffer(createReadStream(path, { end: MAX_FILE_BYTES }))
 }
 
 function parseKey(content: Buffer): Buffer | null {

@@ -56,7 +56,7 @@ export function checkArchiveOptions(
 export async function openArchive(address: string, options: ArchiveOptions): Promise<Archive> {
   const { keyFile, env = process.env } = options
   const [platform, scratch] = [resolvePlatform(options), resolveScratch(options)]
-  const key = keyFile === undefined ? null : await readKey(keyFile)
+  const key = keyFile === undefined ? null : await readKey(keyFile, platform.readKeyFile)
   const { store, warnings } = await platform.openLocation(address, { env, scratch })
   return new Archive(store, key, warnings, platform)
 }

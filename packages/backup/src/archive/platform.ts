@@ -15,6 +15,8 @@ export interface Platform {
   readonly spool: typeof spool
   /** Smaller buffer sizes, so that a simulation needs little data to cause a backlog. */
   readonly bufferSizes?: { readonly batchBytes: number; readonly fileBytes: number }
+  /** Returns the contents of an encryption key file. Default: reads the file system. */
+  readonly readKeyFile?: (path: string) => Promise<Buffer>
   hostname(): string
   /** Returns this many random bytes in hexadecimal. */
   randomHex(bytes: number): string
