@@ -15,8 +15,10 @@ import {
 import { BACKUP_KEYS, measureBackupAge, parseBackupStatus } from '@coracle/etcd-protocol'
 import { ARCHIVE } from './bucket.ts'
 import type { Dependencies } from './dependencies.ts'
-import { type History, type State, WRITERS } from './history.ts'
+import { type History, readState, type State, WRITERS } from './history.ts'
+import type { Leases } from './leases.ts'
 import { createPlatform } from './platform.ts'
+import { hasUsers, type Users } from './users.ts'
 
 /**
  * A restore to a time need not warn about a delay that is shorter than this plus `intervalMs`,
@@ -33,14 +35,18 @@ export interface Restored extends State {
 
 type Target = Pick<MomentOptions, 'at' | 'revision' | 'timeline'>
 
+type Audited = Dependencies & { readonly leases: Leases; readonly users: Users }
+
 export class Auditor {
-  readonly #deployment: Dependencies
+  readonly #deployment: Audited
   readonly #unnoticedMs: number
   readonly #source: SourceOptions
-  /** Points that a status has reported as restorable. */
-  readonly #promised: Moment[] = []
+  /** Points that a status has reported as restorable, and their earliest possible true time. */
+  readonly #promised: { readonly moment: Moment; readonly savedAt: number }[] = []
+  /** The highest auth revision that the latest state of each timeline has had. */
+  readonly #authRevisions = new Map<string, number>()
 
-  constructor(deployment: Dependencies) {
+  constructor(deployment: Audited) {
     this.#deployment = deployment
     const { world, bucket } = deployment
     this.#unnoticedMs = world.plan.intervalMs + UNNOTICED_DELAY_MS
@@ -56,7 +62,7 @@ export class Auditor {
       random: world.random,
       store: bucket.inspect(),
     })
-    this.#source = { from: ARCHIVE, platform }
+    this.#source = { from: ARCHIVE, keyFile: world.plan.keyFile, platform }
   }
 
   /** Runs one of the checks. */
@@ -69,13 +75,14 @@ export class Auditor {
       () => this.#checkListing(),
       () => this.#checkRetention(),
       () => this.#checkMaxAge(),
+      () => this.#checkWrongKey(),
     ])
     await check()
   }
 
   /** Checks the status against a restore. Returns its timeline if it is "up to date". */
   async checkStatus(): Promise<string | null> {
-    const { world, history } = this.#deployment
+    const { world, history, clocks } = this.#deployment
     const askedAt = world.timeOfDay()
     const read = await this.#deployment.call(history, (client) => client.range(BACKUP_KEYS.status))
     const [pair] = read?.pairs ?? []
@@ -89,33 +96,74 @@ export class Auditor {
     const restored = await this.#restoreLatest(timeline)
     if (restored === null || restored.revision < revision)
       world.violated('honest status', `revision ${revision} of ${timeline} cannot be restored`)
-    else if (restored.missingSince < (ageMs === 0 ? askedAt : now - ageMs))
+    else if (restored.missingSince < (ageMs === 0 ? askedAt : now - ageMs - clocks.aheadMs))
       world.violated('honest status', `the age is ${ageMs} ms, but ${this.#describe(restored)}`)
-    else this.#promised.push(restored.backup.moment)
+    else this.#recordPromise(restored.backup)
     return ageMs === 0 ? timeline : null
   }
 
   /** Restores to the first time at which a random recent write may not be silently missing. */
   async checkRecentWrite(): Promise<void> {
-    const { world, history } = this.#deployment
+    const { world, history, clocks } = this.#deployment
     const times = WRITERS.flatMap((writer) => history.writesOf(writer).slice(-20))
       .map(({ acknowledgedAt }) => acknowledgedAt + this.#unnoticedMs + 1)
       .filter((time) => time <= world.timeOfDay())
-    if (times.length > 0) await this.checkTime(world.random.pick(times))
+    if (times.length === 0) return
+    // Only the first offset tests the coverage. The second selects times that may occur twice.
+    const offsets = [clocks.aheadMs, world.random.whole(-clocks.behindMs, clocks.aheadMs)]
+    await this.checkTime(world.random.pick(times) + world.random.pick(offsets))
   }
 
   /** Restores to a time. Returns true if the restore reports that the archive covers the time. */
   async checkTime(time: number): Promise<boolean> {
-    const { world } = this.#deployment
+    const { world, clocks, users } = this.#deployment
     const restored = await this.restore({ at: new Date(time) })
     if (restored instanceof BackupError) return false
     const { backup, history, missingSince } = restored
     const what = `a restore to ${world.timeOfDay() - time} ms ago`
-    if (history.findLastIncluded(restored) > time)
+    if (history.findLastIncluded(restored) > time + clocks.behindMs)
       world.violated('exact restore', `${what} contains a later write`)
-    if (!backup.mayBeStale && missingSince < time - this.#unnoticedMs)
+    if (users.findLastIncluded(backup.contents.auth) > time + clocks.behindMs)
+      world.violated('exact restore', `${what} contains a later user`)
+    if (!backup.mayBeStale && missingSince < time - this.#unnoticedMs - clocks.aheadMs)
       world.violated('honest coverage', `${what} has no warning, but ${this.#describe(restored)}`)
     return !backup.mayBeStale
+  }
+
+  /** Whether the status has a time that is not in the future, as after a clock correction. */
+  async isStatusTimeValid(): Promise<boolean> {
+    const { world, history } = this.#deployment
+    const pair = await this.#deployment.call(history, (client) => client.get(BACKUP_KEYS.status))
+    return (parseBackupStatus(pair?.text ?? '')?.time ?? Infinity) <= world.timeOfDay()
+  }
+
+  /**
+   * Checks that a restore without options selects the running cluster's history, and has the
+   * cluster's keys. Returns true if it also has the cluster's leases, users and roles, which the
+   * agent finds by polling.
+   */
+  async checkLatest(): Promise<boolean> {
+    const { world, history } = this.#deployment
+    const restored = await this.restore({})
+    if (restored instanceof BackupError || restored.history !== history) {
+      const why = restored instanceof BackupError ? restored.message : 'it is from before a restore'
+      world.violated('latest timeline', `the latest state cannot be restored: ${why}`)
+      return false
+    }
+    const { contents } = restored.backup
+    const ids = (await contents.leases()).map(({ id }) => id)
+    const isCurrent = await this.#deployment.call(history, async (client) => {
+      const { pairs } = await readState(client, restored.revision)
+      for (const key of new Set([...pairs.keys(), ...restored.pairs.keys()])) {
+        const [live, saved] = [pairs.get(key), restored.pairs.get(key)]
+        if (live?.text !== saved?.text || live?.lease !== saved?.lease)
+          world.violated('exact restore', `${key} differs at revision ${restored.revision}`)
+      }
+      const liveIds = await client.leases.list()
+      const hasLeases = liveIds.length === ids.length && ids.every((id) => liveIds.includes(id))
+      return hasLeases && (await hasUsers(client, contents.auth))
+    })
+    return isCurrent === true
   }
 
   /** Checks that `verifyBackups` finds no problem. */
@@ -126,7 +174,7 @@ export class Auditor {
 
   /** Restores a state, and compares it with the model. Returns the error if the restore fails. */
   async restore(target: Target): Promise<Restored | BackupError> {
-    const { world, timelines } = this.#deployment
+    const { world, timelines, leases } = this.#deployment
     const backup = await openBackup({ ...this.#source, ...target }).catch(toBackupError)
     if (backup instanceof BackupError) {
       world.record(`restore: ${backup.code}`, `${JSON.stringify(target)}: ${backup.message}`)
@@ -138,7 +186,8 @@ export class Auditor {
     const what = `${JSON.stringify(target)} gives revision ${revision} of ${timeline}`
     world.record(backup.mayBeStale ? 'restore: with a warning' : 'restore: complete', what)
     world.tally.reads += 1
-    const difference = history.compare(state)
+    const difference =
+      history.compare(state) ?? leases.compare(state, await backup.contents.leases())
     if (difference !== null) world.violated('exact restore', `${what}, which ${difference}`)
     if (revision !== (target.revision ?? revision)) world.violated('exact restore', what)
     return { ...state, backup, history, missingSince: history.findFirstMissing(state) }
@@ -152,6 +201,14 @@ export class Auditor {
     return restored instanceof BackupError ? null : restored
   }
 
+  #recordPromise({ moment, contents: { auth } }: BackupState): void {
+    const { world, clocks } = this.#deployment
+    this.#promised.push({ moment, savedAt: moment.time.getTime() - clocks.aheadMs })
+    if (auth.revision < (this.#authRevisions.get(moment.timeline) ?? 0))
+      world.violated('exact restore', `revision ${moment.revision} lacks a saved user change`)
+    this.#authRevisions.set(moment.timeline, auth.revision)
+  }
+
   async #checkListing(): Promise<void> {
     const { random } = this.#deployment.world
     const report = await listBackups(this.#source).catch(toBackupError)
@@ -163,10 +220,23 @@ export class Auditor {
     await this.#expectRestorable('honest coverage', { ...first, revision })
   }
 
+  /** The retention period counts back from the previous full backup, even after a clock jump. */
   async #checkRetention(): Promise<void> {
-    const { random, plan, timeOfDay } = this.#deployment.world
-    const kept = this.#promised.filter(({ time }) => time.getTime() > timeOfDay() - plan.keepMs)
-    if (kept.length > 0) await this.#expectRestorable('retention', random.pick(kept))
+    const { world, bucket, clocks } = this.#deployment
+    const cutoff = (bucket.fullBackupTimes.at(-2) ?? 0) - world.plan.keepMs
+    const kept = this.#promised.filter(({ savedAt }) => savedAt - clocks.behindMs > cutoff)
+    if (kept.length > 0) await this.#expectRestorable('retention', world.random.pick(kept).moment)
+  }
+
+  async #checkWrongKey(): Promise<void> {
+    const { world } = this.#deployment
+    const promised = this.#promised.at(-1)
+    if (promised === undefined) return
+    const { timeline } = promised.moment
+    const options = { ...this.#source, timeline, keyFile: world.drawWrongKeyFile() }
+    const result = await openBackup(options).catch(toBackupError)
+    if (!(result instanceof BackupError) || result.code !== 'WRONG_KEY')
+      world.violated('one key', 'a restore with a wrong key does not fail with WRONG_KEY')
   }
 
   async #expectRestorable(property: string, { timeline, revision }: Moment): Promise<void> {
@@ -177,10 +247,10 @@ export class Auditor {
 
   /** Checks that `verifyBackups` rejects a maximum age that a restore does not meet. */
   async #checkMaxAge(): Promise<void> {
-    const { world } = this.#deployment
+    const { world, clocks } = this.#deployment
     const restored = await this.restore({})
     if (restored instanceof BackupError) return
-    const maxAgeMs = world.timeOfDay() - restored.missingSince - 1
+    const maxAgeMs = world.timeOfDay() - restored.missingSince - clocks.aheadMs - 1
     if (maxAgeMs < 1) return
     const { problems } = await verifyBackups({ ...this.#source, maxAgeMs })
     if (problems.length === 0)
@@ -199,12 +269,12 @@ function toBackupError(error: unknown): BackupError {
 }
 
 async function readPairs({ contents }: BackupState): Promise<State['pairs']> {
-  const pairs = new Map<string, { text: string; modRevision: number }>()
+  const pairs = new Map<string, { text: string; modRevision: number; lease: bigint }>()
   for await (const changes of contents.changes())
     for (const { kv, isDeletion } of changes) {
       const key = Buffer.from(kv.key).toString()
       if (isDeletion) pairs.delete(key)
-      else pairs.set(key, { text: Buffer.from(kv.value).toString(), modRevision: kv.modRevision })
+      else pairs.set(key, { ...kv, text: Buffer.from(kv.value).toString() })
     }
   return pairs
 }

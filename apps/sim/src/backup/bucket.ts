@@ -1,6 +1,7 @@
 /** A simulated object store, and the links from the hosts to it. */
 import { BackupError, type Platform } from '@coracle/backup'
 import { collect, type Store } from './platform.ts'
+import type { WallClocks } from './wall-clocks.ts'
 import type { World } from './world.ts'
 
 export const ARCHIVE = 's3://bucket/archive'
@@ -16,6 +17,9 @@ export interface Conditions {
 
 export const HEALTHY: Conditions = { latencyMs: 20, bytesPerMs: 10_000, errors: 0 }
 
+/** Part of every file's header. The simulated gzip does not compress, so it stays readable. */
+const PLAINTEXT = '"lineage"'
+
 const FAILURES = ['request lost', 'response lost', 'request late'] as const
 
 /** Executes an operation in the bucket. The upload consists of `bytes` bytes. */
@@ -27,11 +31,15 @@ type Send = <Result>(
 
 export class Bucket {
   conditions: Conditions = HEALTHY
+  /** For each uploaded full backup, the latest time that its agent can have given it. */
+  readonly fullBackupTimes: number[] = []
   readonly #world: World
+  readonly #clocks: WallClocks
   readonly #files = new Map<string, Uint8Array>()
 
-  constructor(world: World) {
+  constructor(world: World, clocks: WallClocks) {
     this.#world = world
+    this.#clocks = clocks
   }
 
   /** Returns a store that has no faults, and takes no virtual time. */
@@ -103,10 +111,14 @@ export class Bucket {
     }
   }
 
-  #put(name: string, bytes: Uint8Array): void {
-    if (this.#world.plan.isImmutable && this.#files.has(name)) throw s3Error('AccessDenied', 403)
+  #put(name: string, bytes: Buffer): void {
+    const world = this.#world
+    if (world.plan.isImmutable && this.#files.has(name)) throw s3Error('AccessDenied', 403)
+    if (world.plan.keyFile !== undefined && bytes.includes(PLAINTEXT))
+      world.violated('encrypted archive', `${name} contains plaintext`)
+    if (name.endsWith('.full')) this.fullBackupTimes.push(world.timeOfDay() + this.#clocks.aheadMs)
     this.#files.set(name, bytes)
-    this.#world.record('bucket: put', `${name} (${bytes.length} bytes)`)
+    world.record('bucket: put', `${name} (${bytes.length} bytes)`)
   }
 }
 

@@ -1,12 +1,17 @@
-import type { EtcdClient } from '@coracle/etcd-client'
+import type { EtcdClient, Operation } from '@coracle/etcd-client'
+import type { SimulatedHost } from '../harness/host.ts'
+import type { Invariants } from '../harness/invariants.ts'
 import type { Bucket } from './bucket.ts'
 import type { History } from './history.ts'
+import type { WallClocks } from './wall-clocks.ts'
 import type { World } from './world.ts'
 
 /** The part of a deployment that its replicas, writers and auditor use. */
 export interface Dependencies {
   readonly world: World
   readonly bucket: Bucket
+  readonly clocks: WallClocks
+  readonly invariants: Pick<Invariants<SimulatedHost<unknown>>, 'track'>
   readonly addresses: readonly string[]
   /** The history of the running cluster. */
   readonly history: History
@@ -22,4 +27,6 @@ export interface Dependencies {
     history: History,
     request: (client: EtcdClient) => Promise<Result>,
   ): Promise<Result | null>
+  /** Sends one write through a random replica, and reports it to `invariants`. */
+  write(operation: Operation): Promise<void>
 }

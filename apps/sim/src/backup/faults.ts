@@ -1,33 +1,49 @@
-/** Faults and operator actions. Each one ends by itself. */
+/** Faults and operator actions, in addition to the common faults. Each one ends by itself. */
 import { BackupError } from '@coracle/backup'
-import { transientFaults } from '../harness/faults.ts'
+import { restoreSnapshot } from '@coracle/cluster'
+import { encodeSnapshot, type KvContents } from '@coracle/kv-state-machine'
+import { steadyEnvironment } from '@coracle/simulator/world'
+import { Faults } from '../harness/faults.ts'
+import { SimulatedHost } from '../harness/host.ts'
 import { HEALTHY } from './bucket.ts'
 import type { Deployment } from './deployment.ts'
+import { listApplied } from './history.ts'
 import type { Service } from './service.ts'
-import { ELECTION_MS } from './world.ts'
+import { ELECTION_MS, type World } from './world.ts'
 
-export type Faults = Readonly<Record<string, (deployment: Deployment) => Promise<void>>>
+export type Actions = Readonly<Record<string, (deployment: Deployment) => Promise<void>>>
 
-/** Faults that interrupt the cluster, and keep its data. */
-export const OUTAGES: Faults = {
-  'transient faults': injectTransient,
+/** The longest faults outlast the backup agent's lease. In election timeouts. */
+const MAX_TIMEOUTS = 20
 
-  async shutdown(deployment) {
-    const victims = pickVictims(deployment)
-    await Promise.all(victims.map((service) => service.close()))
-    await waitRandomly(deployment)
-    for (const service of victims) service.start()
-  },
-
-  async pause(deployment) {
-    const ms = drawDuration(deployment)
-    await Promise.all(pickVictims(deployment).map((service) => service.pause(ms)))
-  },
+/** Returns the faults that interrupt the cluster, and keep its data. */
+export function createFaults(deployment: Deployment): Faults<Service> {
+  const { world, services } = deployment
+  return new Faults(world, {
+    hosts: () => services,
+    start: (service) => service.start(),
+    pickHost: () => pickVictims(deployment)[0] as Service,
+    maxTimeouts: MAX_TIMEOUTS,
+    extra: {
+      async 'leadership transfer'({ running }) {
+        const nodes = services.flatMap((service) => service.running?.node ?? [])
+        const leader = nodes.find((node) => node.status().role === 'leader')
+        if (running !== null)
+          await Promise.allSettled([leader?.transferLeadership(running.node.id)])
+      },
+    },
+  })
 }
 
-export const CLUSTER_FAULTS: Faults = {
-  ...OUTAGES,
-  'more transient faults': injectTransient,
+export async function shutDown(deployment: Deployment): Promise<void> {
+  const victims = pickVictims(deployment)
+  await Promise.all(victims.map((service) => service.close()))
+  await waitRandomly(deployment)
+  for (const service of victims) service.start()
+}
+
+export const CLUSTER_ACTIONS: Actions = {
+  shutdown: shutDown,
 
   /** The next agent finds a gap in the history, and crashes during its first uploads. */
   async 'crash during takeover'(deployment) {
@@ -47,12 +63,6 @@ export const CLUSTER_FAULTS: Faults = {
     }
   },
 
-  async 'leadership transfer'({ world, services }) {
-    const nodes = services.flatMap(({ running }) => running?.node ?? [])
-    const leader = nodes.find((node) => node.status().role === 'leader')
-    await Promise.allSettled([leader?.transferLeadership(world.random.pick(nodes).id)])
-  },
-
   async 'wiped disk'(deployment) {
     if (deployment.services.length === 1) return
     await deployment.untilHealthy()
@@ -62,6 +72,25 @@ export const CLUSTER_FAULTS: Faults = {
     service.start()
   },
 
+  /** An agent with a wrong key file must stop before it writes to the archive. */
+  async 'wrong key'(deployment) {
+    const { world, bucket } = deployment
+    // The first agent decides which key an empty archive has.
+    if (bucket.fullBackupTimes.length === 0) return
+    const victims = pickVictims(deployment)
+    const restartWith = (keyFile: string | undefined): Promise<unknown> =>
+      Promise.all(
+        victims.map(async (service) => {
+          service.nextKeyFile = keyFile
+          await service.close()
+          service.start()
+        }),
+      )
+    await restartWith(world.drawWrongKeyFile())
+    await world.clock.sleep(world.random.whole(0, 5 * ELECTION_MS))
+    await restartWith(world.plan.keyFile)
+  },
+
   /** The operator accepts the loss of all writes after the restore point. */
   async restore(deployment) {
     const { world, services, auditor } = deployment
@@ -69,16 +98,18 @@ export const CLUSTER_FAULTS: Faults = {
     const at = new Date(world.timeOfDay() - random.whole(0, 10_000))
     const restored = await auditor.restore(random.chance(0.5) ? { at } : {})
     if (restored instanceof BackupError) return
+    const bumpRevision = random.pick([undefined, 0])
+    const spare = await restoreToSpare(world, restored.backup.toFirstContents({ bumpRevision }))
     if (random.chance(0.3)) await Promise.all(services.map((service) => service.close()))
     for (const service of services) service.wipe()
     deployment.history = restored.history.fork(restored)
-    const bumpRevision = random.pick([undefined, 0])
-    await random.pick(services).restore(restored.backup.toFirstContents({ bumpRevision }))
+    deployment.invariants.confirmLoss(listApplied(restored.pairs.keys()))
+    spare.copyDiskTo(random.pick(services))
     for (const service of services) service.start()
   },
 }
 
-export const BUCKET_FAULTS: Faults = {
+export const BUCKET_FAULTS: Actions = {
   'slow bucket': (deployment) => {
     const { random } = deployment.world
     return degrade(deployment, {
@@ -97,6 +128,10 @@ export const BUCKET_FAULTS: Faults = {
     }),
 }
 
+export function jumpClock(deployment: Deployment): void {
+  for (const { address } of pickVictims(deployment)) deployment.clocks.jump(address)
+}
+
 /** Discards the cluster's history, whether or not it is saved. */
 export async function compact(deployment: Deployment): Promise<void> {
   await deployment.call(deployment.history, async (client) => {
@@ -106,19 +141,13 @@ export async function compact(deployment: Deployment): Promise<void> {
   })
 }
 
-async function injectTransient(deployment: Deployment): Promise<void> {
-  const { world, services } = deployment
-  const faults = transientFaults(
-    world,
-    () => services,
-    (service) => service.start(),
-  )
-  const inject = (victim: Service): Promise<void> => {
-    const [name, fault] = world.random.pick(Object.entries(faults))
-    world.record(`fault: ${name}`, victim.address)
-    return fault(victim, drawDuration(deployment))
-  }
-  await Promise.all(pickVictims(deployment).map(inject))
+/** Restores onto a spare host, where no fault can interrupt the restore. */
+async function restoreToSpare(world: World, contents: KvContents): Promise<SimulatedHost<never>> {
+  const spare = new SimulatedHost<never>(world, 'spare')
+  const environment = steadyEnvironment(world.clock, world.random)
+  const options = { storage: spare.disk.open(), environment }
+  await restoreSnapshot({ term: 1, index: 1 }, encodeSnapshot(contents), options)
+  return spare
 }
 
 async function degrade(deployment: Deployment, changes: Partial<typeof HEALTHY>): Promise<void> {
@@ -134,11 +163,6 @@ function pickVictims({ world: { random }, services, active }: Deployment): reado
   return [...new Set([...first, ...random.shuffle(services)])].slice(0, random.pick([1, 1, 2, 3]))
 }
 
-/** The longest durations outlast the backup agent's lease. */
-function drawDuration({ world }: Deployment): number {
-  return world.random.whole(0, world.random.pick([1, 4, 20]) * ELECTION_MS)
-}
-
-function waitRandomly(deployment: Deployment): Promise<void> {
-  return deployment.world.clock.sleep(drawDuration(deployment))
+function waitRandomly({ world }: Deployment): Promise<void> {
+  return world.sleepTimeouts(world.random.next() * world.random.pick([1, 4, MAX_TIMEOUTS]))
 }

@@ -4,9 +4,23 @@
  * Each writer has its own keys, and numbers its writes. A write also stores its number in the
  * writer's counter key, so any state reveals exactly which writes it must contain.
  */
+import type { EtcdClient, Pair } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
 
 export const WRITERS: readonly string[] = ['a', 'b']
+
+/** The prefix of the keys that leases and `put-back` can change, which this model excludes. */
+export const VOLATILE = 'volatile/'
+
+/** The prefix of the keys that record each write for `Invariants`. This model excludes them too. */
+export const APPLIED = 'applied/'
+
+/** Returns the numbers that `Invariants` gave to the writes that created these keys. */
+export function listApplied(keys: Iterable<string>): readonly number[] {
+  return [...keys].flatMap((key) =>
+    key.startsWith(APPLIED) ? Number(key.slice(APPLIED.length)) : [],
+  )
+}
 
 export interface Write {
   /** The new values by key, including the counter key. Null deletes the key. */
@@ -21,7 +35,14 @@ export interface Write {
 /** The keys of a cluster or a backup at one revision. */
 export interface State {
   readonly revision: number
-  readonly pairs: ReadonlyMap<string, { readonly text: string; readonly modRevision: number }>
+  readonly pairs: ReadonlyMap<string, Pick<Pair, 'text' | 'modRevision' | 'lease'>>
+}
+
+/** Reads all keys at a revision. */
+export async function readState(client: EtcdClient, revision: number): Promise<State> {
+  const read = await client.range({ prefix: '' }, { revision })
+  const pairs = new Map(read.pairs.map((pair) => [pair.keyText, pair]))
+  return { revision, pairs }
 }
 
 export function counterKey(writer: string): string {
@@ -64,7 +85,7 @@ export class History {
     }
     for (const key of new Set([...expected.keys(), ...state.pairs.keys()])) {
       const [write, pair] = [expected.get(key), state.pairs.get(key)]
-      if (key.startsWith(BACKUP_KEYS.prefix)) continue
+      if ([BACKUP_KEYS.prefix, VOLATILE, APPLIED].some((prefix) => key.startsWith(prefix))) continue
       if ((write?.changes.get(key) ?? null) !== (pair?.text ?? null))
         return `has a wrong value for ${key}`
       const revision = write?.revision ?? pair?.modRevision ?? 0

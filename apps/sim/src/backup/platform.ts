@@ -17,6 +17,7 @@ export function createPlatform(parts: {
     clock,
     bufferSizes: { fileBytes, batchBytes: fileBytes / 4 },
     openLocation: async () => ({ store, warnings: [] }),
+    readKeyFile: async (path) => Buffer.from(Buffer.alloc(32, path).toString('hex')),
     hostname: () => 'host',
     randomHex: (bytes) => drawBytes(random, bytes).toString('hex'),
     async spool(chunks) {

@@ -1,15 +1,9 @@
 import type { Platform } from '@coracle/backup'
-import { type LogEvent, restoreSnapshot } from '@coracle/cluster'
+import type { LogEvent, RunningMember } from '@coracle/cluster'
 import { type EmbeddedBackupOptions, startEmbedded } from '@coracle/embedded'
 import type { EtcdClient } from '@coracle/etcd-client'
-import {
-  encodeSnapshot,
-  type KvContents,
-  type KvResult,
-  kvStateMachine,
-} from '@coracle/kv-state-machine'
+import { type KvResult, kvStateMachine } from '@coracle/kv-state-machine'
 import { type Environment, type RaftNode, runAfter } from '@coracle/raft-core'
-import { steadyEnvironment } from '@coracle/simulator/world'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import { ARCHIVE } from './bucket.ts'
@@ -19,23 +13,29 @@ import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 interface Running {
   readonly node: RaftNode<KvResult>
+  readonly member: Pick<RunningMember<KvResult>, 'health'>
   readonly client: EtcdClient
   readonly shutDown: () => void
 }
 
 /** A replica of an embedded service: a member, its etcd API and a backup agent in one process. */
 export class Service extends SimulatedHost<Running, World> {
+  /** The `keyFile` option of the next process. */
+  nextKeyFile: string | undefined
+  #keyFile: string | undefined
   readonly #deployment: Dependencies
 
   constructor(deployment: Dependencies, address: string) {
     super(deployment.world, address)
     this.#deployment = deployment
+    this.nextKeyFile = this.world.plan.keyFile
     // The address is a host name, so that DNS faults affect it.
     this.world.network.dns.records.set(address, () => [address])
   }
 
   start(): void {
     if (this.isUp) return
+    this.#keyFile = this.nextKeyFile
     this.launch({
       main: (process, ready) => this.#serve(process, ready),
       exited: (cause) =>
@@ -46,15 +46,9 @@ export class Service extends SimulatedHost<Running, World> {
 
   async close(): Promise<void> {
     if (this.running === null) return this.crash()
+    const { process } = this
     this.running.shutDown()
-    await this.world.eventually(`${this.address} has exited`, () => !this.isUp)
-  }
-
-  /** Writes the first state of a new cluster to the empty disk. */
-  async restore(contents: KvContents): Promise<void> {
-    const environment = steadyEnvironment(this.world.clock, this.world.random)
-    const options = { storage: this.disk.open(), environment }
-    await restoreSnapshot({ term: 1, index: 1 }, encodeSnapshot(contents), options)
+    await this.world.eventually(`${this.address} has exited`, () => this.process !== process)
   }
 
   async #serve(process: Process, ready: (running: Running) => void): Promise<unknown> {
@@ -80,23 +74,24 @@ export class Service extends SimulatedHost<Running, World> {
         openKeys: () => ({ stateMachine: kvStateMachine(), async [Symbol.asyncDispose]() {} }),
       },
     })
-    ready({ node: member.node, client, shutDown: () => this.world.spawn(close()) })
+    ready({ node: member.node, member, client, shutDown: () => this.world.spawn(close()) })
     const cause = await member.stopped
     await close()
     return cause
   }
 
   #backupOptions(environment: Environment): EmbeddedBackupOptions {
-    const { random, plan, timeOfDay } = this.world
+    const { random, plan } = this.world
     const { intervalMs, fullIntervalMs, keepMs, fileBytes } = plan
     const clock: Platform['clock'] = {
       ...environment,
-      timeOfDay,
+      timeOfDay: () => this.#deployment.clocks.read(this.address),
       after: (ms, action) => runAfter(environment, ms, action),
     }
     const store = this.#deployment.bucket.connect(this.address, clock)
     return {
       to: ARCHIVE,
+      keyFile: this.#keyFile,
       intervalMs,
       fullIntervalMs,
       keepMs,
@@ -108,8 +103,11 @@ export class Service extends SimulatedHost<Running, World> {
   #log({ type, message, fields }: LogEvent): void {
     const { timelines, history } = this.#deployment
     this.world.record(`event: ${type}`, `${this.address}: ${message}`)
-    if (type === 'backup-stopped') this.world.violated('no unexpected stop', message)
+    const hasWrongKey = this.#keyFile !== this.world.plan.keyFile
+    if (type === 'backup-stopped' && !hasWrongKey)
+      this.world.violated('no unexpected stop', `${this.address}: ${message}`)
     if (type !== 'backup-working') return
+    if (hasWrongKey) this.world.violated('one key', `${this.address} backs up with a wrong key`)
     timelines.set(String(fields?.['timeline']), history)
     this.#deployment.active = this.address
   }

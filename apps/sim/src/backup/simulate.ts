@@ -1,6 +1,17 @@
+import type { Faults } from '../harness/faults.ts'
 import type { Report } from '../report.ts'
 import { Deployment } from './deployment.ts'
-import { BUCKET_FAULTS, CLUSTER_FAULTS, compact, type Faults, OUTAGES } from './faults.ts'
+import {
+  type Actions,
+  BUCKET_FAULTS,
+  CLUSTER_ACTIONS,
+  compact,
+  createFaults,
+  jumpClock,
+  shutDown,
+} from './faults.ts'
+import { editVolatileKey, putBack } from './put-back.ts'
+import type { Service } from './service.ts'
 import { World } from './world.ts'
 
 /** Simulates an embedded service whose backup agents write to a slow or failing bucket. */
@@ -14,23 +25,27 @@ export function simulateBackup(options: {
 }
 
 async function serve(deployment: Deployment): Promise<void> {
-  const { world, services, writers, auditor } = deployment
+  const { world, services, writers, auditor, clocks } = deployment
+  const faults = createFaults(deployment)
   for (const service of services) service.start()
   if (world.random.chance(0.8)) await deployment.untilSaved()
-  await runWithFaults(deployment)
+  await runWithFaults(deployment, faults)
+  clocks.synchronize()
   await deployment.untilHealthy()
   writers.add(1)
   const timeline = await deployment.untilSaved()
-  if (world.random.chance(0.3)) await idleThroughOutage(deployment, timeline)
+  await untilAudited(deployment, 'the status has a valid time', () => auditor.isStatusTimeValid())
+  await untilAudited(deployment, 'all leases and users are saved', () => auditor.checkLatest())
+  if (world.plan.clockErrorMs === 0 && world.random.chance(0.4))
+    await idleThroughOutage(deployment, faults, timeline)
   await auditor.checkRecentWrite()
   await auditor.checkIntact()
-  await checkCluster(deployment)
 }
 
 /** Runs writes, checks and all kinds of faults concurrently. */
-async function runWithFaults(deployment: Deployment): Promise<void> {
-  const { world, writers, auditor } = deployment
-  const { clock, random } = world
+async function runWithFaults(deployment: Deployment, faults: Faults<Service>): Promise<void> {
+  const { world, writers, leases, users, auditor } = deployment
+  const { clock, random, plan } = world
   let isOver = false
   const repeat = async (meanMs: number, action: () => unknown): Promise<void> => {
     for (;;) {
@@ -43,48 +58,57 @@ async function runWithFaults(deployment: Deployment): Promise<void> {
     repeat(random.pick([500, 3_000]), () => writers.add(random.chance(0.15) ? 15 : 1)),
     repeat(1_000, () => auditor.sample()),
   ]
-  if (random.chance(0.7)) loops.push(repeat(2_000, () => inject(deployment, BUCKET_FAULTS)))
+  if (random.chance(0.7)) loops.push(repeat(2_000, () => perform(deployment, BUCKET_FAULTS)))
   if (random.chance(0.4)) loops.push(repeat(3_000, () => compact(deployment)))
+  if (plan.hasClockJumps) loops.push(repeat(4_000, () => jumpClock(deployment)))
+  if (plan.hasLeases) loops.push(repeat(1_500, () => leases.change()))
+  if (plan.hasUsers) loops.push(repeat(3_000, () => users.change()))
+  if (plan.hasPutBacks) loops.push(repeat(1_500, () => editVolatileKey(deployment)))
+  if (plan.hasPutBacks) loops.push(repeat(2_000, () => putBack(deployment)))
   for (const loop of loops) world.spawn(loop)
-  for (let count = random.whole(1, 3); count > 0; count--) {
-    await clock.sleep(random.whole(0, 5_000))
-    await inject(deployment, CLUSTER_FAULTS)
+  const operate = async (): Promise<void> => {
+    for (let count = random.whole(1, 2); count > 0; count--) {
+      await clock.sleep(random.whole(0, 5_000))
+      if (random.chance(0.8)) await perform(deployment, CLUSTER_ACTIONS)
+    }
+    await clock.sleep(random.whole(0, 3_000))
   }
-  await clock.sleep(random.whole(0, 3_000))
+  await faults.during(operate, random.pick([4, 12]))
   isOver = true
   await Promise.all(loops)
 }
 
 /** Checks that the archive eventually covers an idle period during which the agent was down. */
-async function idleThroughOutage(deployment: Deployment, timeline: string | null): Promise<void> {
+async function idleThroughOutage(
+  deployment: Deployment,
+  faults: Faults<Service>,
+  timeline: string | null,
+): Promise<void> {
   const { world, auditor } = deployment
   const since = world.timeOfDay()
-  await inject(deployment, OUTAGES)
+  await (world.random.chance(0.5) ? shutDown(deployment) : faults.inject())
   const time = world.random.whole(since, world.timeOfDay())
   await deployment.untilHealthy()
   // A new timeline leaves a gap before its first full backup.
   if ((await deployment.untilSaved()) !== timeline) return
-  await world.eventually('the idle period is covered', async () => {
+  await untilAudited(deployment, 'the idle period is covered', () => auditor.checkTime(time))
+}
+
+/** Repeats a check once per backup interval until it returns true. */
+function untilAudited(
+  { world }: Deployment,
+  what: string,
+  check: () => Promise<boolean>,
+): Promise<void> {
+  return world.eventually(what, async () => {
+    if (await check()) return true
     await world.clock.sleep(world.plan.intervalMs)
-    return await auditor.checkTime(time)
+    return false
   })
 }
 
-async function checkCluster(deployment: Deployment): Promise<void> {
-  const { world, history } = deployment
-  await world.eventually('all keys are read', async () => {
-    const read = await deployment.call(history, (client) => client.range({ prefix: '' }))
-    if (read === null) return false
-    const pairs = new Map(read.pairs.map((pair) => [pair.keyText, pair]))
-    const state = { revision: read.revision, pairs }
-    const difference = history.compare(state)
-    if (difference !== null) world.violated('no lost write', `the cluster ${difference}`)
-    return true
-  })
-}
-
-async function inject(deployment: Deployment, faults: Faults): Promise<void> {
-  const [name, fault] = deployment.world.random.pick(Object.entries(faults))
+async function perform(deployment: Deployment, actions: Actions): Promise<void> {
+  const [name, action] = deployment.world.random.pick(Object.entries(actions))
   deployment.world.record(`event: ${name}`, '')
-  await fault(deployment)
+  await action(deployment)
 }

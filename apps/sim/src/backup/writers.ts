@@ -1,6 +1,6 @@
 /** The application's clients, which retry each write until they know its revision. */
 import type { Dependencies } from './dependencies.ts'
-import { counterKey, type Write, WRITERS } from './history.ts'
+import { APPLIED, counterKey, type Write, WRITERS } from './history.ts'
 
 const KEYS_PER_WRITER = 6
 
@@ -27,11 +27,13 @@ export class Writers {
   }
 
   async #drain(writer: string): Promise<void> {
-    for (let done = 0; done < (this.#queued.get(writer) ?? 0); done++) await this.#write(writer)
+    for (let done = 0; done < (this.#queued.get(writer) ?? 0); done++)
+      await this.#deployment.invariants.track((number) => this.#write(writer, number))
     this.#queued.delete(writer)
   }
 
-  async #write(writer: string): Promise<void> {
+  /** Returns false if the cluster was restored before the write was acknowledged. */
+  async #write(writer: string, number: number): Promise<boolean> {
     const deployment = this.#deployment
     const { world, history } = deployment
     const counter = counterKey(writer)
@@ -41,22 +43,24 @@ export class Writers {
     writes.push(write)
     const txn = {
       compare: [before === 0 ? { key: counter, version: 0 } : { key: counter, value: `${before}` }],
-      success: Array.from(write.changes, ([key, value]) =>
-        value === null ? { delete: key } : { put: key, value },
-      ),
+      success: [
+        ...Array.from(write.changes, ([key, value]) =>
+          value === null ? { delete: key } : { put: key, value },
+        ),
+        { put: `${APPLIED}${number}`, value: '' },
+      ],
       failure: [{ get: counter }],
     }
     while (deployment.history === history) {
       const outcome = await deployment.call(history, (client) => client.txn(txn))
       if (outcome === null) continue
       const [found] = outcome.succeeded ? [] : (outcome.results[0] ?? [])
-      if (!outcome.succeeded && found?.text !== `${before + 1}`)
-        world.violated('no lost write', `${counter} is ${found?.text} instead of ${before}`)
       write.revision = found?.modRevision ?? outcome.revision
       write.acknowledgedAt = world.timeOfDay()
-      world.tally.acknowledged += 1
-      return world.record('write', `${writer}${before + 1} at revision ${write.revision}`)
+      world.record('write', `${writer}${before + 1} at revision ${write.revision}`)
+      return true
     }
+    return false
   }
 
   #draw(writer: string, number: number): Write {
