@@ -1303,9 +1303,15 @@ importers:
         specifier: 'catalog:'
         version: 1.14.7
     devDependencies:
+      '@coracle/storage-memory':
+        specifier: workspace:*
+        version: link:../storage-memory
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
+      '@coracle/transport-tcp':
+        specifier: workspace:*
+        version: link:../transport-tcp
 
   packages/transport-memory:
     dependencies:

@@ -1,7 +1,8 @@
 /*
  * Verifies that a write is applied at most once when a follower retransmits a batch. Models
- * node/retransmission.ts and node/forwarding.ts in raft-core. Each `#ifndef` encloses one rule, and
- * check.sh verifies that disabling it allows a duplicate write.
+ * node/retransmission.ts and its users in raft-core. Each `#ifndef` encloses one rule, and
+ * check.sh verifies that disabling it allows a duplicate write. batch-order.pml adds the rules for
+ * batches that are not urgent.
  *
  * Raft is assumed to be correct: there is a single log, and a new leader retains all committed
  * entries. The network loses, delays and reorders messages.

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { setImmediate } from 'node:timers/promises'
 import type { Worker } from 'node:worker_threads'
 import { RaftError, type StateMachine, StorageError } from '@coracle/raft-core'
 import { eventually, freeAddresses, until } from '@coracle/tooling-test-support'
@@ -74,6 +75,29 @@ test('status().appliedIndex never lags behind the state machine', async () => {
   // the worker's applied index does not include it yet.
   const measureLag = () => node.propose(COMMAND).then(() => last - node.status().appliedIndex)
   expect(Math.max(...(await Promise.all(Array.from({ length: 20 }, measureLag))))).toBe(0)
+})
+
+test('proposals keep their call order across leader changes, with or without a signal', async () => {
+  const plans = await plan(3)
+  const members = await Promise.all(
+    plans.map((each) => start({ ...each, stateMachine: machine({}) })),
+  )
+  const { node } = members[0]!
+  const transfer = () =>
+    eventually(() =>
+      members.find((each) => each.node.status().role === 'leader')!.node.transferLeadership(),
+    )
+  const proposals: Promise<{ readonly index: number }>[] = []
+  for (let round = 0; round < 3; round++) {
+    const transferred = transfer()
+    for (let at = 0; at < 100; at++) {
+      proposals.push(node.propose(COMMAND, at % 3 === 0 ? { signal: new AbortController().signal } : {}))
+      await setImmediate()
+    }
+    await transferred
+  }
+  const indexes = (await Promise.all(proposals)).map(({ index }) => index)
+  expect(indexes).toEqual(indexes.toSorted((a, b) => a - b))
 })
 
 test('status().appliedTerm advances with the state machine, and not with the term', async () => {

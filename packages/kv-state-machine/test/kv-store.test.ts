@@ -17,6 +17,27 @@ async function take(watch: AsyncIterator<KvEvent>, count: number): Promise<strin
 }
 
 describe('reads and writes', () => {
+  test("a follower's writes are applied in call order, although messages are lost", async () => {
+    const { kv, network } = await startCluster()
+    let batches = 0
+    network.intercept((message) =>
+      message.type === 'propose' && batches++ % 3 === 0 ? null : message,
+    )
+    const writes: Promise<{ readonly revision: number }>[] = []
+    for (let round = 0; round < 5; round++)
+      for (const write of [
+        () => kv.put('key', 'put'),
+        () => kv.delete('key'),
+        () => kv.txn({ success: [{ put: 'key', value: `txn ${round}` }] }),
+      ]) {
+        writes.push(write())
+        await sleep(5)
+      }
+    const revisions = (await Promise.all(writes)).map(({ revision }) => revision)
+    expect(revisions).toEqual(revisions.map((_, at) => revisions[0]! + at))
+    expect((await kv.get('key'))?.text).toBe('txn 4')
+  })
+
   test.each([64, 65, 512, 513])(
     'each value of %i bytes in a range has its own buffer',
     async (size) => {

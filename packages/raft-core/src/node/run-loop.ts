@@ -87,6 +87,8 @@ export class RunLoop<Result> {
 
   /** The term and leader at the end of the previous iteration. */
   #known: { readonly term: Term; readonly leader: NodeId | null }
+  /** Whether the last write was synchronous, so that the next one probably is too. */
+  #storageBlocks = false
   #closed: Promise<void> | null = null
 
   constructor(parts: RunLoopDependencies<Result>) {
@@ -337,7 +339,7 @@ export class RunLoop<Result> {
       this.#transport.send(this.#forwarding.addReceipts(message))
     const { append } = effects
     if (append !== null) {
-      const sent = this.#messagesSent()
+      const sent = this.#messagesSent(effects.messages.length > 0)
       this.#writes.add(async () => {
         await sent
         await this.#persist(append)
@@ -355,18 +357,18 @@ export class RunLoop<Result> {
    * before its own disk write, which may block the event loop. The followers can then write in
    * parallel with the leader (thesis 10.2.1).
    */
-  #messagesSent(): Promise<void> {
-    // In a normal iteration, the transport flushes its sockets before microtasks run, so waiting
-    // for one microtask is enough.
-    if (!this.#scheduler.isImmediate) return Promise.resolve()
-    // This iteration is running in a microtask. Wait for a macrotask, because sockets are flushed
-    // only after all microtasks have run.
+  #messagesSent(hasMessages: boolean): Promise<void> {
+    if (!this.#scheduler.isImmediate && !(hasMessages && this.#storageBlocks))
+      return Promise.resolve()
+    // A microtask is too early. Sockets are flushed only after all microtasks have run, and those
+    // of `node:http2` only in the next event-loop iteration.
     return new Promise((sent) => this.#environment.schedule(sent))
   }
 
   async #persist(batch: AppendBatch): Promise<void> {
     const done = (): void => this.#raft.appendDone()
     const writing = this.#storage.append(batch)
+    this.#storageBlocks = writing === undefined
     if (writing === undefined) return this.#scheduler.runNow(done)
     await writing
     this.#scheduler.enqueue(done)

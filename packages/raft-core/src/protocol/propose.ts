@@ -1,6 +1,6 @@
 import type { Entry, Position } from '../types.ts'
+import { entryBytes } from './entry-window.ts'
 import { appendToLog } from './log-changes.ts'
-import { entryBytes } from './log.ts'
 import { isUnconfirmed } from './stalled-leader.ts'
 import type { RaftState } from './state.ts'
 
