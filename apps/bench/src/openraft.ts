@@ -6,8 +6,14 @@ import { interleave, roundCount } from './interleave.ts'
 import { figure, type Row } from './report.ts'
 import { relativeTo } from './statistics.ts'
 
-const IN_FLIGHT = [1, 64, 256, 4_096]
-const COMMAND = new Uint8Array(0)
+/** The commands of openraft's program are empty in every row, because it has no size option. */
+const WORKLOADS = [
+  { bytes: 0, inFlight: 1 },
+  { bytes: 0, inFlight: 64 },
+  { bytes: 0, inFlight: 256 },
+  { bytes: 0, inFlight: 4_096 },
+  { bytes: 256, inFlight: 256 },
+]
 
 /** Returns the seconds that `count` proposals take on a new cluster, after as many for warm-up. */
 type System = (inFlight: number, count: number) => Promise<number>
@@ -15,25 +21,26 @@ type System = (inFlight: number, count: number) => Promise<number>
 export async function* benchOpenraft(progress: (what: string) => void): AsyncGenerator<Row> {
   const program = process.env['CORACLE_BENCH_OPENRAFT']
   if (!program) progress('CORACLE_BENCH_OPENRAFT is not set')
-  const systems = { Coracle: timeCoracle, ...(program && { openraft: openraft(program) }) }
-  for (const inFlight of IN_FLIGHT) {
+  for (const { bytes, inFlight } of WORKLOADS) {
+    const coracle: System = (...load) => timeCoracle(new Uint8Array(bytes), ...load)
+    const systems = { Coracle: coracle, ...(program && { openraft: openraft(program) }) }
     const count = inFlight === 1 ? 2 ** 15 : 2 ** 20
     const rates = await interleave<System, number>(
       systems,
       roundCount(5),
       async (time) => count / (await time(inFlight, count)),
     )
-    const what = `empty proposals, ${figure(inFlight)} in flight`
+    const what = `proposals of ${bytes} bytes, ${figure(inFlight)} in flight`
     yield { what, unit: '/s', ...relativeTo('openraft', rates) }
   }
 }
 
-async function timeCoracle(inFlight: number, count: number): Promise<number> {
+async function timeCoracle(command: Uint8Array, inFlight: number, count: number): Promise<number> {
   const nodes = await startNodes({ learners: [], slow: null })
   try {
     const leader = await leaderOf(nodes)
     const client = async (): Promise<void> => {
-      for (let left = count / inFlight; left > 0; left--) await leader.propose(COMMAND)
+      for (let left = count / inFlight; left > 0; left--) await leader.propose(command)
     }
     const run = (): Promise<unknown> => Promise.all(Array.from({ length: inFlight }, client))
     await run()

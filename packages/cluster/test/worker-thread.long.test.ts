@@ -91,7 +91,9 @@ test('proposals keep their call order across leader changes, with or without a s
   for (let round = 0; round < 3; round++) {
     const transferred = transfer()
     for (let at = 0; at < 100; at++) {
-      proposals.push(node.propose(COMMAND, at % 3 === 0 ? { signal: new AbortController().signal } : {}))
+      proposals.push(
+        node.propose(COMMAND, at % 3 === 0 ? { signal: new AbortController().signal } : {}),
+      )
       await setImmediate()
     }
     await transferred
