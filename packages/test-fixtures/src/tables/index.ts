@@ -2,5 +2,11 @@ export { pretendFull } from './full.ts'
 export { type Output, type Rows, runOnModel } from './model.ts'
 export { ROWS, runSteps, toOutput } from './program.ts'
 export { AUDIT, FILL, mayWrite, newRow, randomSteps, type Step } from './steps.ts'
-export { type Backup, type Revision, VirtualCluster } from './virtual-cluster.ts'
+export {
+  type Backup,
+  type Member,
+  type Revision,
+  type RunningCluster,
+  VirtualCluster,
+} from './virtual-cluster.ts'
 export { VirtualLink } from './virtual-link.ts'

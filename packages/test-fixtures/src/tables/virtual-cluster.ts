@@ -3,7 +3,7 @@
  * cluster while clients are connected.
  */
 import { type EmbeddedCluster, startCluster } from '@coracle/etcd-api'
-import type { Operation, WatchedEvent } from '@coracle/etcd-client'
+import type { EtcdClient, Operation, WatchedEvent } from '@coracle/etcd-client'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import { type Random, steadyEnvironment, type VirtualClock } from '@coracle/simulator/world'
 
@@ -14,6 +14,19 @@ export interface Backup {
   readonly history: readonly Revision[]
   /** The TTL of each active lease in seconds, keyed by lease ID. */
   readonly leases: ReadonlyMap<bigint, number>
+}
+
+export interface Member {
+  readonly client: EtcdClient
+  readonly isRunning: boolean
+  /** Aborts with a connection error if the member crashes, because it then never responds. */
+  readonly exited?: AbortSignal
+}
+
+export interface RunningCluster {
+  readonly client: EtcdClient
+  readonly members: readonly Member[]
+  close(): Promise<void>
 }
 
 export interface World {
@@ -28,25 +41,28 @@ export interface World {
  */
 const REPLAY_TTL = 3_600
 
-export class VirtualCluster {
+export class VirtualCluster<Running extends RunningCluster = EmbeddedCluster> {
   readonly #world: World
-  readonly #size: number
-  #running: EmbeddedCluster | null = null
+  readonly #launch: () => Promise<Running>
+  #running: Running | null = null
   #history: Revision[] = []
 
-  private constructor(world: World, size: number) {
+  /** `launch` starts an empty cluster. The first one starts with {@link restore}. */
+  constructor(world: World, launch: () => Promise<Running>) {
     this.#world = world
-    this.#size = size
+    this.#launch = launch
   }
 
-  static async start(world: World, size = 1): Promise<VirtualCluster> {
-    const cluster = new VirtualCluster(world, size)
+  static async start(world: World, members = 1): Promise<VirtualCluster> {
+    const environment = steadyEnvironment(world.clock, world.random)
+    const options = { members, environment, limits: { maxTxnOps: 1_024 } }
+    const cluster = new VirtualCluster(world, () => startCluster(options))
     await cluster.restore({ history: [], leases: new Map() })
     return cluster
   }
 
   /** The running cluster, or null during a restore. */
-  get running(): EmbeddedCluster | null {
+  get running(): Running | null {
     return this.#running
   }
 
@@ -54,7 +70,7 @@ export class VirtualCluster {
    * Gives tests direct access to the cluster, without simulated latency or faults. Throws during a
    * restore.
    */
-  get admin(): EmbeddedCluster {
+  get admin(): Running {
     if (this.#running === null) throw new Error('the cluster is being restored')
     return this.#running
   }
@@ -87,12 +103,7 @@ export class VirtualCluster {
 
   /** Starts a new cluster with the backup's keys, revisions and leases. */
   async restore({ history, leases }: Backup): Promise<void> {
-    const environment = steadyEnvironment(this.#world.clock, this.#world.random)
-    const cluster = await startCluster({
-      members: this.#size,
-      environment,
-      limits: { maxTxnOps: 1_024 },
-    })
+    const cluster = await this.#launch()
     const { client } = cluster
     const used = new Set([...history.flat().map(({ pair }) => pair.lease), ...leases.keys()])
     used.delete(0n)
@@ -109,13 +120,13 @@ export class VirtualCluster {
     this.#running = cluster
   }
 
-  async #catchUp({ client }: EmbeddedCluster): Promise<readonly Revision[]> {
+  async #catchUp({ client }: Running): Promise<readonly Revision[]> {
     const { revision } = await client.range('any')
     while (this.#history.length + 1 < revision) await this.#world.clock.sleep(1)
     return [...this.#history]
   }
 
-  async #follow({ client }: EmbeddedCluster, history: Revision[]): Promise<void> {
+  async #follow({ client }: Running, history: Revision[]): Promise<void> {
     // Watch from the first revision that is not in `history`. An empty store is at revision 1, so
     // `history[0]` is revision 2.
     const options = { startRevision: history.length + 2, timeoutMs: Infinity }

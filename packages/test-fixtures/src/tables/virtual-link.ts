@@ -2,7 +2,6 @@
  * A simulated client connection with network latency. It can also drop, delay or duplicate
  * requests.
  */
-import type { ClusterMember } from '@coracle/etcd-api'
 import { type CallOptions, Code, type EtcdClient } from '@coracle/etcd-client'
 import {
   type Carrier,
@@ -16,11 +15,12 @@ import {
   NotSentError,
   type PendingCall,
   type Stream,
+  unlessAborted,
 } from '@coracle/etcd-client/carrier'
 import { EtcdError } from '@coracle/etcd-protocol/errors'
 import type { Methods } from '@coracle/etcd-protocol/wire'
 import { steadyEnvironment } from '@coracle/simulator/world'
-import type { VirtualCluster, World } from './virtual-cluster.ts'
+import type { Member, RunningCluster, World } from './virtual-cluster.ts'
 
 /**
  * The state of the simulated network:
@@ -29,6 +29,10 @@ import type { VirtualCluster, World } from './virtual-cluster.ts'
  * - `silent`: no traffic is delivered, so requests hang.
  */
 type NetworkState = 'open' | 'refused' | 'silent'
+
+interface Target {
+  readonly running: RunningCluster | null
+}
 
 const FAULTS = ['request lost', 'answer lost', 'request late', 'request repeated'] as const
 /** Time after which the client closes an unresponsive connection. */
@@ -66,7 +70,7 @@ export class VirtualLink implements Carrier, Connection {
    */
   beforeCommit: (() => Promise<unknown>) | null = null
   readonly #world: World
-  readonly #cluster: VirtualCluster
+  readonly #cluster: Target
   readonly #streams = new Set<() => void>()
   #reach: NetworkState = 'open'
   #memberIndex: number
@@ -76,7 +80,7 @@ export class VirtualLink implements Carrier, Connection {
    */
   #applied: { readonly running: unknown; readonly revision: number } | null = null
 
-  constructor(world: World, cluster: VirtualCluster, delayMs: number) {
+  constructor(world: World, cluster: Target, delayMs: number) {
     this.#world = world
     this.#cluster = cluster
     this.#memberIndex = world.random.whole(0, 8)
@@ -101,8 +105,8 @@ export class VirtualLink implements Carrier, Connection {
   }
 
   findLocalMember(): LocalMember | null {
-    const client = this.hasLocalMember && this.isAlive ? this.findMember()?.client : undefined
-    const member = client === undefined ? null : findLocalMember(client)
+    const local = this.hasLocalMember && this.isAlive ? this.findMember() : undefined
+    const member = local === undefined ? null : findLocalMember(local.client)
     if (member === null || member.revision === null) return null
     const { running } = this.#cluster
     const apply = (): number => {
@@ -124,7 +128,9 @@ export class VirtualLink implements Carrier, Connection {
             () => true,
             () => false,
           )
-        const isDone = (await travel()) && (await member.catchUp()) && (await travel())
+        const catchUp = (): Promise<boolean> =>
+          unlessAborted(member.catchUp(), local?.exited).catch(() => false)
+        const isDone = (await travel()) && (await catchUp()) && (await travel())
         return isDone && this.#cluster.running === running && apply() > 0
       },
       get: (keys, revision) => member.get(keys, revision),
@@ -147,7 +153,7 @@ export class VirtualLink implements Carrier, Connection {
   }
 
   open(method: Method, metadata: Metadata): Stream {
-    const { client } = this.findMember() as ClusterMember
+    const { client, exited } = this.findMember() as Member
     const opened = this.#networkDelay().then(() => client.raw.open(toPath(method), once(metadata)))
     // Runs `action` once the stream is open. A failure to open is ignored here, because `next()`
     // reports it to the caller.
@@ -163,7 +169,10 @@ export class VirtualLink implements Carrier, Connection {
       send: (request) => use((stream) => stream.send(method.requests.decode(request))),
       next: async () => {
         try {
-          return await (await opened).next()
+          return await unlessAborted(
+            opened.then((stream) => stream.next()),
+            exited,
+          )
         } finally {
           await this.#networkDelay()
         }
@@ -174,9 +183,10 @@ export class VirtualLink implements Carrier, Connection {
 
   async #exchange(method: Method, request: Uint8Array, metadata: Metadata): Promise<object> {
     const { clock, random } = this.#world
-    const { client } = this.findMember() as ClusterMember
+    const { client, exited } = this.findMember() as Member
     const { running } = this.#cluster
-    const deliver = async (): Promise<object> => {
+    const deliver = (): Promise<object> => unlessAborted(execute(), exited)
+    const execute = async (): Promise<object> => {
       if (this.#cluster.running !== running) throw LOST
       const [path, message] = [toPath(method), method.requests.decode(request)]
       if (method.kind === 'unary') return await client.raw.call(path, message, once(metadata))
@@ -219,7 +229,7 @@ export class VirtualLink implements Carrier, Connection {
   }
 
   /** Returns the member that will receive the next request. */
-  findMember(): ClusterMember | undefined {
+  findMember(): Member | undefined {
     const members = this.#cluster.running?.members.filter(({ isRunning }) => isRunning) ?? []
     return this.#reach === 'refused' ? undefined : members[this.#memberIndex % members.length]
   }
