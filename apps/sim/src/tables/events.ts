@@ -29,22 +29,9 @@ export const EVENTS: Readonly<Record<string, Event>> = {
     await world.clock.sleep(world.random.whole(10, 100))
   },
 
-  async 'the leader restarts'({ cluster }) {
-    await (await cluster.admin.leader()).restart()
-  },
-
-  async 'a member is partitioned'({ cluster: { admin }, world }) {
-    await admin.partition([world.random.pick(admin.members)])
-    await world.clock.sleep(world.random.whole(10, 100))
-    await admin.heal()
-  },
-
-  async 'a process is disconnected'({ services, world }) {
-    const { random } = world
-    await random
-      .pick(services)
-      .disconnect(random.pick(['refused', 'silent']), random.whole(10, 200))
-  },
+  'combined faults': (deployment) => deployment.combineFaults(),
+  'a process is disconnected': (deployment) =>
+    deployment.disconnectService(deployment.world.random.whole(10, 200)),
 
   async 'a process crashes'(deployment) {
     const at = deployment.world.below(deployment.services.length)

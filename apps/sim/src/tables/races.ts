@@ -58,14 +58,14 @@ export const RACES: Readonly<Record<string, Event>> = {
   async 'reads follow writes closely'({ services: [a, b], world, cluster: { admin } }) {
     const key = world.below(24)
     const lagging = b?.link.findMember()
-    if (lagging && admin.members.length > 1) await admin.partition([lagging])
+    if (lagging && admin.members.length > 1) await admin.isolate(lagging)
     const calls: unknown[] = []
     for (let count = 0; count < 40; count++) {
       if (count % 4 === 0) calls.push(a?.call([put(world, key)]))
       calls.push(b?.call([{ type: 'get', key }]))
       await world.clock.sleep(2)
     }
-    await admin.heal()
+    world.network.heal()
     await Promise.all(calls)
   },
 

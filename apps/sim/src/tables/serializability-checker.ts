@@ -54,6 +54,8 @@ export interface LogRow {
   readonly id: number
   readonly output: Output
   readonly hasJob: boolean
+  /** The transaction's number in the shared checker. */
+  readonly write?: number | undefined
   /** The transaction's fencing token, which is the `createRevision` of its lock. */
   readonly held?: number | undefined
 }
@@ -97,8 +99,7 @@ export class SerializabilityChecker {
     operation.outcome = outcome
     if (outcome !== 'unknown') operation.returnedAt = this.mark()
     const kind = typeof outcome === 'string' ? outcome : outcome.hasThrown ? 'threw' : 'resolved'
-    if (kind === 'resolved')
-      this.#world.tally[mayWrite(operation.steps) ? 'acknowledged' : 'reads']++
+    if (kind === 'resolved' && !mayWrite(operation.steps)) this.#world.tally.reads++
     this.#world.record(`call ${kind}`, `${operation.id}`)
   }
 

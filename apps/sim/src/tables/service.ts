@@ -20,6 +20,8 @@ import {
   type VirtualCluster,
   VirtualLink,
 } from '@coracle/test-fixtures/tables'
+import type { Invariants } from '../harness/invariants.ts'
+import type { Cluster, Host } from './cluster.ts'
 import {
   DELETED,
   type SerializabilityChecker,
@@ -29,6 +31,7 @@ import {
 } from './serializability-checker.ts'
 import { type HeldLock, stealLock } from './lock.ts'
 import type { World } from './world.ts'
+import type { Writes } from './writes.ts'
 
 type ByNumber<Row> = TableDefinition<{ key: number; row: Row; input: Row; indexes: {} }>
 
@@ -57,8 +60,10 @@ const GRACE_MS = 1_002
 
 export interface Dependencies {
   readonly world: World
-  readonly cluster: VirtualCluster
+  readonly cluster: VirtualCluster<Cluster>
   readonly checker: SerializabilityChecker
+  readonly invariants: Invariants<Host>
+  readonly writes: Writes
 }
 
 export interface CallOptions {
@@ -78,25 +83,29 @@ export class Service {
   liveResult: unknown
   readonly #isStrict: boolean
   readonly #world: World
-  readonly #cluster: VirtualCluster
+  readonly #cluster: VirtualCluster<Cluster>
+  readonly #invariants: Invariants<Host>
+  readonly #writes: Writes
   readonly #checker: SerializabilityChecker
   readonly #calls = new Set<Operation>()
 
   constructor(
-    { world, cluster, checker }: Dependencies,
+    { world, cluster, checker, invariants, writes }: Dependencies,
     delayMs: number,
     { hasIndexes = true }: { readonly hasIndexes?: boolean } = {},
   ) {
     this.#world = world
     this.#cluster = cluster
     this.#checker = checker
+    this.#invariants = invariants
+    this.#writes = writes
     this.link = new VirtualLink(world, cluster, delayMs)
     this.link.hasLocalMember = world.random.chance(0.5)
     this.link.onRequest = (fault) => {
       world.tally.messages++
       if (fault !== null) world.record(`fault: ${fault}`, '')
     }
-    this.#isStrict = world.tally.lives % 2 === 0
+    this.#isStrict = world.random.chance(0.5)
     this.db = database(this.link.client, {
       strict: this.#isStrict,
       prefix: PREFIX,
@@ -138,22 +147,40 @@ export class Service {
   async deleteOnly(key: number, fillDatabase: () => Promise<AsyncDisposable>): Promise<void> {
     const operation = this.#checker.begin([{ type: 'delete', key }])
     const { id } = operation
-    await this.#cluster.admin.client.put(`${PREFIX}tokens/${id}`, `${id}`)
+    const token = `${PREFIX}tokens/${id}`
+    await this.#cluster.admin.client.put(token, `${id}`)
     await using _ = await fillDatabase()
-    const deleted = this.db.transaction(
-      ({ rows, tokens }) => (rows.delete(key), tokens.delete(`${id}`), DELETED),
-    )
-    this.#checker.end(operation, (await toOutcome(deleted))[0])
+    await this.#invariants.track(async (write) => {
+      this.#writes.deletions.set(token, write)
+      const deleted = this.db.transaction(
+        ({ rows, tokens }) => (rows.delete(key), tokens.delete(`${id}`), DELETED),
+      )
+      const [outcome] = await toOutcome(deleted)
+      this.#checker.end(operation, outcome)
+      return hasSucceeded(outcome)
+    })
   }
 
   /**
    * Runs a transaction and returns its error code, or null on success. A transaction with an
    * idempotency key is retried if its outcome is unknown.
    */
-  async call(
+  async call(steps: readonly Step[], options: CallOptions = {}): Promise<string | null> {
+    if (!mayWrite(steps)) return (await this.#run(steps, options))[1]
+    let code: string | null = null
+    await this.#invariants.track(async (write) => {
+      const result = await this.#run(steps, options, write)
+      code = result[1]
+      return hasSucceeded(result[0])
+    })
+    return code
+  }
+
+  async #run(
     steps: readonly Step[],
-    { timeoutMs = 30_000, abortMs, isLarge = false }: CallOptions = {},
-  ): Promise<string | null> {
+    { timeoutMs = 30_000, abortMs, isLarge = false }: CallOptions,
+    write?: number,
+  ): Promise<[Operation['outcome'], string | null]> {
     const { clock, random } = this.#world
     const held =
       mayWrite(steps) && random.chance(0.15) ? await stealLock(this.link.client) : undefined
@@ -164,7 +191,7 @@ export class Service {
     const stop = new AbortController()
     const options = { timeoutMs, signal: stop.signal }
     if (abortMs !== undefined) clock.after(abortMs, () => stop.abort(new Error('ABORTED')))
-    const body = this.#createCallback(operation, isLarge, held)
+    const body = this.#createCallback(operation, { isLarge, held, write })
     const send = (): Promise<Output> =>
       this.#checkTimeout(
         operation,
@@ -181,19 +208,22 @@ export class Service {
     let outcome = first
     if (code === 'OUTCOME_UNKNOWN' && idempotencyKey !== undefined) {
       const [again] = await toOutcome(send(), stop.signal)
-      if (typeof again === 'object' && !again.hasThrown) outcome = again
+      if (hasSucceeded(again)) outcome = again
     }
-    if (!this.link.isAlive) return null
+    if (!this.link.isAlive) return ['unknown', null]
     this.#calls.delete(operation)
     this.#checker.end(operation, outcome)
     if (code !== null) this.#world.coverage.add(`error: ${code}`)
-    return code
+    return [outcome, code]
   }
 
   #createCallback(
     { id, steps, isLocal }: Operation,
-    isLarge: boolean,
-    held: HeldLock | undefined,
+    {
+      isLarge,
+      held,
+      write,
+    }: { isLarge: boolean; held: HeldLock | undefined; write: number | undefined },
   ): (tables: TransactionTables<typeof TABLES>) => Promise<Output> {
     const hasJob = this.#world.plan.hasConsumers && this.#world.random.chance(0.2)
     return async (tables) => {
@@ -204,7 +234,7 @@ export class Service {
         consistency: isLocal ? 'local' : 'linearizable',
       })
       if (!mayWrite(steps)) return output
-      tables.log.put(id, { id, output, held: held?.createRevision, hasJob })
+      tables.log.put(id, { id, output, held: held?.createRevision, hasJob, write })
       if (isLarge) tables.padding.put(id, 'x'.repeat(MAX_REQUEST_BYTES / 2))
       if (hasJob) tables.jobs.add(id)
       return output
@@ -252,6 +282,10 @@ export class Service {
     if (/has stopped:|are not ready(?!.*space exceeded)/.test(message))
       this.#world.violated('no unexpected error', message)
   }
+}
+
+function hasSucceeded(outcome: Operation['outcome']): boolean {
+  return typeof outcome === 'object' && !outcome.hasThrown
 }
 
 async function toOutcome(

@@ -1,5 +1,8 @@
-import { createRandom, type Random } from '@coracle/simulator/world'
-import { RecordedWorld } from '../world.ts'
+import { createRandom } from '@coracle/simulator/world'
+import { HostWorld } from '../harness/world.ts'
+
+export const TICK_MS = 50
+export const ELECTION_MS = 250
 
 export interface Plan {
   readonly members: number
@@ -19,14 +22,14 @@ export interface Plan {
   readonly hasConsumers: boolean
 }
 
-export class World extends RecordedWorld {
-  readonly random: Random
+export class World extends HostWorld {
   readonly plan: Plan
 
   constructor(seed: number, traceLines: number) {
-    super(traceLines, { tickMs: 20, electionMs: 2_000 })
     const random = createRandom(`tables ${seed}`)
-    this.random = random
+    // A fast cluster keeps the application's links the bottleneck, so that transactions overlap.
+    const [network, disk] = [{ meanDelayMs: 0.2, notice: 1 }, { meanLatencyMs: 0.2 }]
+    super(random, traceLines, { tickMs: TICK_MS, electionMs: ELECTION_MS, network, disk })
     this.plan = {
       members: random.pick([1, 1, 1, 3]),
       delaysMs: Array.from({ length: random.whole(2, 3) }, () => random.pick([1, 2, 10])),
