@@ -1,9 +1,10 @@
 import { encodeCommand } from '@coracle/kv-state-machine'
 import { Faults } from '../harness/faults.ts'
 import { Invariants } from '../harness/invariants.ts'
+import { succeeds } from '../harness/requests.ts'
 import { Host } from './host.ts'
 import type { Flags, Member } from './member.ts'
-import type { World } from './world.ts'
+import { MAX_MESSAGE_BYTES, type World } from './world.ts'
 
 type BootstrapFlags = Required<Pick<Flags, `initial-cluster${'' | '-token' | '-state'}`>>
 
@@ -33,7 +34,7 @@ export class Deployment {
         const status = running.node.status()
         return status.role === 'leader' ? { ...status, clusterId: running.cluster } : null
       },
-      write: async ({ running }, write) => running !== null && (await put(running, write)),
+      write: ({ running }, write) => succeeds(running?.node.propose(encodeWrite(write))),
       read: async ({ running }) => running && (await readAll(running)),
     })
     this.#faults = new Faults(world, {
@@ -129,16 +130,14 @@ export class Deployment {
   }
 }
 
-function put({ node }: Member, write: number): Promise<boolean> {
-  const request = { ...PUT, key: Buffer.from(`${write}`), value: new Uint8Array() }
-  return node.propose(encodeCommand({ type: 'put', request })).then(
-    () => true,
-    () => false,
-  )
+/** Some writes exceed the transport's limit, so the node must reject them. */
+function encodeWrite(write: number): Uint8Array {
+  const value = new Uint8Array(write % 16 === 0 ? MAX_MESSAGE_BYTES : 0)
+  return encodeCommand({ type: 'put', request: { ...PUT, key: Buffer.from(`${write}`), value } })
 }
 
 async function readAll({ node, stateMachine }: Member): Promise<readonly number[] | null> {
-  if ((await node.read().catch(() => null)) === null) return null
+  if (!(await succeeds(node.read()))) return null
   const result = stateMachine.range(ALL_KEYS)
   if (result.type !== 'range') return null
   return result.kvs

@@ -4,6 +4,8 @@ import { HostWorld, toSettings } from '../harness/world.ts'
 /** The server's startup timeouts are fixed, so this simulation keeps the default election timeout. */
 export const ELECTION_MS = 1_000
 export const TICK_MS = 200
+/** The message size limit of the transports that have one. */
+export const MAX_MESSAGE_BYTES = 4_096
 
 export interface Plan {
   readonly size: number
@@ -37,7 +39,10 @@ export class World extends HostWorld {
       isDurable: random.chance(0.25),
       diskMs: random.pick([1, 40]),
     }
-    super(random, traceLines, toSettings(plan, TICK_MS, ELECTION_MS))
+    super(random, traceLines, {
+      ...toSettings(plan, TICK_MS, ELECTION_MS),
+      maxMessageBytes: MAX_MESSAGE_BYTES,
+    })
     this.plan = plan
   }
 
