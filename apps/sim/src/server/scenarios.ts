@@ -171,9 +171,10 @@ async function rebuild(deployment: Deployment): Promise<void> {
 /** All machines are restored from one snapshot, together or one after the other. */
 async function restore(deployment: Deployment): Promise<void> {
   const { world, hosts } = deployment
-  const { stateMachine } = (hosts[0] as Host).running as Member
+  const source = world.random.pick(hosts)
+  deployment.expectNewCluster(await deployment.invariants.checkProgress([source]))
+  const { stateMachine } = source.running as Member
   const snapshot = { contents: stateMachine.contents(), hasList: world.random.chance(0.5) }
-  deployment.expectNewCluster(deployment.invariants.acknowledged)
   if (world.random.chance(0.5)) for (const host of hosts) host.stop()
   for (const host of hosts)
     host.expectedExit = new RegExp(`${OTHER_ORIGIN.source}|${RAN_BEFORE.source}`)
