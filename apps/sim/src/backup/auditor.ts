@@ -225,7 +225,10 @@ export class Auditor {
     const { world, bucket, clocks } = this.#deployment
     const cutoff = (bucket.fullBackupTimes.at(-2) ?? 0) - world.plan.keepMs
     const kept = this.#promised.filter(({ savedAt }) => savedAt - clocks.behindMs > cutoff)
-    if (kept.length > 0) await this.#expectRestorable('retention', world.random.pick(kept).moment)
+    const [oldest] = kept
+    if (oldest === undefined) return
+    for (const { moment } of new Set([oldest, world.random.pick(kept)]))
+      await this.#expectRestorable('retention', moment)
   }
 
   async #checkWrongKey(): Promise<void> {

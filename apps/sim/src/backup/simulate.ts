@@ -25,7 +25,7 @@ export function simulateBackup(options: {
 }
 
 async function serve(deployment: Deployment): Promise<void> {
-  const { world, services, writers, auditor, clocks } = deployment
+  const { world, services, writers, leases, users, auditor, clocks } = deployment
   const faults = createFaults(deployment)
   for (const service of services) service.start()
   if (world.random.chance(0.8)) await deployment.untilSaved()
@@ -34,10 +34,14 @@ async function serve(deployment: Deployment): Promise<void> {
   await deployment.untilHealthy()
   writers.add(1)
   const timeline = await deployment.untilSaved()
-  await untilAudited(deployment, 'the status has a valid time', () => auditor.isStatusTimeValid())
+  await checkStatusTime(deployment)
+  // No write follows these changes, so they must cause a flush by themselves.
+  if (world.plan.hasLeases) await leases.change()
+  if (world.plan.hasUsers) await users.change()
   await untilAudited(deployment, 'all leases and users are saved', () => auditor.checkLatest())
-  if (world.plan.clockErrorMs === 0 && world.random.chance(0.4))
-    await idleThroughOutage(deployment, faults, timeline)
+  // A period in which a lease expires is not idle.
+  const canIdle = world.plan.clockErrorMs === 0 && !world.plan.hasLeases
+  if (canIdle && world.random.chance(0.6)) await idleThroughOutage(deployment, faults, timeline)
   await auditor.checkRecentWrite()
   await auditor.checkIntact()
 }
@@ -76,6 +80,18 @@ async function runWithFaults(deployment: Deployment, faults: Faults<Service>): P
   await faults.during(operate, random.pick([4, 12]))
   isOver = true
   await Promise.all(loops)
+}
+
+/** Checks that the status does not keep a time in the future after the clocks were corrected. */
+async function checkStatusTime(deployment: Deployment): Promise<void> {
+  const { world, writers, auditor } = deployment
+  // The agent notices the correction at its next poll, and publishes it with the next write.
+  for (let writes = 0; !(await auditor.isStatusTimeValid()); writes++) {
+    if (writes === 3) return world.violated('honest status', 'its time stays in the future')
+    await world.clock.sleep(world.plan.intervalMs)
+    writers.add(1)
+    await deployment.untilSaved()
+  }
 }
 
 /** Checks that the archive eventually covers an idle period during which the agent was down. */
