@@ -9,9 +9,6 @@ import { RACES } from './races.ts'
 import { expireSessions } from './sessions.ts'
 import { World } from './world.ts'
 
-/** Scenarios that use a database of their own, and run after the transaction checks. */
-const SCENARIOS = { expiry: expireSessions, migration: migrateRows, jobs: processJobs }
-
 /** Simulates applications that use `@coracle/tables` during faults, overload and restores. */
 export function simulateTables(options: {
   readonly seed: number
@@ -34,17 +31,10 @@ async function serve(world: World): Promise<void> {
   }
   await clock.sleep(100)
   await settle(deployment)
-  const scenario = pickScenario(world)
-  if (scenario !== null) {
-    world.record(`scenario: ${scenario}`, 'begins')
-    await SCENARIOS[scenario](deployment)
-  }
+  const isAboutRows = random.chance(0.2)
+  if (isAboutRows) await random.pick([expireSessions, migrateRows])(deployment)
+  else if (random.chance(0.2)) await processJobs(deployment)
   await close(deployment)
-}
-
-function pickScenario({ random }: World): keyof typeof SCENARIOS | null {
-  if (random.chance(0.2)) return random.pick(['expiry', 'migration'] as const)
-  return random.chance(0.2) ? 'jobs' : null
 }
 
 /**
