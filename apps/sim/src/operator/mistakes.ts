@@ -192,6 +192,55 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
   },
 
   /**
+   * The operator recovers the member with the longest log, a former leader whose last entries were
+   * never committed. It must wait when it sees a shorter log that ends in a later term.
+   */
+  async 'recover the longest log'(deployment) {
+    const { world, hosts, invariants } = deployment
+    const longest = hosts.find(({ member }) => member?.node.status().role === 'leader')
+    if (world.plan.loss > 0 || hosts.length !== 3 || longest === undefined) return false
+    const others = hosts.filter((host) => host !== longest)
+    const [newer, absent] = others as [Host, Host]
+    for (const host of others) host.crash()
+    await Promise.all(Array.from({ length: 10 }, () => invariants.write(longest)))
+    longest.crash()
+    await deployment.startAll(others)
+    await deployment.checkProgress([newer])
+    for (const host of others) host.crash()
+    await recoverMember({ storage: longest.disk.open() })
+    await deployment.launch([newer, longest])
+    await world.sleepTimeouts(10)
+    await invariants.read(longest)
+    longest.wipe()
+    await deployment.startAll([absent, longest])
+    return undefined
+  },
+
+  /**
+   * An initial member reports an empty disk over a slow link, and the operator then attaches its real
+   * volume. The new process calls the first member, which must not bootstrap when the report arrives.
+   */
+  async 'attach a volume during bootstrap'(deployment) {
+    const { world } = deployment
+    if (world.plan.loss > 0) return false
+    const other = new Deployment(nextName(deployment), world)
+    const late = other.addHosts(3).at(-1) as Host
+    other.founders = other.hosts.map(({ address }) => address)
+    const volume = other.createHost(late.address)
+    await runStandalone(volume, other)
+    // Bootstrap needs two rounds, so it takes at least four election timeouts.
+    world.network.onResponse = (address) => (address === late.address ? 2 * ELECTION_MS : 0)
+    for (const host of other.hosts) other.start(host)
+    await world.sleepTimeouts(2 + world.random.next())
+    world.network.onResponse = () => 0
+    volume.copyDiskTo(late)
+    other.start(late)
+    await other.waitUntilHealthy()
+    for (const host of other.hosts) other.drop(host)
+    return undefined
+  },
+
+  /**
    * Swaps the addresses of two hosts in different clusters that share a secret. Each host must join
    * the correct cluster despite receiving traffic for the other cluster.
    */
