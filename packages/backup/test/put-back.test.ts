@@ -199,3 +199,11 @@ test('splits large values across transactions to stay within the request size li
   await (await plan('a/')).apply()
   expect((await plan('a/')).changes).toEqual([])
 })
+
+test('a write with an unknown outcome is reported as a partial restore', async () => {
+  const { client, plan } = await withSaved({ a: 'saved' })
+  await client.put('a', 'changed')
+  const planned = await plan('a')
+  vi.spyOn(client, 'txn').mockRejectedValueOnce(new Error('no response'))
+  await expect(planned.apply()).rejects.toMatchObject({ code: 'UNFINISHED' })
+})
