@@ -67,7 +67,8 @@ export interface ClusteredKvStore<Member extends KvClusterMember> extends Omit<
  * - `RaftError` if replication failed. The error code indicates whether a write may have been
  *   applied.
  *
- * An aborted write may still be applied.
+ * Writes are applied in call order, except lease grants and renewals. An aborted write may still be
+ * applied, but never after a later one.
  */
 export interface KvStore extends Closable {
   /**

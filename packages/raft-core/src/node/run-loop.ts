@@ -293,7 +293,7 @@ export class RunLoop<Result> {
     const { leader } = this.#raft
     this.#proposals.expire(this.#ticker.now, leader)
     this.#proposals.retry()
-    this.#forwarding.resendOverdue(this.#ticker.now)
+    this.#forwarding.tick(this.#ticker.now)
     this.#reads.expire(this.#ticker.now, leader)
     if (this.#proposals.awaitsCommit) this.#queryCommitIndex()
   }
@@ -419,6 +419,7 @@ export class RunLoop<Result> {
     // Proposals may have been lost while the leader was unreachable, which goes undetected if the
     // term is unchanged. Shorten their deadline to one election timeout.
     this.#proposals.forwarded.expectReplies(term, this.#ticker.now + this.#options.electionTicks)
+    this.#forwarding.noteNewLeader()
     this.#proposals.retry()
     this.#reads.retry()
   }

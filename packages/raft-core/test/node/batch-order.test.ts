@@ -177,6 +177,50 @@ describe('pipelining', () => {
   })
 })
 
+describe('overload', () => {
+  const COMMAND = new Uint8Array(256 << 10)
+  /** The window holds eight commands. */
+  const options = { maxInflightBytes: 4 * COMMAND.length }
+
+  async function proposeBurst(world: World, count: number) {
+    const { node } = world.at('b')
+    const outcomes = Array.from({ length: count }, () => watchOutcome(node.propose(COMMAND)))
+    await world.settle()
+    return outcomes
+  }
+
+  test('the batches in flight are limited, and the limit halves after a rejection', async () => {
+    await using world = await World.of(ids, options)
+    world.loses = isBatch
+    await proposeBurst(world, 20)
+    expect(batches(world)).toHaveLength(8)
+    // The second batch is rejected. The first is then sent alone, and accepted.
+    await world.deliver(batches(world)[1]!)
+    expect(batches(world)).toHaveLength(8 + 1)
+    await world.deliver(batches(world).at(-1)!)
+    expect(batches(world)).toHaveLength(8 + 1 + 4)
+  })
+
+  test('a backlog is dropped before it is too late to send it', async () => {
+    await using world = await World.of(ids, { ...options, requestTimeoutTicks: 9 })
+    world.loses = isBatch
+    const outcomes = await proposeBurst(world, 9)
+    await world.tick(1)
+    expect(outcomes[8]!.state()).toBe('waiting')
+    await world.tick(3)
+    expect(outcomes[8]!.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
+    expect(outcomes[7]!.state()).toBe('waiting')
+  })
+
+  test('commands that are too large for the leader do not cost a round trip each', async () => {
+    await using world = await World.of(ids, options)
+    watchOutcome(world.at('a').node.reconfigure({ maxCommandBytes: 10 }))
+    const outcomes = await proposeBurst(world, 8)
+    expect(batches(world)).toHaveLength(8)
+    for (const { error } of outcomes) expect(error()).toMatchObject({ code: 'PROPOSAL_TOO_LARGE' })
+  })
+})
+
 describe('restarts and older releases', () => {
   test.each([
     ['lower', 0.1],
