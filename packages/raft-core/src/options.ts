@@ -65,7 +65,8 @@ export interface ProtocolOptions {
    */
   readonly maxInflightMessages: number
   /**
-   * Flow control: the maximum size of entries in flight to one follower, in bytes. Default 8 MiB.
+   * Flow control: the maximum size of entries in flight to one follower, in bytes. A follower
+   * forwards at most twice as much to the leader. Default 8 MiB.
    */
   readonly maxInflightBytes: number
   /**

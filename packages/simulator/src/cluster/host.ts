@@ -174,6 +174,7 @@ export class Host {
       onFiles,
       id: this.id,
       number: this.#lives,
+      isEarlierVersion: this.isEarlierVersion,
       disk: this.disk,
       isAlive: true,
       node: null,

@@ -44,6 +44,8 @@ export interface Life {
   readonly id: NodeId
   /** The incarnation number, starting at 1. */
   readonly number: number
+  /** Whether the node emulates an older release. Default false. */
+  readonly isEarlierVersion?: boolean
   readonly disk: DiskView
 }
 

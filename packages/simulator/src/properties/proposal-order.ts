@@ -4,20 +4,22 @@ import type { Life, Property } from '../observers/observer.ts'
 
 /**
  * The proposals of one incarnation of a node are applied in call order, unless they are urgent.
- * Older releases do not guarantee this, so it is not checked once the cluster includes one.
+ * Older releases do not guarantee this, neither as proposers nor as leaders.
  */
 export const proposalOrder: Property = {
   name: 'proposals apply in call order',
   watch(violated) {
     const proposers = new Map<number, Life>()
     const latest = new Map<Life, { readonly number: number; readonly index: LogIndex }>()
-    let isMixed = false
+    let hadOldLeader = false
     return {
-      injected(fault) {
-        isMixed ||= fault === 'node of an earlier version'
+      happened({ isEarlierVersion = false }, event) {
+        if (event.type === 'role-changed' && event.role === 'leader')
+          hadOldLeader ||= isEarlierVersion
       },
       asked({ kind, number, life, isUrgent }) {
-        if (kind === 'propose' && isUrgent !== true) proposers.set(number, life)
+        if (kind === 'propose' && isUrgent !== true && life.isEarlierVersion !== true)
+          proposers.set(number, life)
       },
       recovered() {
         // The survivor may have entries that were overwritten on the other nodes.
@@ -26,7 +28,7 @@ export const proposalOrder: Property = {
       applied(_life, command) {
         const number = numberOf(command)
         const proposer = proposers.get(number)
-        if (proposer === undefined || isMixed) return
+        if (proposer === undefined || hadOldLeader) return
         const before = latest.get(proposer) ?? { number: 0, index: 0 }
         if (command.index <= before.index) return
         if (number < before.number)
