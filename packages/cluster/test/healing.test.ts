@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { resolveSettings } from '../src/options.ts'
-import { nextRepair, type Policy } from '../src/protocol/healing.ts'
+import { nextRepair, type Policy, requestedChange } from '../src/protocol/healing.ts'
 import type { Sender } from '../src/protocol/messages.ts'
 import { awaitedInRollout } from '../src/protocol/rollout.ts'
 import type { MemberStatus } from '../src/protocol/roster.ts'
@@ -116,4 +116,18 @@ test('the learner with the highest leaderPriority replaces a voter in the same z
   expect(repair([...others, placed('c', 'z', 5)])).toEqual([])
   expect(repair([...others, placed('c', 'z', 1, true)])).toEqual([])
   expect(repair([...others, member('c', { zone: 'z' })])).toEqual([])
+})
+
+test('a voter is removed on request only if a majority of the remaining voters responds', () => {
+  const request = { type: 'remove', cluster: 'coracle', peer: { id: 'b', address: 'b' } } as const
+  const remove = (c: MemberStatus) => requestedChange(request, [...asking('ab'), c])
+  expect(remove(member('c'))).toEqual([{ type: 'remove', id: 'b' }])
+  expect(remove(member('c', SILENT))).toEqual([])
+})
+
+test('a surplus voter is demoted only if a majority of the remaining voters responds', () => {
+  const roster = (silent: string) =>
+    'abcde'.split('').map((id) => member(id, silent.includes(id) ? SILENT : {}, 3))
+  expect(repair(roster('de'))).toEqual([expect.stringMatching(/^demote-voter [de]$/)])
+  expect(repair(roster('cde'))).toEqual([])
 })

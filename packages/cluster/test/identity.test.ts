@@ -102,3 +102,16 @@ test('a member does not join if its seed peers belong to different clusters', as
   expect(events.filter(({ level }) => level === 'error')).toMatchObject([{ type: 'other-cluster' }])
   await waitsFor(/belong to one cluster/, { network, address: 'c', join: ['a', 'b'] })
 })
+
+test('a member reports a seed peer that leads a copy of its cluster under the same ID', async () => {
+  const network = virtualNetwork()
+  const { node, health } = await start({ network, address: 'a', founders: ['a'], join: 'b' })
+  const peer = { id: 'b', address: 'b' }
+  let reply = ''
+  const port = network.attach({ ...peer, timeoutMs: 0, reply: async () => reply })
+  const probe = JSON.stringify({ type: 'announce', cluster: 'coracle', peer })
+  const own = JSON.parse(await port.request('a', probe)) as MemberReply
+  expect(own).toMatchObject({ from: { id: node.id }, report: expect.anything() })
+  reply = JSON.stringify({ ...own, from: { ...own.from, address: 'b', process: 'copy' } })
+  await eventually(() => expect(health().warnings).toEqual([expect.stringMatching(/^b is in/)]))
+})
