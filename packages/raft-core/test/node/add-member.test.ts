@@ -83,3 +83,11 @@ test.each([
     await expect(world.at(id).node.addMember(peer)).rejects.toMatchObject(error)
   },
 )
+
+test("addMember rejects a member's id at another address", async () => {
+  await using world = await startWorld()
+  const outcome = watchOutcome(world.at('a').node.addMember({ id: 'b', address: 'at-d' }))
+  await world.tick(2)
+  expect(outcome.error()).toMatchObject({ code: 'MEMBERSHIP_CHANGE_REFUSED' })
+  expect(world.at('a').node.status().membership.peers).toContainEqual({ id: 'b', address: 'at-b' })
+})
