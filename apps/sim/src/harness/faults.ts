@@ -27,12 +27,9 @@ export class Faults<Host extends SimulatedHost<unknown>> {
   readonly #enabled: readonly (readonly [string, Fault<Host>])[]
 
   constructor(world: HostWorld, target: FaultTarget<Host>) {
-    const common = transientFaults(
-      world,
-      () => target.hosts(),
-      (host) => target.start(host),
+    const all = world.random.shuffle(
+      Object.entries({ ...commonFaults(world, target), ...target.extra }),
     )
-    const all = world.random.shuffle(Object.entries({ ...common, ...target.extra }))
     this.#world = world
     this.#target = target
     // A run with few kinds of faults repeats them, which reaches states that a uniform mix does not.
@@ -74,15 +71,15 @@ export class Faults<Host extends SimulatedHost<unknown>> {
   }
 }
 
-export function transientFaults<Host extends SimulatedHost<unknown>>(
+function commonFaults<Host extends SimulatedHost<unknown>>(
   { clock, random, network }: HostWorld,
-  hosts: () => readonly Host[],
-  start: (host: Host) => void,
-): Readonly<Record<string, (host: Host, ms: number) => Promise<void>>> {
+  target: FaultTarget<Host>,
+): Readonly<Record<string, Fault<Host>>> {
+  const hosts = (): readonly Host[] => target.hosts()
   const crash = async (host: Host, ms: number): Promise<void> => {
     host.crash()
     await clock.sleep(ms)
-    start(host)
+    target.start(host)
   }
   return {
     crash,

@@ -48,7 +48,7 @@ export function drawPlan(random: Random): Plan {
     joiners: hasJoiner ? ['j'] : [],
     upgrades: scenario !== 'bootstrap' && random.chance(0.5),
     faultsMs: random.whole(8, 20) * ELECTION_MS,
-    meanFaultMs: random.pick([1, 2, 4]) * ELECTION_MS,
+    meanFaultMs: random.pick([0.5, 1, 2]) * ELECTION_MS,
     network: {
       minDelayMs: 0.1,
       meanDelayMs: random.pick([0.5, 2, 5]),
