@@ -57,7 +57,7 @@ test('a write that is missing for a while is detected without a read by the scen
 })
 
 test('a write that is acknowledged after its client gave up must not be lost', async () => {
-  let respond = (_: boolean): void => {}
+  let respond: (isAcknowledged: boolean) => void = () => {}
   const late = new Promise<boolean>((resolve) => (respond = resolve))
   const violation = await violationOf(
     async ({ world, invariants, hosts }) => {

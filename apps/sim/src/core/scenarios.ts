@@ -13,6 +13,14 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   async 'the list grows'(deployment) {
     const { world } = deployment
     const { a, others, configure } = await restartWithLongerList(deployment)
+    if (world.capabilities.peerStatus === 'none' && world.plan.loss === 0) {
+      // The member stops before the new nodes' first election, so only their probes can find it.
+      await deployment.start(others, configure, 0)
+      await world.sleepTimeouts(0.7)
+      a.crash()
+      await expectNoLeader(deployment, others)
+      return await addMembers(deployment, a, others)
+    }
     if (world.random.chance(0.3)) {
       // The new nodes connect, but the replies take longer than their election timeouts.
       world.spawn(a.pause(2.3 * ELECTION_MS))
