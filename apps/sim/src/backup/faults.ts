@@ -28,8 +28,9 @@ export function createFaults(deployment: Deployment): Faults<Service> {
       async 'leadership transfer'({ running }) {
         const nodes = services.flatMap((service) => service.running?.node ?? [])
         const leader = nodes.find((node) => node.status().role === 'leader')
-        if (running !== null)
-          await Promise.allSettled([leader?.transferLeadership(running.node.id)])
+        const transfer = running && leader?.transferLeadership(running.node.id)
+        // The transfer never settles if the leader crashes.
+        await Promise.race([Promise.allSettled([transfer]), world.sleepTimeouts(MAX_TIMEOUTS)])
       },
     },
   })
