@@ -34,6 +34,20 @@ test('addMember can be retried after it times out on an unreachable node', async
   expect(await node.addMember(d)).toEqual(second.value())
 })
 
+test('addMember does not promote a learner after the leader has changed', async () => {
+  await using world = await startWorld()
+  const outcome = watchOutcome(world.at('a').node.addMember(d))
+  await world.tick(2)
+  await world.elect('b')
+  expect(outcome.error()).toMatchObject({
+    code: 'OUTCOME_UNKNOWN',
+    message: expect.stringContaining('leadership changed'),
+  })
+  world.heal()
+  await world.tick(10)
+  expect(world.at('b').node.status().membership).toMatchObject({ voters: ids, learners: ['d'] })
+})
+
 test('addMember retries promoting a learner that has fallen behind', async () => {
   await using world = await startWorld()
   const outcome = watchOutcome(world.at('a').node.addMember(d))

@@ -115,6 +115,22 @@ describe.each([false, true])('deduplication, with isUrgent: %s', (isUrgent) => {
 })
 
 describe('batch retransmission', () => {
+  test('a proposal fails as unknown if its position is learned only after it is applied', async () => {
+    await using world = await World.of(ids)
+    const handlers = world.receiver('b')
+    const { onMessage } = handlers
+    handlers.onMessage = (message) => {
+      if (message.type !== 'append-entries') return onMessage(message)
+      const { receipts: _, ...withoutReceipts } = message
+      onMessage(withoutReceipts)
+    }
+    const outcome = await proposeLosing(world, ({ type }) => type === 'propose-reply')
+    expect(world.at('b').machine.state).toEqual(['x'])
+    await world.deliver(only(world.sent, 'propose-reply')[0]!)
+    expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    await expectOnce(world)
+  })
+
   test('a follower does not resend proposals if the leader does not support deduplication', async () => {
     await using world = await World.of(ids)
     const handlers = world.receiver('b')

@@ -273,6 +273,21 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').storage.unfinished).toEqual([])
   })
 
+  test('a snapshot stream that starts at an offset that was not requested is rejected', async () => {
+    await using world = await lagging()
+    const receiver = world.receiver('c')
+    const { onSnapshot } = receiver
+    receiver.onSnapshot = (message, open) =>
+      onSnapshot(message, async (held) => ({ ...(await open(held)), offset: 1 }))
+    world.heal()
+    await world.tick(4)
+    expect(world.streams.length).toBeGreaterThan(0)
+    expect(world.at('c').storage.disk.snapshot).toBeNull()
+    receiver.onSnapshot = onSnapshot
+    await world.tick(20)
+    expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
+  })
+
   test('the snapshot reader is closed if a transfer fails before reading any data', async () => {
     await using world = await lagging()
     const { storage } = world.at('a')

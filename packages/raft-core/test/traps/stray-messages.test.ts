@@ -1,6 +1,16 @@
 /** Message sequences that the simulations do not produce. */
 import { expect, test } from 'vitest'
-import { otherCluster, preVoteReply, requestVote, voters } from '../support/messages.ts'
+import { encodeClusterId } from '../../src/codec/records.ts'
+import {
+  appendEntries,
+  commands,
+  membershipEntry,
+  only,
+  otherCluster,
+  preVoteReply,
+  requestVote,
+  voters,
+} from '../support/messages.ts'
 import { Server, server } from '../support/server.ts'
 
 test('a message that is addressed to another node is ignored', () => {
@@ -25,3 +35,30 @@ test.each([
     expect(a.raft.role).toBe(role)
   },
 )
+
+test("a node acknowledges the leader's first entry only after writing it over its own", () => {
+  const a = new Server({ membership: voters('a', 'x', 'y'), slowDisk: true })
+  const entries = [membershipEntry(1, 1, voters('b', 'c'))]
+  a.receive(appendEntries({ from: 'b', term: 1, prev: [0, 0], entries }))
+  expect(only(a.persist(), 'append-entries-reply')).toEqual([])
+  expect(only(a.persist(), 'append-entries-reply')).toMatchObject([{ accepted: true, index: 1 }])
+  a.crash()
+  expect(a.raft.membership.voters).toEqual(['b', 'c'])
+})
+
+test('a cluster id is forgotten when its entry is overwritten', () => {
+  const a = server({ terms: [] })
+  const data = encodeClusterId(7)
+  const prev = [1, 1] as const
+  a.receive(
+    appendEntries({
+      from: 'b',
+      term: 2,
+      prev,
+      entries: [{ index: 2, term: 2, type: 'no-op', data }],
+    }),
+  )
+  a.receive(appendEntries({ from: 'c', term: 3, prev, entries: commands(2, 3), commit: 2 }))
+  expect(a.raft.commitIndex).toBe(2)
+  expect(a.raft.clusterId).toBeNull()
+})
