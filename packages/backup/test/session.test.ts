@@ -2,10 +2,12 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EtcdClient } from '@coracle/etcd-client'
 import { BACKUP_KEYS } from '@coracle/etcd-protocol'
+import type { LogEvent } from '@coracle/raft-core/log'
 import { until } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { formatTimeline, parseName } from '../src/archive/names.ts'
 import { openArchive } from '../src/archive/open.ts'
+import { type Clock, systemClock } from '../src/base/clock.ts'
 import { verifyBackups } from '../src/index.ts'
 import { findStartPoint } from '../src/run/start-point.ts'
 import { HistoryError, toWriteSample } from '../src/run/history.ts'
@@ -103,6 +105,33 @@ test('an agent stops writing files once a newer timeline has started', async () 
   await client.put('k', '')
   expect(await ended).toBeInstanceOf(HistoryError)
   expect((await listFiles(to)).filter((name) => parseName(name)!.time > began)).toEqual([])
+})
+
+test('a background task that fails while the session closes does not log a warning', async () => {
+  const { client, context, key, startPoint } = await newLeader()
+  const events: LogEvent[] = []
+  const log = (event: LogEvent): void => void events.push(event)
+  // Requests take no time on this clock and never time out, regardless of machine speed.
+  const clock: Clock = {
+    ...systemClock,
+    now: () => 0,
+    after: (ms, action) => (ms < 500 ? systemClock.after(ms, action) : () => {}),
+  }
+  const leading = new AbortController()
+  const session = new Session({ ...context, intervalMs: 20, clock, log }, key, startPoint)
+  const ended = session.run(leading.signal, NEVER)
+  await saved(client)
+  // Delay reading the last changes until the lease poll has failed.
+  const failure = until(
+    () => events.find(({ message }) => message.includes('leases failed')) ?? null,
+  )
+  const range = client.range.bind(client)
+  vi.spyOn(client, 'range').mockImplementation((...args) => failure.then(() => range(...args)))
+  vi.spyOn(client.leases, 'list').mockRejectedValue(new Error('no leader'))
+  leading.abort()
+  await ended
+  expect(await failure).toMatchObject({ level: 'info', type: 'backup-closing' })
+  expect(events.filter(({ level }) => level !== 'info')).toEqual([])
 })
 
 test("the agent of a restored cluster does not report the previous cluster's agent as active", async () => {

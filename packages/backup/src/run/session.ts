@@ -3,6 +3,7 @@
  * restored, or revisions are compacted before they are backed up.
  */
 import { EventEmitter, once } from 'node:events'
+import type { LogEvent } from '@coracle/raft-core/log'
 import { type ArchiveFile, parseTime } from '../archive/names.ts'
 import { type Clock, sleepOrThrow, within } from '../base/clock.ts'
 import { describe } from '../base/error.ts'
@@ -69,6 +70,8 @@ const PAUSE_MS = 1_000
  */
 export class Session {
   readonly #context: AgentContext
+  /** The context for the background loops. See `#logLoopEvent`. */
+  readonly #loopContext: AgentContext
   readonly #clock: Clock
   readonly #key: StatusKey
   readonly #journal: Journal
@@ -85,21 +88,27 @@ export class Session {
   #laggingStatusRevision = Infinity
   #hasPublishedFailure = false
   #hasUnsavedUsers = false
+  #isReadingLastChanges = false
   #quorumWaitMs = SHUTDOWN_REQUEST_MS
 
   constructor(context: AgentContext, key: StatusKey, startPoint: StartPoint) {
     this.#context = context
+    this.#loopContext = { ...context, log: (event) => this.#logLoopEvent(event) }
     this.#clock = context.clock
     this.#key = key
     this.#startPoint = startPoint
     this.#isUploading = startPoint.snapshot !== null
     const onChange = (): void => this.#invalidateStatus()
-    this.#problems = new ProblemTracker(context, onChange)
+    this.#problems = new ProblemTracker(this.#loopContext, onChange)
     const chainManager = (this.#chainManager = new ChainManager(context, startPoint, onChange))
     const journal = (this.#journal = new Journal(context, startPoint, (file) =>
       chainManager.add(file),
     ))
-    this.#housekeeping = new Housekeeping(context, { key, journal, chainManager }, onChange)
+    this.#housekeeping = new Housekeeping(
+      this.#loopContext,
+      { key, journal, chainManager },
+      onChange,
+    )
     this.#follower = new Follower(context, {
       fetchRevision: (signal) => this.#checkHistory(signal),
       fetchLeaseIds: () => Promise.resolve(journal.leases),
@@ -136,9 +145,11 @@ export class Session {
     try {
       await alongside(loops, deadline, async (signal) => {
         await untilAborted(leading, signal)
+        this.#isReadingLastChanges = true
         isConfirmed = await this.#readLastChanges(signal)
       })
     } finally {
+      this.#isReadingLastChanges = false
       if (!this.#isUploading) await this.#save(deadline, isConfirmed)
     }
     await uploading
@@ -211,6 +222,15 @@ export class Session {
           'the latest user or role change is not in the archive; the next agent will save it',
       })
     return isConfirmed
+  }
+
+  /**
+   * The loops keep running while the last changes are read, and fail if the entire cluster is
+   * shutting down. That is no cause for a warning: the shutdown steps warn if changes are missing.
+   */
+  #logLoopEvent(event: LogEvent): void {
+    const isExpected = this.#isReadingLastChanges && event.type === 'backup-failing'
+    this.#context.log(isExpected ? { ...event, level: 'info', type: 'backup-closing' } : event)
   }
 
   async #uploadSnapshot(signal: AbortSignal): Promise<void> {
@@ -425,7 +445,7 @@ export class Session {
   async #statusLoop(signal: AbortSignal): Promise<never> {
     // Use a separate error tracker that only logs. The main tracker publishes errors in the status
     // key, which is impossible if writing that key fails.
-    const problems = new ProblemTracker(this.#context, () => {})
+    const problems = new ProblemTracker(this.#loopContext, () => {})
     for (;;) {
       if (this.#isPublished) await once(this.#events, 'outdated', { signal })
       await problems.retry('writing the status', signal, () => this.#publish(signal))
