@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { configDefaults, defineConfig } from 'vitest/config'
 import { testProjects } from './tooling/vitest/projects.js'
+import { PackageSequencer } from './tooling/vitest/sequencer.js'
 
 export default defineConfig(({ mode }) => ({
   // Vitest may be started in the folder of a package.
@@ -12,6 +13,7 @@ export default defineConfig(({ mode }) => ({
     forceRerunTriggers: [...configDefaults.forceRerunTriggers, '**/apps/kv-server/src/**'],
     // A file spends about a third of its time waiting, for a disk or for an election.
     maxWorkers: availableParallelism() + 1,
+    sequence: { sequencer: PackageSequencer },
     reporters: [['default', { summary: false }], './tooling/vitest/summary-reporter.js'],
     // Output of tests that pass is noise.
     silent: 'passed-only',

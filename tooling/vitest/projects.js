@@ -1,8 +1,8 @@
 /**
- * Defines a Vitest project for each package that has tests. Each project is named after its package
- * directory.
+ * Defines the Vitest projects. Normally each package that has tests is a project, named after its
+ * package directory. The quick tests of the entire workspace form a single project.
  *
- * A package's test files share a process to avoid reloading modules for every file. Files that call
+ * A project's test files share processes to avoid reloading modules for every file. Files that call
  * `vi.mock` run in isolation so that their mocks do not leak.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -11,43 +11,70 @@ import { ROOT, workspacePackages } from './workspace.js'
 
 /** Resolve packages to their sources so that stack traces point to the original code. */
 const conditions = ['@coracle/source']
+const SETUP_FILES = [
+  'require-build.js',
+  'seed.js',
+  'between-files.js',
+  'isolate-aws.js',
+  'optimizer.js',
+]
 
 /**
  * @param {string} mode `long` selects only `*.long.test.ts` files, and `quick` excludes them. Any
  * other value selects all tests.
  */
 export function testProjects(mode) {
-  return selectedPackages().map(({ dir, name, files }) => {
+  return selectSuites(mode).map(({ dir, name, tests, files }) => {
     const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
     const apart = files.filter((file) => inTier(file) && isMocking(join(dir, file)))
     const exclude = [...files.filter((file) => !inTier(file)), ...apart]
+    const include = tests.map((directory) => `${directory}/**/*.test.ts`)
     const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
     return {
-      ...project({ dir, name, isolate: false, include: ['test/**/*.test.ts'], exclude }),
+      ...project({ dir, name, isolate: false, include, exclude }),
       plugins: apart.length === 0 ? [] : [alongWith(isolated)],
     }
   })
 }
 
 /**
- * Returns the packages to test: the current package when run inside a package directory, or
- * otherwise all packages.
+ * Returns a suite for the current package when run inside a package directory, or otherwise suites
+ * that cover all packages.
  */
-function selectedPackages() {
-  const all = workspacePackages().map(({ folder }) => {
-    const dir = join(ROOT, folder)
-    const name = folder.startsWith('tooling/') ? `tooling-${basename(folder)}` : basename(folder)
-    return { dir, name, files: listTestFiles(join(dir, 'test')) }
-  })
-  const current = all.find(({ dir }) => (process.cwd() + sep).startsWith(dir + sep))
-  return current ? [current] : all.filter(({ files }) => files.length > 0)
+function selectSuites(mode) {
+  const folders = workspacePackages().map(({ folder }) => folder)
+  const current = folders.find((folder) =>
+    (process.cwd() + sep).startsWith(join(ROOT, folder, sep)),
+  )
+  if (current) return [packageSuite(current)]
+  // Vitest starts new processes for each project. Loading and optimizing the lower layers again for
+  // every package would take longer than most quick tests.
+  if (mode === 'quick' && !process.argv.some((argument) => argument.startsWith('--project')))
+    return [
+      suite(
+        'quick',
+        ROOT,
+        folders.map((folder) => `${folder}/test`),
+      ),
+    ]
+  return folders.map(packageSuite).filter(({ files }) => files.length > 0)
 }
 
-function listTestFiles(directory) {
-  if (!existsSync(directory)) return []
-  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+function packageSuite(folder) {
+  const name = folder.startsWith('tooling/') ? `tooling-${basename(folder)}` : basename(folder)
+  return suite(name, join(ROOT, folder), ['test'])
+}
+
+/** `tests` lists the test directories, relative to `dir`. */
+function suite(name, dir, tests) {
+  return { name, dir, tests, files: tests.flatMap((directory) => listTestFiles(dir, directory)) }
+}
+
+function listTestFiles(dir, directory) {
+  if (!existsSync(join(dir, directory))) return []
+  return readdirSync(join(dir, directory), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.test.ts'))
-    .map((file) => `test/${file.replaceAll('\\', '/')}`)
+    .map((file) => `${directory}/${file.replaceAll('\\', '/')}`)
 }
 
 export function isLong(file) {
@@ -65,9 +92,7 @@ function project(test) {
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {
-      setupFiles: ['require-build.js', 'seed.js', 'between-files.js', 'isolate-aws.js'].map(
-        (file) => join(import.meta.dirname, file),
-      ),
+      setupFiles: SETUP_FILES.map((file) => join(import.meta.dirname, file)),
       // Cache transformed modules between runs. Do not enable this option for the root project:
       // after a lockfile change, Vitest would delete the cache while global setup is still writing
       // to it.
