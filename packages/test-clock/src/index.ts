@@ -2,8 +2,7 @@
  * Virtual time for tests that use no sockets or files. The clock advances automatically whenever
  * the test is idle, so timeouts take no real time and do not depend on machine speed.
  */
-import { AsyncResource } from 'node:async_hooks'
-import { type Environment, runAfter } from '@coracle/raft-core'
+import { bindContext, type Environment, runAfter } from '@coracle/raft-core'
 import {
   createRandom,
   type Random,
@@ -59,9 +58,9 @@ function startTime(): Time {
   // Preserve the `AsyncLocalStorage` context, as real timers do.
   const environment: Environment = {
     ...steady,
-    schedule: (turn) => clock.after(TURN_MS, AsyncResource.bind(turn)),
-    every: (intervalMs, beat) => steady.every(intervalMs, AsyncResource.bind(beat)),
-    after: (delayMs, callback) => runAfter(steady, delayMs, AsyncResource.bind(callback)),
+    schedule: (turn) => clock.after(TURN_MS, bindContext(turn)),
+    every: (intervalMs, beat) => steady.every(intervalMs, bindContext(beat)),
+    after: (delayMs, callback) => runAfter(steady, delayMs, bindContext(callback)),
   }
   // Keep a timer pending, because the clock stops when its event queue is empty.
   environment.every(1_000, () => {})
