@@ -1,6 +1,6 @@
 import { codecOf } from '@coracle/etcd-protocol'
 import { Client, credentials } from '@grpc/grpc-js'
-import { RaftError } from '@coracle/raft-core'
+import { type Environment, RaftError, systemEnvironment } from '@coracle/raft-core'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { type Harness, plain, startHarness, text } from '../../support/harness.ts'
 
@@ -147,10 +147,18 @@ describe('LeaseKeepAlive', () => {
   })
 
   test('responds to all requests when a stream exceeds the in-flight limit', async () => {
-    await grant(7)
-    const { answers } = await keepAlive(harness, ...Array.from({ length: 5_000 }, () => 7))
+    // Each timer tick creates a batch. Slow down the timer, so that 500 ticks take longer than
+    // sending the requests does, even on a busy machine.
+    const system = systemEnvironment()
+    const environment: Environment = {
+      ...system,
+      every: (intervalMs, beat) => system.every(50 * intervalMs, beat),
+    }
+    await using slow = await startHarness({ environment })
+    await slow.client.call('Lease/LeaseGrant', { ID: 7, TTL: 60 })
+    const { answers } = await keepAlive(slow, ...Array.from({ length: 5_000 }, () => 7))
     expect(answers).toHaveLength(5_000)
-    expect(harness.node.commands.length).toBeLessThan(500)
+    expect(slow.node.commands.length).toBeLessThan(500)
   })
 
   test('a keep-alive stream closes with an error if a renewal fails', async () => {
