@@ -23,7 +23,8 @@ export function bytes(text: string): Uint8Array {
 }
 
 export function text(of: Uint8Array): string {
-  return String.fromCharCode(...of)
+  // Spreading a typed array is several times slower.
+  return Reflect.apply(String.fromCharCode, null, of)
 }
 
 /**
