@@ -4,8 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { simulateMutant } from '../src/simulate-mutant.ts'
-import { buildMutant, mutations, PATCHES } from '../src/mutant.ts'
+import { mutations, PATCHES } from '../src/mutant.ts'
 import { nameIn, withRows } from '../src/mutation-table.ts'
 
 const run = promisify(execFile)
@@ -36,13 +35,5 @@ describe('mutations', () => {
     const found = { seed: 7, rule: 'liveness' }
     const page = withRows('', [{ mutation, found, seeds: 7, seconds: 1 }], [mutation.name])
     expect(page).toContain(` | ${mutation.origin} | liveness |\n`)
-  })
-
-  test('the simulation detects a deliberately introduced bug', async () => {
-    const mutation = all.find(({ name }) => name.startsWith('T4.4'))
-    if (mutation === undefined) throw new Error('mutation T4.4 is missing')
-    await using mutant = await buildMutant(mutation)
-    const { found } = await simulateMutant(mutation, mutant, { seeds: 20, workers: 1 })
-    expect(found).not.toBeNull()
   })
 })

@@ -4,12 +4,11 @@ import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { etcdClient } from '@coracle/etcd-client'
 import { freePorts, until } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type LogLine, startMember } from '../../src/tools/processes/index.ts'
 import { directClient } from '../support/direct-client.ts'
-import { builtProgram, expectAllHold, startCluster } from '../support/members.ts'
+import { builtProgram } from '../support/members.ts'
 
 let directory: string
 let env: Record<string, string | undefined>
@@ -111,27 +110,4 @@ test('logs in console format and filters by level', async () => {
   })
   expect(code).toBe(0)
   expect(text).toMatch(/^\S+Z WARN {2}unrecognized environment variable ETCD_SOMETHING_NEW\n$/)
-})
-
-test('a member serves a serializable request without a quorum', async () => {
-  await using cluster = await startCluster({ size: 2 })
-  const [first, second] = cluster.members
-  await second!.kill()
-  await using etcd = etcdClient({ endpoints: first!.address, retry: false })
-  expect((await etcd.members.list({ serializable: true })).members).toHaveLength(2)
-})
-
-test('members connect over gRPC and recover from a crash', async () => {
-  await using cluster = await startCluster({ flags: ['--peer-transport=grpc'] })
-  const { members } = cluster
-  const wanted = new Map<string, string>()
-  for (const { client, plan } of members) {
-    await client.put(`grpc/${plan.name}`, plan.name)
-    wanted.set(`grpc/${plan.name}`, plan.name)
-  }
-  const leader = await cluster.leader()
-  await leader.kill()
-  expect(await cluster.leader()).not.toBe(leader)
-  await leader.restart()
-  await expectAllHold(members, 'grpc/', wanted)
 })

@@ -378,5 +378,5 @@ test('supports read-your-writes on another member, and logs stack traces for tim
   await a.commands.add()
   const consistency = { atLeast: a.status().appliedIndex }
   expect(await b.read((state) => state.count, { consistency })).toBe(1)
-  await eventually(() => expect(run.logged('timer-failed')[0]).toContain('mistakes.test.ts'))
+  await eventually(() => expect(run.logged('timer-failed')[0]).toContain('mistakes.long.test.ts'))
 })
