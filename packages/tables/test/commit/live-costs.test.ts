@@ -9,8 +9,6 @@ import { table } from '../../src/index.ts'
 import { range } from '../support/server.ts'
 import { startBench } from '../support/virtual.ts'
 
-vi.mock('../../src/format/keys.ts', { spy: true })
-
 test('RangeIndex matches a linear search after random inserts and removals', () => {
   const below = seededRandom(1)
   const pick = (): string => `${100 + below(60)}`
@@ -46,7 +44,7 @@ test('idle live queries use little memory and CPU', async () => {
   const kept = waiting.mock.contexts as Attempt[]
   expect(new Set(kept).size).toBe(200)
   expect(kept.filter(({ snapshot }) => snapshot.hasBegun)).toEqual([])
-  const compared = vi.mocked(keys.compareKeys).mockClear()
+  using compared = vi.spyOn(keys, 'compareKeys')
   await db.transaction(({ rows }) => rows.put('150x', 1))
   await clock.sleep(100)
   expect(compared.mock.calls.length + asked.mock.calls.length).toBeLessThan(60)
