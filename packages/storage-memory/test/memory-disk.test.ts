@@ -28,22 +28,28 @@ describe('memoryStorage', () => {
   })
 
   test('releases compacted entries once they make up half of the log', async () => {
-    // A static import would require Node's types, which this package is type-checked without.
-    const { queryObjects } = await vi.importActual<{ queryObjects: (type: object) => number }>(
-      'node:v8',
+    // Static imports would require Node's types, which this package is type-checked without.
+    const { collectGarbage } = await vi.importActual<{ collectGarbage: () => void }>(
+      '@coracle/tooling-test-support',
     )
-    class CountedBytes extends Uint8Array {}
+    const { setImmediate } = await vi.importActual<{ setImmediate: () => Promise<void> }>(
+      'node:timers/promises',
+    )
+    const references: WeakRef<Uint8Array>[] = []
     await using storage = memoryStorage()
     await storage.load()
     const appendCounted = (): Promise<void> => {
-      const counted = entries(1, 11).map((entry) => ({ ...entry, data: new CountedBytes(1) }))
+      const counted = entries(1, 11)
+      references.push(...counted.map(({ data }) => new WeakRef(data)))
       return storage.append({ reset: null, entries: counted, hardState: null })
     }
     await appendCounted()
     await storage.compact({ index: 5, term: 1 })
     await storage.append(batch(11, 12))
-    // Runs a full garbage collection, then counts the instances.
-    expect(queryObjects(CountedBytes)).toBe(5)
+    // A WeakRef keeps its target alive until the end of the current task.
+    await setImmediate()
+    collectGarbage()
+    expect(references.filter((reference) => reference.deref() !== undefined)).toHaveLength(5)
   })
 
   test('rejects with STOPPED after it was disposed', async () => {
