@@ -3,7 +3,8 @@
  * package directory. The quick tests of the entire workspace form a single project.
  *
  * A project's test files share processes to avoid reloading modules for every file. Files that call
- * `vi.mock` run in isolation so that their mocks do not leak.
+ * `vi.mock` run in isolation so that their mocks do not leak. So do files that fake timers, which
+ * would otherwise capture the timers of any background work left by an earlier file.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join, sep } from 'node:path'
@@ -82,7 +83,7 @@ export function isLong(file) {
 }
 
 function isMocking(path) {
-  return /\bvi\.(doM|m)ock\(/.test(readFileSync(path, 'utf8'))
+  return /\bvi\.(mock|doMock|useFakeTimers)\((?!\{ toFake: \['Date'\])/.test(readFileSync(path, 'utf8'))
 }
 
 function project(test) {
