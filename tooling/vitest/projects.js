@@ -83,7 +83,9 @@ export function isLong(file) {
 }
 
 function isMocking(path) {
-  return /\bvi\.(mock|doMock|useFakeTimers)\((?!\{ toFake: \['Date'\])/.test(readFileSync(path, 'utf8'))
+  return /\bvi\.(mock|doMock|useFakeTimers)\((?!\{ toFake: \['Date'\])/.test(
+    readFileSync(path, 'utf8'),
+  )
 }
 
 function project(test) {
