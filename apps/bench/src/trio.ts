@@ -12,8 +12,8 @@ import type { Samples } from './statistics.ts'
 
 /** Path to the compiled replica/member.ts. */
 export const MEMBER: string = fileURLToPath(new URL('replica-member.js', import.meta.url))
-/** JIT warm-up takes about 4,000 entries. */
-const WARM_UP_ROUNDS = 3
+/** JIT warm-up takes thousands of entries, which is many rounds on a slow machine. */
+const WARM_UP = { minRounds: 3, maxRounds: 15, requests: 6_000 }
 const ROUNDS = roundCount(3)
 
 export interface Load {
@@ -79,6 +79,14 @@ export async function measureInTurns(
   trios: Readonly<Record<string, Trio>>,
   load: Load,
 ): Promise<Samples> {
-  await interleave(trios, WARM_UP_ROUNDS, (trio) => trio.rate(load))
+  for (const trio of Object.values(trios)) await warmUp(trio, load)
   return await interleave(trios, ROUNDS, (trio) => trio.rate(load))
+}
+
+async function warmUp(trio: Trio, load: Load): Promise<void> {
+  let requests = 0
+  for (let round = 0; round < WARM_UP.maxRounds; round++) {
+    if (round >= WARM_UP.minRounds && requests >= WARM_UP.requests) return
+    requests += (await trio.rate(load)) * (load.seconds ?? 1)
+  }
 }
