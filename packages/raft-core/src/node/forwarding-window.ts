@@ -42,6 +42,11 @@ export class ForwardingWindow {
     return isIdle ? bytes : bytes - this.#pending.bytes
   }
 
+  /** Whether the window is full although the leader has accepted a batch in this tick. */
+  get isSaturated(): boolean {
+    return this.#hasProgress && !this.#isProbing && this.freeBytes <= 0
+  }
+
   noteSent(): void {
     this.#mayExceed = false
   }

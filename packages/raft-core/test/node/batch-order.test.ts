@@ -204,12 +204,25 @@ describe('overload', () => {
   test('a backlog is dropped before it is too late to send it', async () => {
     await using world = await World.of(ids, { ...options, requestTimeoutTicks: 9 })
     world.loses = isBatch
-    const outcomes = await proposeBurst(world, 9)
-    await world.tick(1)
-    expect(outcomes[8]!.state()).toBe('waiting')
-    await world.tick(3)
-    expect(outcomes[8]!.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
-    expect(outcomes[7]!.state()).toBe('waiting')
+    const outcomes = await proposeBurst(world, 20)
+    // The leader receives one batch per tick.
+    for (let at = 0; at < 6; at++) {
+      expect(outcomes[19]!.state()).toBe('waiting')
+      await world.deliver(batches(world)[at]!)
+      await world.tick(1)
+    }
+    expect(outcomes[19]!.error()).toMatchObject({ code: 'PROPOSAL_DROPPED' })
+    expect(outcomes[13]!.state()).toBe('waiting')
+  })
+
+  test('a backlog is kept during an outage', async () => {
+    await using world = await World.of(ids, options)
+    world.loses = isBatch
+    const outcomes = await proposeBurst(world, 12)
+    await world.tick(50)
+    world.heal()
+    await world.tick(15)
+    expect(outcomes.map(({ state }) => state())).toEqual(outcomes.map(() => 'done'))
   })
 
   test('commands that are too large for the leader do not cost a round trip each', async () => {
