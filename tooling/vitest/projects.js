@@ -2,16 +2,23 @@
  * Defines the Vitest projects. Normally each package that has tests is a project, named after its
  * package directory. The quick tests of the entire workspace form a single project.
  *
- * A project's test files share processes to avoid reloading modules for every file. Files that call
- * `vi.mock` run in isolation so that their mocks do not leak. So do files that fake timers, which
- * would otherwise capture the timers of any background work left by an earlier file.
+ * A project's test files share processes to avoid reloading modules for every file, except those
+ * that match `NEEDS_OWN_PROCESS`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { basename, join, sep } from 'node:path'
+import { basename, dirname, join, sep } from 'node:path'
 import { ROOT, workspacePackages } from './workspace.js'
 
 /** Resolve packages to their sources so that stack traces point to the original code. */
 const conditions = ['@coracle/source']
+const NEEDS_OWN_PROCESS = [
+  // Module mocks would leak into later files.
+  /\bvi\.(mock|doMock)\(/,
+  // Fake timers would capture the timers of any background work left by an earlier file.
+  /\bvi\.useFakeTimers\((?!\{ toFake: \['Date'\])/,
+  // Some warnings are emitted only once per process, and others could come from an earlier file.
+  /'emitWarning'|\.on\('warning'/,
+]
 const SETUP_FILES = [
   'require-build.js',
   'seed.js',
@@ -27,7 +34,7 @@ const SETUP_FILES = [
 export function testProjects(mode) {
   return selectSuites(mode).map(({ dir, name, tests, files }) => {
     const inTier = (file) => mode !== (isLong(file) ? 'quick' : 'long')
-    const apart = files.filter((file) => inTier(file) && isMocking(join(dir, file)))
+    const apart = files.filter((file) => inTier(file) && needsOwnProcess(join(dir, file)))
     const exclude = [...files.filter((file) => !inTier(file)), ...apart]
     const include = tests.map((directory) => `${directory}/**/*.test.ts`)
     const isolated = project({ dir, name: `${name} (isolated)`, include: apart })
@@ -82,9 +89,14 @@ export function isLong(file) {
   return file.endsWith('.long.test.ts')
 }
 
-function isMocking(path) {
-  return /\bvi\.(mock|doMock|useFakeTimers)\((?!\{ toFake: \['Date'\])/.test(
-    readFileSync(path, 'utf8'),
+/** Also checks the helpers that the file imports from its own directory. */
+function needsOwnProcess(path) {
+  const source = readFileSync(path, 'utf8')
+  const helpers = [...source.matchAll(/ from '(\.\/[^']+\.ts)'$/gm)]
+    .map(([, name]) => join(dirname(path), name))
+    .filter((helper) => existsSync(helper))
+  return [source, ...helpers.map((helper) => readFileSync(helper, 'utf8'))].some((text) =>
+    NEEDS_OWN_PROCESS.some((pattern) => pattern.test(text)),
   )
 }
 
