@@ -7,7 +7,7 @@ import type { HostWorld } from './world.ts'
 export interface View {
   readonly id: NodeId
   readonly membership: Pick<Membership, 'removed'>
-  /** Null if the member does not know it yet. */
+  /** Null if the member does not know it yet, which exempts it from `one cluster`. */
   readonly clusterId: unknown
 }
 
@@ -190,6 +190,8 @@ export class Invariants<Host extends SimulatedHost<unknown>> {
     const world = this.#world
     const writes = [this.write(host)]
     for (let left = world.random.pick([0, 1, 3]); left > 0; left--) {
+      // Report an error as a violation, even if it occurs before all writes are made.
+      world.spawn(Promise.all(writes))
       // Writes that are made in different event-loop iterations travel in different messages.
       if (world.random.chance(0.7)) await world.sleepTimeouts(world.random.exponential(0.2))
       writes.push(this.write(host))

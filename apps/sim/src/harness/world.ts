@@ -6,6 +6,7 @@ import { AddressNetwork, type Conditions } from './network.ts'
 
 export interface Settings {
   readonly tickMs: number
+  /** The election timeout. The deployment must configure its nodes to match. */
   readonly electionMs: number
   /** Overrides for a reliable network with a mean latency of 1 ms. */
   readonly network?: Conditions
