@@ -10,10 +10,10 @@ const MARKER = 'the watched command'
 /** A storage that writes synchronously, as `fileStorage` does. Calls `onMarker` during the write. */
 function blockingStorage(onMarker: () => void): Storage {
   const storage = memoryStorage()
-  return wrapStorage<Storage>(storage, {
+  return wrapStorage(storage, {
     append(batch) {
       if (batch.entries.some(({ data }) => Buffer.from(data).includes(MARKER))) onMarker()
-      void storage.append(batch)
+      storage.append(batch).catch((error: unknown) => expect.soft(error).toBeUndefined())
       return undefined
     },
   })
