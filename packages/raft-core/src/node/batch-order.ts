@@ -4,23 +4,23 @@
  *
  * 1. Each batch names the sender's latest pending batch as its predecessor. The leader appends the
  *    batch only if it has appended all commands of the predecessor.
- * 2. The leader considers batches only in increasing order of id. A delayed batch, whose caller may
- *    have given up, is thus never appended after a later one.
+ * 2. The leader considers batches only in increasing order of id. A delayed batch, which may have
+ *    timed out, is thus never appended after a later one.
  * 3. By rule 2, no copy of a rejected batch is appended. By rule 1, neither are its successors. The
  *    leader therefore reports the last batch that it appended, and the follower requeues all later
- *    ones, in call order. This drops those whose callers have given up.
+ *    batches, in call order. Cancelled proposals are dropped at that point.
  * 4. Nothing is sent in a term until the proposals of earlier terms are resolved (proposals.ts). A
  *    new leader keeps a prefix of the log, so the proposals that it loses are the latest ones.
  *
- * Urgent batches take no part in this. The model in apps/sim/models checks these rules for every
- * interleaving.
+ * These rules do not apply to urgent batches. The model in apps/sim/models checks the rules for
+ * every interleaving.
  */
 import type { Propose } from '../messages.ts'
 import type { NodeId, Term } from '../types.ts'
 
 /**
- * The number of incarnations that are remembered for each follower. The running one is forgotten
- * only if this many earlier ones are first heard from after it.
+ * The number of incarnations that are remembered for each follower. The current incarnation is
+ * evicted only if delayed messages from this many unknown earlier incarnations arrive after it.
  */
 const KEPT_INCARNATIONS = 64
 

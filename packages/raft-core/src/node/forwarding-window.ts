@@ -7,6 +7,7 @@ import type { ForwardedBatches } from './forwarded-batches.ts'
  */
 export const MAX_BATCH_BYTES: number = 256 << 10
 
+/** The factor by which the window grows after a tick in which the leader accepted a batch. */
 const GROWTH_PER_TICK = 1.05
 
 type Options = Pick<NodeOptions, 'maxInflightBytes'>
@@ -23,6 +24,7 @@ export class ForwardingWindow {
   #bytes = Infinity
   /** Whether batches are sent one at a time, so that they cannot keep overtaking each other. */
   #isProbing = false
+  /** Whether one more batch may be sent although the window is full. */
   #mayExceed = false
   /** Whether a batch was accepted in this tick. */
   #hasProgress = false

@@ -106,7 +106,7 @@ describe("a follower's proposals are applied in call order", () => {
   })
 })
 
-describe('a proposal whose caller has given up', () => {
+describe('a cancelled or expired proposal', () => {
   test('does not delay the next, and is not applied after it, if it was aborted', async () => {
     await using world = await World.of(ids)
     const controller = new AbortController()
