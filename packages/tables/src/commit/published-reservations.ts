@@ -17,6 +17,7 @@ export class PublishedReservation {
   /** Resolves when the request to store the reservation succeeds or fails. */
   readonly isVisible: Promise<void>
   readonly #scope: AbortScope
+  #key: string | null = null
   #revision = Infinity
 
   constructor(store: Store, { reads, scans }: Attempt) {
@@ -32,10 +33,11 @@ export class PublishedReservation {
 
   /**
    * The revision at which the reservation was stored. To prevent deadlock, a transaction waits only
-   * for reservations with a lower revision than its own.
+   * for reservations with a lower revision than its own. If a proxy has sent the put twice, its
+   * response has a later revision than the one that the snapshot shows to every process.
    */
-  get revision(): number {
-    return this.#revision
+  revisionIn({ reservations }: Snapshot): number {
+    return reservations.find(({ key }) => key === this.#key)?.createRevision ?? this.#revision
   }
 
   end(): void {
@@ -47,7 +49,7 @@ export class PublishedReservation {
     const { signal } = this.#scope
     try {
       await using lease = await etcd.lease(TTL, { signal })
-      const key = layout.reservations + lease.id.toString(16)
+      const key = (this.#key = layout.reservations + lease.id.toString(16))
       this.#revision = (await etcd.put(key, JSON.stringify(ranges), { lease, signal })).revision
       onVisible()
       await whenAborted(signal)

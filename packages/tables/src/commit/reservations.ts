@@ -133,7 +133,7 @@ export class Reservations {
       // Wait only for the previous transaction in the queue, to avoid a thundering herd.
       return ahead.reduce((a, b) => (a.position > b.position ? a : b)).released.promise
     }
-    const before = publication?.revision ?? Infinity
+    const before = publication?.revisionIn(snapshot) ?? Infinity
     return this.#published.cover(snapshot, keys, before) ? this.#pause() : null
   }
 
