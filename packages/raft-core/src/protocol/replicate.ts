@@ -20,6 +20,11 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([])
  */
 const FULL_BATCH_MESSAGES = 8
 /**
+ * An upper bound on an entry's header in a message. A storage limits only the size of the data, so the
+ * headers of many small entries could otherwise exceed the transport's limit.
+ */
+const FETCHED_ENTRY_BYTES = 32
+/**
  * The maximum amount of unacknowledged data that is resent without first probing for loss. This
  * much data fits in one packet, so a probe would be no cheaper.
  */
@@ -102,13 +107,14 @@ function sizeOf(entries: readonly Entry[]): number {
 /** Reads entries from the storage for a slow follower, when they are no longer cached in memory. */
 function fetchEntries(raft: RaftState, peer: Progress): void {
   const { log, effects, options } = raft
+  const maxEntries = Math.ceil(options.maxMessageBytes / FETCHED_ENTRY_BYTES)
   effects.fetchId += 1
   peer.fetching = effects.fetchId
   effects.fetches.push({
     id: effects.fetchId,
     to: peer.id,
     from: peer.nextIndex,
-    end: Math.min(log.windowStart, log.lastIndex + 1),
+    end: Math.min(log.windowStart, log.lastIndex + 1, peer.nextIndex + maxEntries),
     maxBytes: options.maxMessageBytes,
   })
 }

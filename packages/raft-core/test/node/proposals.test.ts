@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { encodeMessage } from '../../src/codec/messages.ts'
 import { isBulkMessage } from '../../src/transport/bulk.ts'
 import { only, text, voters } from '../support/messages.ts'
 import { watchOutcome, World } from '../support/world.ts'
@@ -327,6 +328,21 @@ test('a command that the transport could not send is rejected', async () => {
   const changed = watchOutcome(world.at('a').node.reconfigure({ maxCommandBytes: 5_000 }))
   await world.settle()
   expect(changed.value()?.maxCommandBytes).toBe(875)
+})
+
+test("many tiny entries from the storage stay within the transport's limit", async () => {
+  await using world = new World()
+  world.transportTraits = { maxMessageBytes: 2_000 }
+  for (const id of ids) await world.start(id, { membership: voters(...ids), maxWindowBytes: 0 })
+  await world.elect('a')
+  world.isolate('c')
+  for (let n = 0; n < 300; n++) watchOutcome(world.at('a').node.propose(text('x')))
+  await world.tick(3)
+  await world.restart('c')
+  world.heal()
+  await world.tick(8)
+  expect(world.at('c').machine.state).toHaveLength(300)
+  expect(Math.max(...world.sent.map((sent) => encodeMessage(sent).length))).toBeLessThan(2_000)
 })
 
 test('a small urgent proposal is forwarded first, in a message that is not bulk', async () => {
