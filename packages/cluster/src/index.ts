@@ -8,6 +8,8 @@ export { findFormat, findPacking } from './data/backup-kinds.ts'
 export { type BackupSource, unpackBackup } from './data/backup-source.ts'
 export { loggedDiskSpace } from './data/disk-space.ts'
 export {
+  bootstrapMember,
+  type BootstrapMemberOptions,
   checkEmpty,
   type DataOptions,
   readBackup,

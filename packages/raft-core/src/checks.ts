@@ -86,8 +86,12 @@ export function checkInteger(name: string, value: unknown, least: number = 0): v
  * Jest sandbox, is also accepted.
  */
 export function checkBytes(name: string, value: unknown): void {
-  if (!(value instanceof Uint8Array) && typeOf(value) !== 'Uint8Array')
-    throw wrongType(name, 'a Uint8Array', value)
+  if (!isBytes(value)) throw wrongType(name, 'a Uint8Array', value)
+}
+
+/** @internal */
+export function isBytes(value: unknown): boolean {
+  return value instanceof Uint8Array || typeOf(value) === 'Uint8Array'
 }
 
 /** Validates an optional AbortSignal. */

@@ -149,7 +149,8 @@ export interface NodeOptions extends ProtocolOptions {
    *
    * To limit write amplification, the threshold is raised to the size of the previous snapshot if
    * that is larger. For a durable state machine, it is raised to twice the bytes written for the
-   * previous snapshot.
+   * previous snapshot. A node with peers varies each threshold by up to 25%, so that members do not
+   * take their snapshots at the same time.
    */
   readonly snapshotBytes: number
   /**
@@ -159,7 +160,8 @@ export interface NodeOptions extends ProtocolOptions {
   readonly snapshotEntries: number
   /**
    * A snapshot is taken this many milliseconds after the previous snapshot or startup, provided
-   * that new entries were applied. 0 disables this trigger. Default one hour.
+   * that new entries were applied. It varies like `snapshotBytes`. 0 disables this trigger. Default
+   * one hour.
    */
   readonly snapshotAgeMs: number
   /**

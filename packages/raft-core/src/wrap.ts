@@ -96,6 +96,8 @@ export function wrapStateMachine<Result>(
 ): StateMachine<Result> {
   const wrapper = wrap('wrapStateMachine', inner, overrides, {
     durableIndex: true,
+    syncPoint: true,
+    saveSyncPoint: true,
     attach: true,
     apply: true,
     prepareSnapshot: true,

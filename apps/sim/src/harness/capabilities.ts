@@ -21,6 +21,8 @@ export interface Capabilities {
   readonly delaysSnapshots: boolean
   /** Whether a `SequenceMachine` applies commands while its snapshot is being read. */
   readonly capturesSnapshots: boolean
+  /** Whether members run a `DatabaseMachine`, in the deployments that support one. */
+  readonly hasSyncPoints: boolean
 }
 
 /** The capabilities of the TCP and gRPC transports are the most frequent ones. */
@@ -34,5 +36,6 @@ export function drawCapabilities(random: Random, maxMessageBytes: number): Capab
     storesOwner: random.chance(0.7),
     delaysSnapshots: random.chance(0.3),
     capturesSnapshots: random.chance(0.5),
+    hasSyncPoints: random.chance(0.4),
   }
 }

@@ -1,5 +1,6 @@
 import { type ClusterId, type StateFiles, type Storage, wrapStorage } from '@coracle/raft-core'
 import { VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
+import { Database } from './database.ts'
 import { Process } from './process.ts'
 import type { HostWorld } from './world.ts'
 
@@ -22,6 +23,8 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
   disk: VirtualDisk
   /** The files of a durable state machine. */
   files: VirtualFiles
+  /** The state of a `DatabaseMachine`. Replaced at each crash, so that the old process cannot reach it. */
+  database: Database = new Database()
   process: Process | null = null
   /** The value that the program passed to `ready`, or null while it is starting or down. */
   running: Running | null = null
@@ -89,6 +92,7 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
     this.running = null
     this.disk.crash()
     this.files.crash()
+    this.database = this.database.afterPowerFailure(this.world.random)
   }
 
   /** Suspends the process's timers and incoming traffic. Resolves just before it resumes. */
@@ -106,6 +110,7 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
     const parts = this.#diskParts(this.disk.conditions)
     this.disk = new VirtualDisk(parts)
     this.files = new VirtualFiles(parts)
+    this.database = new Database()
   }
 
   /** Replaces the target's data directory with this host's durable data, like a volume snapshot. */
@@ -114,6 +119,7 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
     this.world.record('host: copy disk', `${this.address} to ${target.address}`)
     target.disk.copyFrom(this.disk)
     target.files.replaceBy(this.files)
+    target.database = this.database.afterPowerFailure(this.world.random)
   }
 
   /** Crashes the host. Its next process listens at the new address. */

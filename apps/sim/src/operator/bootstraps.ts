@@ -1,6 +1,9 @@
 /** Cluster bootstrap scenarios. */
-import { restoreBackup } from '@coracle/cluster'
+import { bootstrapMember, restoreBackup } from '@coracle/cluster'
 import { steadyEnvironment } from '@coracle/simulator/world'
+import { DatabaseMachine } from '../harness/database-machine.ts'
+import { Database } from '../harness/database.ts'
+import { encodeWrite, SequenceMachine } from '../harness/sequence-machine.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
 
@@ -10,6 +13,26 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
   async 'bootstrap five'(deployment) {
     deployment.voters = 5
     await bootstrap(deployment)
+  },
+
+  /** One initial member imports existing data. The others must receive it. */
+  async 'bootstrap from existing data'(deployment) {
+    const { world, invariants } = deployment
+    const host = world.random.pick(addFounders(deployment))
+    const stateMachine = world.capabilities.hasSyncPoints
+      ? new DatabaseMachine(world, new Database())
+      : new SequenceMachine(world)
+    stateMachine.apply([{ index: 1, term: 1, data: encodeWrite(1) }])
+    const environment = steadyEnvironment(world.clock, world.random)
+    await world.eventually('the data was imported', async () => {
+      host.wipe()
+      const importing = bootstrapMember({ storage: host.disk.open(), stateMachine, environment })
+      // The state machine may decline or fail to produce a snapshot.
+      return (await Promise.allSettled([importing]))[0].status === 'fulfilled'
+    })
+    invariants.confirmLoss([1])
+    deployment.lastSequence = 1
+    await deployment.startAll(deployment.hosts)
   },
 
   /**

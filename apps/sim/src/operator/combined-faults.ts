@@ -1,5 +1,4 @@
 /** Operator actions on disks and backups, while transient faults overlap and clients keep writing. */
-import { recoverMember } from '@coracle/cluster'
 import { Faults } from '../harness/faults.ts'
 import type { Deployment } from './deployment.ts'
 import { prepareRestore } from './disasters.ts'
@@ -84,7 +83,7 @@ async function prepareActions(deployment: Deployment): Promise<Record<string, Ac
         ({ disk: { lastPosition: a } }, { disk: { lastPosition: b } }) =>
           b.term - a.term || b.index - a.index,
       )
-      await rebuild(newest as Host, ({ disk }) => recoverMember({ storage: disk.open() }))
+      await rebuild(newest as Host, (host) => host.recover())
     },
   }
 }

@@ -5,7 +5,7 @@
  *
  * The cluster must never suffer a split brain, and must eventually serve the recovered data.
  */
-import { recoverMember, restoreBackup } from '@coracle/cluster'
+import { restoreBackup } from '@coracle/cluster'
 import { steadyEnvironment } from '@coracle/simulator/world'
 import { isSameCluster } from '../harness/invariants.ts'
 import type { Deployment } from './deployment.ts'
@@ -14,7 +14,7 @@ import type { Operation } from './rollouts.ts'
 
 export const DISASTERS: Readonly<Record<string, Operation>> = {
   async 'recover in any order'(deployment) {
-    await recoverFromDisaster(deployment, (host) => recoverMember({ storage: host.disk.open() }))
+    await recoverFromDisaster(deployment, (host) => host.recover())
   },
 
   async 'restore in any order'(deployment) {
@@ -101,7 +101,7 @@ async function recoverFromDisaster(
   await world.eventually('all serve', async () => {
     if (chosen.warnings.at(-1)?.includes('confirmation of its recovery')) {
       chosen.crash()
-      await recoverMember({ storage: chosen.disk.open() })
+      await chosen.recover()
       chosen.start(deployment.options)
     }
     return deployment.hosts.every(({ member }) => member !== null)

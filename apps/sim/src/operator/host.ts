@@ -1,4 +1,10 @@
-import { type ClusterOptions, type RunningMember, startMember } from '@coracle/cluster'
+import {
+  type ClusterOptions,
+  recoverMember,
+  type RunningMember,
+  startMember,
+} from '@coracle/cluster'
+import { DatabaseMachine } from '../harness/database-machine.ts'
 import { SimulatedHost } from '../harness/host.ts'
 import type { View } from '../harness/invariants.ts'
 import { succeeds } from '../harness/requests.ts'
@@ -17,7 +23,7 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
    * misconfigure the host on purpose.
    */
   mayBeRejected = false
-  #stateMachine = new SequenceMachine(this.world)
+  #stateMachine = this.#openMachine()
 
   /** The running member, or null while it is starting, closing or stopped. */
   get member(): RunningMember<number> | null {
@@ -41,7 +47,8 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
     const { world, address } = this
     this.errorCode = null
     this.warnings = []
-    this.#stateMachine = new SequenceMachine(world)
+    this.#stateMachine = this.#openMachine()
+    this.disk.isLogOnly = world.capabilities.hasSyncPoints
     this.launch({
       main: async (process, ready) => {
         const member = await startMember({
@@ -81,6 +88,18 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
     this.running = null
     await member?.close()
     this.crash()
+  }
+
+  /** Makes the stopped member the only member of its cluster. */
+  async recover(): Promise<void> {
+    await recoverMember({ storage: this.disk.open(), stateMachine: this.#openMachine() })
+  }
+
+  #openMachine(): SequenceMachine | DatabaseMachine {
+    const { world, database } = this
+    return world.capabilities.hasSyncPoints
+      ? new DatabaseMachine(world, database)
+      : new SequenceMachine(world)
   }
 
   #failed(cause: Error): void {

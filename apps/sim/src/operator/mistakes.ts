@@ -2,7 +2,6 @@
  * Scenarios in which the operator makes a mistake. The misconfigured member must exit or wait
  * without harming the cluster, and the recovery procedure must work.
  */
-import { recoverMember } from '@coracle/cluster'
 import { bootstrap, restore, runStandalone } from './bootstraps.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
@@ -108,7 +107,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await world.sleepTimeouts(6)
     further.crash()
     records.delete(survivor.address)
-    await recoverMember({ storage: survivor.disk.open() })
+    await survivor.recover()
     deployment.start(survivor)
     return undefined
   },
@@ -169,7 +168,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     const [host, ...others] = world.random.shuffle(deployment.hosts) as [Host, ...Host[]]
     await host.close()
     await deployment.checkProgress(others)
-    await recoverMember({ storage: host.disk.open() })
+    await host.recover()
     deployment.start(host)
     await world.sleepTimeouts(6)
     const isPause = world.random.chance(0.5)
@@ -207,7 +206,7 @@ export const MISTAKES: Readonly<Record<string, Operation>> = {
     await deployment.startAll(others)
     await deployment.checkProgress([newer])
     for (const host of others) host.crash()
-    await recoverMember({ storage: longest.disk.open() })
+    await longest.recover()
     await deployment.launch([newer, longest])
     await world.sleepTimeouts(10)
     await invariants.read(longest)

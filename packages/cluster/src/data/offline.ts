@@ -1,7 +1,9 @@
-/** Offline operations: backup verification, restore and quorum-loss recovery. */
+/** Offline operations: backup verification, restore, import and quorum-loss recovery. */
 import { readdir } from 'node:fs/promises'
 import {
+  bootstrapFromState,
   bootstrapMembership,
+  type BootstrapOptions,
   checkBumps,
   commitFirstCommands,
   type DurableStateMachine,
@@ -53,10 +55,10 @@ export interface RestoreOptions extends DataOptions {
 
 export interface RecoverOptions extends DataOptions {
   /**
-   * The surviving member's durable state machine, if it has one. After the recovery, open a new
-   * instance to start the member.
+   * The surviving member's state machine, if it is durable or has sync points. After the recovery,
+   * open a new instance to start the member.
    */
-  readonly stateMachine?: DurableStateMachine
+  readonly stateMachine?: DurableStateMachine | StateMachine
   /**
    * Commands to commit directly after the recovery. For a key-value store, pass `bumpRevision()`
    * from `@coracle/kv-state-machine`. If the function rejects, the member is recovered without the
@@ -64,6 +66,9 @@ export interface RecoverOptions extends DataOptions {
    */
   readonly firstCommands?: FirstCommands | undefined
 }
+
+export interface BootstrapMemberOptions
+  extends DataOptions, Pick<BootstrapOptions, 'stateMachine' | 'signal'> {}
 
 const DATA_OPTIONS = ['location', 'storage', 'environment', 'firstCommands']
 
@@ -162,6 +167,31 @@ export async function restoreSnapshot(
 }
 
 /**
+ * Creates a new single-member cluster in an empty directory, with a snapshot of `stateMachine` as its
+ * initial state. Import on only one member, and start it. The others join with empty directories, and
+ * receive the state before they serve or vote.
+ *
+ * Rejects with `WRONG_STORAGE` if the directory contains data. If the call fails later or is
+ * interrupted, no member starts on the directory: delete it, and call this function again.
+ *
+ * @example
+ * await bootstrapMember({ stateMachine: openOrders('orders.db'), location: './data' })
+ */
+export async function bootstrapMember(options: BootstrapMemberOptions): Promise<void> {
+  checkOptionNames(options, ['location', 'storage', 'environment', 'stateMachine', 'signal'])
+  const { stateMachine, environment = systemEnvironment(), signal } = options
+  await withData(options, ({ storage }) =>
+    bootstrapFromState(storage, {
+      id: drawId(environment),
+      address: NO_ADDRESS,
+      stateMachine,
+      environment,
+      ...(signal && { signal }),
+    }),
+  )
+}
+
+/**
  * Rejects if the target contains data. Lets a restore fail before doing expensive preparation.
  *
  * @internal
@@ -203,9 +233,11 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const { signal } = new AbortController()
     const loaded = stateMachine && (await data.loadSnapshot(stateMachine, signal))
     const durable = loaded !== undefined && 'persist' in loaded ? loaded : undefined
+    const synced = loaded !== undefined && 'saveSyncPoint' in loaded ? loaded : undefined
     // `firstCommands` needs the caller's state machine, whereas `durable` is a wrapper.
+    const original = durable && (stateMachine as DurableStateMachine)
     const first: FirstCommands | undefined =
-      firstCommands && ((each) => firstCommands({ ...each, stateMachine: durable && stateMachine }))
+      firstCommands && ((each) => firstCommands({ ...each, stateMachine: original }))
     const { membership, membershipIndex } = data.atStart
     const { termRuns } = await data.storage.load()
     // Skip recovery if it has already run. Running it again would overwrite `recoveredAt`, which
@@ -229,6 +261,7 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
       commitUncertain: true,
       firstCommands: first,
       ...(durable && { stateMachine: durable }),
+      ...(synced && { stateMachine: synced }),
     })
   })
 }

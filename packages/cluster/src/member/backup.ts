@@ -27,18 +27,30 @@ export function streamBackup(
     using scope = new AbortScope(ended, options.signal)
     const { signal } = scope
     await node.read({ ...options, signal })
-    await node.snapshot({ signal })
-    yield* encodeNewest(snapshots, context, signal)
+    yield* encode(await openSnapshot(node, snapshots, signal), context, signal)
   })
 }
 
-async function* encodeNewest(
+async function openSnapshot(
+  node: RaftNode,
   snapshots: Snapshots,
+  signal: AbortSignal,
+): Promise<StoredSnapshot> {
+  for (;;) {
+    const { position } = await node.snapshot({ signal })
+    const snapshot = await snapshots.readSnapshot()
+    assert(snapshot !== null, 'a snapshot that was taken can be read')
+    if (snapshot.meta.position.index >= position.index) return snapshot
+    // A sync point has replaced the snapshot with an empty placeholder in the meantime.
+    await snapshot.chunks[Symbol.asyncIterator]().return?.()
+  }
+}
+
+async function* encode(
+  snapshot: StoredSnapshot,
   { settings, presence, lifetime }: MemberContext,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const snapshot = await snapshots.readSnapshot()
-  assert(snapshot !== null, 'a snapshot that was taken can be read')
   const chunks = snapshot.chunks[Symbol.asyncIterator]()
   // Close the reader before the storage is disposed, even if the caller abandons the stream.
   await using loan = lifetime.lend({

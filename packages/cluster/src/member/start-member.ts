@@ -114,6 +114,8 @@ async function start<Result>(
       transport: links.transport,
       // The member checks its own options, and reports conflicts in terms of `founders` and `join`.
       onWarning: () => {},
+      onSnapshotFailure: (message) =>
+        settings.log({ level: 'warn', type: 'snapshot-failed', message }),
       maySendProposals: hooks?.maySendProposals,
       signal,
     }),

@@ -77,6 +77,8 @@ export function restartTests<Machine extends StateMachine>(
       throw new Error('the node was stopped')
     }
     const machine = await after(2)
+    // With sync points, the node repeats the restore whatever the index is.
+    if (machine.saveSyncPoint !== undefined) return
     await Promise.allSettled([machine.restore(interrupted())])
     await checkState(await restart(machine, half, half), half)
   })

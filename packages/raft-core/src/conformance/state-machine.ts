@@ -11,6 +11,7 @@ import {
 import { check, checkEqual, collect, type TestFunction } from './check.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { restartTests } from './state-machine-restarts.ts'
+import { syncPointTests } from './sync-points.ts'
 
 /** Options for {@link stateMachineConformance}. */
 export interface StateMachineConformance<Result> {
@@ -37,6 +38,13 @@ export interface StateMachineConformance<Result> {
   readonly reopen?: (
     machine: StateMachine<Result>,
   ) => StateMachine<Result> | Promise<StateMachine<Result>>
+  /**
+   * Like `reopen`, but simulates a power failure, which discards writes that were not synced. Enables
+   * the power failure tests of a state machine that implements `saveSyncPoint`.
+   */
+  readonly losePower?: (
+    machine: StateMachine<Result>,
+  ) => StateMachine<Result> | Promise<StateMachine<Result>>
 }
 
 /**
@@ -50,7 +58,7 @@ export interface StateMachineConformance<Result> {
  * })
  */
 export function stateMachineConformance<Result>(suite: StateMachineConformance<Result>): void {
-  const { test, create, reopen } = suite
+  const { test, create, reopen, losePower } = suite
   const bench = applyBench(suite)
   test('durableIndex is 0 for a new state machine', async () => {
     checkEqual((await bench.after(0)).durableIndex ?? 0, 0, 'the durable index')
@@ -61,6 +69,7 @@ export function stateMachineConformance<Result>(suite: StateMachineConformance<R
   snapshotTests(test, bench)
   restoreTests(test, bench)
   if (reopen !== undefined) restartTests(test, bench, reopen)
+  syncPointTests(test, bench, { restart: reopen, 'power failure': losePower })
   test(REPLICATION_TEST, () =>
     checkReplication(
       {

@@ -1,5 +1,8 @@
-import { checkBytes, wrongType } from '../checks.ts'
+import { isBytes, wrongType } from '../checks.ts'
 import type { StateMachine } from './state-machine.ts'
+
+/** `snapshot` returned the wrong type. Unlike a failed read, this is never temporary. */
+export class SnapshotTypeError extends TypeError {}
 
 export interface BegunSnapshot {
   readonly chunks: AsyncIterable<Uint8Array>
@@ -39,9 +42,13 @@ async function* copiedChunks(
 ): AsyncGenerator<Uint8Array> {
   const result = await pending
   if (!(Symbol.asyncIterator in Object(result) || Symbol.iterator in Object(result)))
-    throw wrongType('the result of snapshot()', 'an iterable of Uint8Array', result)
+    throw invalid('the result of snapshot()', 'an iterable of Uint8Array', result)
   for await (const chunk of ArrayBuffer.isView(result) ? [result] : result) {
-    checkBytes('a chunk of a snapshot', chunk)
+    if (!isBytes(chunk)) throw invalid('a chunk of a snapshot', 'a Uint8Array', chunk)
     yield new Uint8Array(chunk)
   }
+}
+
+function invalid(name: string, expected: string, value: unknown): SnapshotTypeError {
+  return new SnapshotTypeError(wrongType(name, expected, value).message)
 }

@@ -9,6 +9,10 @@ import type { LogIndex, Term } from '../types.ts'
  * (fail-stop).
  *
  * Calls never overlap. Only snapshot chunks may be read while later commands are applied.
+ *
+ * A new state machine must be empty. Other members rebuild the state from the log, so they never
+ * receive data that was put into it by other means. To start from existing data, call
+ * {@link bootstrapFromState}.
  */
 export interface StateMachine<Result = unknown> {
   /**
@@ -17,6 +21,22 @@ export interface StateMachine<Result = unknown> {
    * value is treated as 0.
    */
   readonly durableIndex: LogIndex
+
+  /**
+   * The value that `saveSyncPoint` last stored, or null if there is none. The node reads it once at
+   * startup, and rejects a state that belongs to another node or does not fit the log.
+   */
+  readonly syncPoint?: string | null
+
+  /**
+   * Stores `syncPoint` in the state, and makes it and all applied commands durable. The sync point
+   * must not become durable before those commands do. An exception stops the node.
+   *
+   * Implement this method and `syncPoint` if the state is in a database. The node then calls it to
+   * compact the log, and calls `snapshot` only for a follower, a backup or `node.snapshot()`. A power
+   * failure may roll back commands that were applied later, together with `durableIndex`.
+   */
+  saveSyncPoint?(syncPoint: string): void | Promise<void>
 
   /**
    * Called once by `startNode`, before it changes anything. Throw to reject an instance that another
@@ -57,12 +77,18 @@ export interface StateMachine<Result = unknown> {
    * - As a regular function. The node keeps applying commands, so the function must capture the
    *   state before it returns. If it returns a generator, the state may change after that
    *   generator's first `await` or `yield`.
+   *
+   * If this method, `prepareSnapshot` or reading a chunk fails, the node warns, keeps running and
+   * tries again later. The failure must therefore leave the state unchanged.
    */
   snapshot(): AsyncIterable<Uint8Array>
 
   /**
    * Replaces the entire state with a snapshot. Chunk boundaries may differ from those produced by
    * `snapshot`.
+   *
+   * With `saveSyncPoint`, this method need not be atomic or durable: the node calls it again at each
+   * start until it has saved a sync point.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>
 }

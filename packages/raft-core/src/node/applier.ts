@@ -125,12 +125,20 @@ export class Applier<Result> {
   #apply(entries: readonly Entry[]): readonly Result[] | Promise<readonly Result[]> {
     const commands = commandsAmong(entries)
     if (commands.length === 0) return []
-    const results = this.#stateMachine.apply(commands)
+    let results: ReturnType<StateMachine<Result>['apply']>
+    try {
+      results = this.#stateMachine.apply(commands)
+    } catch (error) {
+      throw withEntries(error, commands)
+    }
     // Test for an array rather than a promise, because `instanceof Promise` is false for
     // third-party and cross-realm promises.
     return Array.isArray(results)
       ? checkResults(commands, results)
-      : Promise.resolve(results).then((late) => checkResults(commands, late))
+      : Promise.resolve(results).then(
+          (late) => checkResults(commands, late),
+          (error: unknown) => Promise.reject(withEntries(error, commands)),
+        )
   }
 
   #settle(entries: readonly Entry[], results: readonly Result[]): void {
@@ -179,4 +187,22 @@ function commandsAmong(entries: readonly Entry[]): readonly Command[] {
   return entries.every((entry) => entry.type === 'command')
     ? entries
     : entries.filter((entry) => entry.type === 'command')
+}
+
+/**
+ * Names the failed entries in an error from `apply`. The error object is kept if possible, because
+ * programs recognize it by its identity, class or code.
+ */
+function withEntries(error: unknown, commands: readonly Command[]): Error {
+  const [from, to] = [commands[0]?.index, commands.at(-1)?.index]
+  const note = `(while applying log ${from === to ? `entry ${from}` : `entries ${from} to ${to}`})`
+  if (error instanceof Error) {
+    const { message, stack } = error
+    if (Reflect.set(error, 'message', `${message} ${note}`)) {
+      // An uncaught error is printed by its stack, which has its own copy of the message.
+      Reflect.set(error, 'stack', stack?.replace(/(?=\n\s+at )|$/, ` ${note}`))
+      return error
+    }
+  }
+  return new Error(`${String(error)} ${note}`, { cause: error })
 }

@@ -48,6 +48,9 @@ export function checkStateMachine(machine: StateMachine | DurableStateMachine): 
   } else {
     checkMethods(name, machine, ['snapshot', 'restore'])
     checkInteger(`${name}.durableIndex`, machine.durableIndex ?? 0)
+    if (machine.saveSyncPoint === undefined) return
+    checkMethods(name, machine, ['saveSyncPoint'])
+    checkString(`${name}.syncPoint`, machine.syncPoint ?? '')
   }
 }
 

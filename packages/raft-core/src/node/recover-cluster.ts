@@ -1,6 +1,7 @@
 import { checkMethods, checkObject, checkOptional } from '../checks.ts'
 import { encodeMembership } from '../codec/records.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
+import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage, Stored } from '../contracts/storage.ts'
 import { RaftError } from '../errors.ts'
 import { resolveOptions } from '../options.ts'
@@ -18,6 +19,7 @@ import { checkStorage, idFrom, peersFrom } from './arguments.ts'
 import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
 import { checkOwner, checkStateOwner } from './owner.ts'
 import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
+import { isSynced, loadSyncPoint } from './sync-point.ts'
 
 /**
  * Recovery increases the term by this amount, to fence off old members that are still running.
@@ -42,10 +44,10 @@ export interface RecoveryOptions {
    */
   readonly commitUncertain?: boolean
   /**
-   * The surviving member's durable state machine, if it uses one. Recovery loads the latest
-   * snapshot from this state machine, so reopen the state machine before starting the node.
+   * The surviving member's state machine, if it is durable or has sync points. Recovery loads the
+   * latest snapshot from a durable state machine, so reopen it before starting the node.
    */
-  readonly stateMachine?: DurableStateMachine
+  readonly stateMachine?: DurableStateMachine | StateMachine
   /**
    * Commands to commit directly after the recovery. For a key-value store, pass `bumpRevision()`
    * from `@coracle/kv-state-machine`. If the function rejects, the node is recovered without the
@@ -86,7 +88,7 @@ export interface Recovery {
  *   are possibly uncommitted entries and `commitUncertain` is not set. Nothing is changed.
  * - `WRONG_STORAGE` if the storage belongs to another member or is an incomplete copy, or if
  *   `stateMachine` does not belong to it.
- * - `STATE_MISSING` if the log requires a snapshot held by a durable `stateMachine`.
+ * - `STATE_MISSING` if the log requires a snapshot or sync point held by `stateMachine`.
  * - A storage error if the storage is in use or corrupted.
  *
  * @example
@@ -103,14 +105,20 @@ export async function recoverCluster(
   idFrom('id', options.id)
   peersFrom('members', options.members)
   checkOptional(options, { commitUncertain: 'boolean', firstCommands: 'function' })
-  if (options.stateMachine) checkMethods('stateMachine', options.stateMachine, ['loadSnapshot'])
+  const { stateMachine, firstCommands } = options
+  const synced = stateMachine && isSynced(stateMachine) ? stateMachine : undefined
+  const durable = synced ? undefined : (stateMachine as DurableStateMachine | undefined)
+  if (durable) checkMethods('stateMachine', durable, ['loadSnapshot'])
   const stored = await storage.load()
   checkOwner(stored, options.id)
   const { signal } = new AbortController()
-  const own = (await options.stateMachine?.loadSnapshot({ signal })) ?? null
+  const own = (await durable?.loadSnapshot({ signal })) ?? null
   checkStateOwner(stored, own)
-  const snapshot = newerOf(own, stored.snapshot)
-  if (options.stateMachine) checkDurableSnapshot(stored, snapshot)
+  const snapshot = newerOf(
+    synced ? loadSyncPoint(stored, synced, options.id) : own,
+    stored.snapshot,
+  )
+  if (stateMachine) checkDurableSnapshot(stored, snapshot)
   else checkStoredSnapshot(stored)
   const survivor = restoreProtocol({ ...stored, snapshot }, options.id)
   const { append } = survivor.effects()
@@ -128,10 +136,15 @@ export async function recoverCluster(
     hardState,
   }
   await storage.append(batch)
-  const { firstCommands, stateMachine } = options
   if (firstCommands) {
     const appliedIndex = own?.position.index ?? 0
-    const data = { storage, snapshot: stored.snapshot, last: position, stateMachine, appliedIndex }
+    const data = {
+      storage,
+      snapshot: stored.snapshot,
+      last: position,
+      stateMachine: durable,
+      appliedIndex,
+    }
     await commitFirstCommands(firstCommands, data, { ...stored, hardState })
   }
   return { membership, previous, position, knownCommitted: survivor.commitIndex }

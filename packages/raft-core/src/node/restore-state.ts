@@ -3,23 +3,14 @@ import type { StateMachine } from '../contracts/state-machine.ts'
 import type { Storage } from '../contracts/storage.ts'
 import type { Stored } from '../contracts/storage.ts'
 import { assert, RaftError } from '../errors.ts'
-import { bootstrapMembership, type LogIndex, ORIGIN, type SnapshotMeta } from '../types.ts'
+import type { LogIndex, NodeId, SnapshotMeta } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import { checkStateOwner, findMissingSafeguard } from './owner.ts'
 import { withClusterId } from './snapshots/durable-state.ts'
-import { restoreSnapshot } from './snapshots/memory-state.ts'
+import { discardSnapshot, restoreSnapshot } from './snapshots/memory-state.ts'
 import { untilAborted } from './snapshots/snapshot-stream.ts'
 import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
-
-/**
- * Metadata for an empty placeholder snapshot. The placeholder overwrites the snapshot in Raft
- * storage once a durable state machine has imported that snapshot.
- */
-const NO_SNAPSHOT: SnapshotMeta = {
-  position: ORIGIN,
-  membership: bootstrapMembership([]),
-  membershipIndex: 0,
-}
+import { encodeSyncPoint, isSynced, loadSyncPoint, type SyncedStateMachine } from './sync-point.ts'
 
 export interface RestoredState {
   /** The latest snapshot, or null if there is none. */
@@ -32,6 +23,7 @@ export interface RestoredState {
 
 /** Inputs for restoring state at startup. */
 interface Dependencies<Machine> {
+  readonly id: NodeId
   readonly storage: Storage
   /** The result of loading the storage. */
   readonly stored: Stored
@@ -45,13 +37,14 @@ export async function restoreState(
   parts: Dependencies<StateMachine | DurableStateMachine>,
 ): Promise<RestoredState> {
   const { stateMachine, stored } = parts
+  if (isSynced(stateMachine)) return await restoreSynced({ ...parts, stateMachine })
   if (!isDurable(stateMachine)) return await restoreMemory({ ...parts, stateMachine })
   const snapshot = await openDurable({ ...parts, stateMachine })
   checkDurableSnapshot(stored, snapshot)
   return { snapshot, appliedIndex: indexOf(snapshot), interval: 0 }
 }
 
-/** Throws `STATE_MISSING` if there is a gap between a durable state machine's snapshot and the log. */
+/** Throws `STATE_MISSING` if there is a gap between a state machine's own data and the log. */
 export function checkDurableSnapshot({ compacted }: Stored, snapshot: SnapshotMeta | null): void {
   if (compacted.index <= indexOf(snapshot)) return
   throw new RaftError(
@@ -89,6 +82,28 @@ async function restoreMemory(parts: Dependencies<StateMachine>): Promise<Restore
 }
 
 /**
+ * Continues from the state machine's own database. The storage has a newer snapshot only if a restore
+ * is pending: after a crash, a backup restore or an import, or when sync points are first used.
+ */
+async function restoreSynced(parts: Dependencies<SyncedStateMachine>): Promise<RestoredState> {
+  const { id, storage, stored, stateMachine, signal } = parts
+  const own = loadSyncPoint(stored, stateMachine, id)
+  const copy = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
+  const snapshot = own ?? copy
+  checkDurableSnapshot(stored, snapshot)
+  warnOfMissingSafeguard(parts, null)
+  let appliedIndex = Math.max(stateMachine.durableIndex ?? 0, indexOf(own))
+  if (own === null && copy !== null) {
+    await restoreSnapshot(storage, stateMachine, signal)
+    const meta = withClusterId(copy, stored.owner?.cluster ?? null)
+    await stateMachine.saveSyncPoint(encodeSyncPoint(id, meta))
+    appliedIndex = indexOf(copy)
+  }
+  if (copy !== null) await discardSnapshot(storage)
+  return { snapshot, appliedIndex, interval: 0 }
+}
+
+/**
  * Opens a durable state machine and returns its latest snapshot. If the Raft storage has a newer
  * snapshot, the state machine imports it first. This happens after restoring a backup, or after
  * switching from an in-memory state machine.
@@ -108,7 +123,7 @@ async function openDurable(parts: Dependencies<DurableStateMachine>): Promise<Sn
     await stateMachine.writeSnapshot(meta, untilAborted(source.chunks, signal))
     await stateMachine.adopt({ signal })
   }
-  await storage.writeSnapshot(NO_SNAPSHOT, nothing())
+  await discardSnapshot(storage)
   return newest
 }
 
@@ -121,8 +136,6 @@ function warnOfMissingSafeguard(parts: Dependencies<unknown>, state: SnapshotMet
 export function newerOf(a: SnapshotMeta | null, b: SnapshotMeta | null): SnapshotMeta | null {
   return indexOf(b) > indexOf(a) ? b : a
 }
-
-async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 function indexOf(snapshot: SnapshotMeta | null): LogIndex {
   return snapshot?.position.index ?? 0

@@ -49,6 +49,7 @@ export interface RunLoopDependencies<Result> {
   readonly newest: { readonly meta: SnapshotMeta | null; readonly interval: SnapshotInterval }
   readonly contacts: readonly Peer[]
   readonly warn: Warn
+  readonly onSnapshotFailure: Warn
   readonly maySendProposals: ((term: Term) => boolean) | undefined
 }
 

@@ -26,7 +26,11 @@ const NO_DATA = new Uint8Array(0)
  */
 export function noOpData(raft: RaftState): Uint8Array {
   if (raft.log.lastIndex + 1 !== CLUSTER_ID_INDEX) return NO_DATA
-  return encodeClusterId(1 + Math.floor(raft.random() * (Number.MAX_SAFE_INTEGER - 1)))
+  return encodeClusterId(drawClusterId(raft.random))
+}
+
+export function drawClusterId(random: () => number): ClusterId {
+  return 1 + Math.floor(random() * (Number.MAX_SAFE_INTEGER - 1))
 }
 
 /**

@@ -16,6 +16,7 @@ import {
 } from '../../src/index.ts'
 import { DurableListMachine, type StateDisk } from '../support/durable-machine.ts'
 import { text } from '../support/messages.ts'
+import { SyncedListMachine } from '../support/synced-machine.ts'
 
 const commands = Array.from({ length: 12 }, (_, at) => text(`command ${at}`))
 
@@ -71,6 +72,26 @@ test.for<Bug<StateMachine>>([
   const create = () => wrapStateMachine(fakeMachine(), overrides(fakeMachine()))
   const suite = run(title, (test) => stateMachineConformance({ test, create, commands }))
   await expect(suite).rejects.toThrow(error)
+})
+
+test.for<[string, RegExp | null, (machine: SyncedListMachine) => object]>([
+  ['no bug', null, () => ({})],
+  ['a sync point that is not stored', /last saved/, () => ({ saveSyncPoint() {} })],
+  [
+    'a sync point that is durable before the commands',
+    /later results/,
+    ({ database }) => ({ saveSyncPoint: (syncPoint: string) => (database.syncPoint = syncPoint) }),
+  ],
+])('the power failure tests report %s', async ([, error, overrides]) => {
+  const open = (machine: SyncedListMachine) => Object.assign(machine, overrides(machine))
+  const losePower = (machine: StateMachine) =>
+    open(new SyncedListMachine((machine as SyncedListMachine).database))
+  const create = () => open(new SyncedListMachine())
+  const suite = run(/power failure/, (test) =>
+    stateMachineConformance({ test, create, commands, losePower }),
+  )
+  if (error === null) await expect(suite).resolves.toBeUndefined()
+  else await expect(suite).rejects.toThrow(error)
 })
 
 function runDurable(title: RegExp, overrides: (inner: DurableListMachine) => object) {

@@ -7,7 +7,7 @@ import type { StartupContext } from '../peers/context.ts'
 
 export interface NodeParts<Result> extends Pick<
   StartOptions<Result>,
-  'storage' | 'stateMachine' | 'trace' | 'signal'
+  'storage' | 'stateMachine' | 'trace' | 'signal' | 'onSnapshotFailure'
 > {
   readonly transport: Transport
   /** This member's new peer URLs, if they changed since the last start. */

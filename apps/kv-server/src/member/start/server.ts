@@ -121,6 +121,7 @@ export async function startServer(config: ServerConfig, parts: ServerParts): Pro
       durable === undefined
         ? stateMachine.cooperative(environment)
         : metrics.measureStateMachine(durable),
+    onSnapshotFailure: (message) => log.warn(message),
     trace(event) {
       metrics.trace(event)
       logEvent(event)

@@ -79,13 +79,17 @@ export async function startInWorker<Result>(
 
 function describe(
   options: MemberOptions<unknown>,
-): Pick<WorkerSetup, 'options' | 'durableIndex' | 'has'> {
+): Pick<WorkerSetup, 'options' | 'durableIndex' | 'syncPoint' | 'has'> {
   const { stateMachine } = options
   checkStateMachine(stateMachine)
   checkOptional(options, { trace: 'function' })
   return {
     options: cloneOptions(options),
     durableIndex: 'persist' in stateMachine ? null : (stateMachine.durableIndex ?? 0),
+    syncPoint:
+      'persist' in stateMachine || stateMachine.saveSyncPoint === undefined
+        ? undefined
+        : (stateMachine.syncPoint ?? null),
     has: {
       needsInitialSnapshot: 'persist' in stateMachine && stateMachine.needsInitialSnapshot === true,
       snapshotBase: 'persist' in stateMachine && stateMachine.snapshotBase !== undefined,

@@ -42,6 +42,8 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     else
       worker.serve({
         beginSnapshot: () => this.#track(this.#beginSnapshot(machine)),
+        saveSyncPoint: (syncPoint) =>
+          this.#track(Promise.resolve(machine.saveSyncPoint?.(syncPoint))),
         restore: async (stream) => {
           await this.#track(machine.restore(streams.open(stream)))
         },

@@ -26,6 +26,8 @@ export interface WorkerSetup {
   readonly options: ClusterOptions
   /** The `durableIndex` of an in-memory state machine, or null for a durable state machine. */
   readonly durableIndex: LogIndex | null
+  /** Undefined if the state machine does not implement `saveSyncPoint`. */
+  readonly syncPoint: string | null | undefined
   /** Flags that indicate which optional callbacks the application provided. */
   readonly has: Readonly<
     Record<'snapshotBase' | 'needsInitialSnapshot' | 'trace' | 'onWrite' | 'wrapNetwork', boolean>
@@ -113,6 +115,7 @@ export interface MainCalls extends StreamCalls {
    */
   beginSnapshot(none: null): { stream: StreamId; isLive: boolean } | null | undefined
   restore(stream: StreamId): void
+  saveSyncPoint(syncPoint: string): void
   loadSnapshot(none: null): Base & { value: SnapshotMeta | null }
   persist(meta: SnapshotMeta): Base & { value: number }
   writeSnapshot(snapshot: { meta: SnapshotMeta; stream: StreamId }): Base & { value: void }

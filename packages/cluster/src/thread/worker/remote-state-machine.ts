@@ -15,14 +15,14 @@ import type { StreamId, Streams } from '../shared/streams.ts'
 export function remoteStateMachine(
   main: ToMain,
   streams: Streams,
-  { durableIndex, has }: WorkerSetup,
+  { durableIndex, syncPoint, has }: WorkerSetup,
 ): StateMachine<null> | DurableStateMachine<null> {
   return durableIndex === null
     ? {
         ...durable(main, streams, has.snapshotBase),
         needsInitialSnapshot: has.needsInitialSnapshot,
       }
-    : inMemory(main, streams, durableIndex)
+    : inMemory(main, streams, durableIndex, syncPoint)
 }
 
 /** Requires a proxy for each member that a contract gains. The main thread calls `attach` itself. */
@@ -33,7 +33,8 @@ function inMemory(
   main: ToMain,
   streams: Streams,
   durableIndex: LogIndex,
-): Proxied<StateMachine<null>, 'attach'> {
+  syncPoint: WorkerSetup['syncPoint'],
+): Proxied<StateMachine<null>, 'attach' | 'syncPoint' | 'saveSyncPoint'> {
   /**
    * `canSnapshot` and `snapshot` must return synchronously, so they cannot call the main thread.
    * `prepareSnapshot` fetches their results in advance and stores them here.
@@ -49,6 +50,10 @@ function inMemory(
   }
   return {
     durableIndex,
+    ...(syncPoint !== undefined && {
+      syncPoint,
+      saveSyncPoint: (saved: string) => main.call('saveSyncPoint', saved),
+    }),
     async apply(commands) {
       if (prepared !== undefined) await discard()
       return await apply(main, commands)

@@ -67,7 +67,7 @@ export class LogRetention {
 
   /** Compacts the log up to `index`. Entries that a follower still needs are compacted later. */
   compactUpTo(index: LogIndex): void {
-    this.#compactableIndex = index
+    this.#compactableIndex = Math.max(this.#compactableIndex, index)
     this.#compact()
   }
 

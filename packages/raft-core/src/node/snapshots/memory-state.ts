@@ -1,11 +1,11 @@
-import { beginSnapshot } from '../../contracts/begin-snapshot.ts'
+import { beginSnapshot, SnapshotTypeError } from '../../contracts/begin-snapshot.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
-import { assert } from '../../errors.ts'
-import type { SnapshotMeta } from '../../types.ts'
+import { assert, InvariantError } from '../../errors.ts'
+import { bootstrapMembership, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import type { Scheduler } from '../scheduler.ts'
 import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
-import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
+import { type SnapshotInterval, SnapshotReadError, type StateSnapshots } from './state-snapshots.ts'
 
 /**
  * Handles snapshots for an in-memory state machine. Each snapshot contains the full state. To limit
@@ -31,24 +31,56 @@ export class MemoryState implements StateSnapshots {
   }
 
   prepare(): Promise<void> | undefined {
-    const preparing = this.#machine.prepareSnapshot?.()
+    let preparing: Promise<void> | undefined
+    try {
+      preparing = this.#machine.prepareSnapshot?.()
+    } catch (error) {
+      preparing = Promise.reject(error)
+    }
     if (preparing === undefined) return undefined
     this.#isReadingState = true
-    return Promise.resolve(preparing).then(() => this.#resume())
+    return Promise.resolve(preparing).then(
+      () => this.#resume(),
+      (error: unknown) => this.#failRead(error),
+    )
   }
 
   canTake(): boolean {
     return this.#machine.canSnapshot?.() ?? true
   }
 
-  take(meta: SnapshotMeta): Promise<SnapshotInterval> {
-    const { chunks, isLive } = beginSnapshot(this.#machine)
-    this.#isReadingState = isLive
-    return this.write(
-      meta,
-      untilAborted(isLive ? this.#thenResume(chunks) : prefetchFirst(chunks), this.#signal),
-      0,
-    )
+  async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
+    const chunks = this.#reportingFailure(this.#begin())
+    try {
+      return await this.write(meta, untilAborted(chunks, this.#signal), 0)
+    } catch (error) {
+      if (error instanceof SnapshotReadError) await this.dropUnfinished()
+      throw error
+    }
+  }
+
+  #begin(): AsyncIterable<Uint8Array> {
+    try {
+      const { chunks, isLive } = beginSnapshot(this.#machine)
+      this.#isReadingState = isLive
+      return isLive ? this.#thenResume(chunks) : prefetchFirst(chunks)
+    } catch (error) {
+      return this.#failRead(error)
+    }
+  }
+
+  async *#reportingFailure(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    try {
+      yield* chunks
+    } catch (error) {
+      this.#failRead(error)
+    }
+  }
+
+  #failRead(error: unknown): never {
+    if (error instanceof InvariantError || error instanceof SnapshotTypeError) throw error
+    this.#resume()
+    throw new SnapshotReadError(error)
   }
 
   /**
@@ -107,3 +139,11 @@ export async function restoreSnapshot(
   await machine.restore(measured(untilAborted(snapshot.chunks, signal), size))
   return size.bytes
 }
+
+/** Frees the space of the stored snapshot, by replacing it with an empty one at index 0. */
+export async function discardSnapshot(storage: Storage): Promise<void> {
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  await storage.writeSnapshot(meta, nothing())
+}
+
+async function* nothing(): AsyncGenerator<Uint8Array> {}

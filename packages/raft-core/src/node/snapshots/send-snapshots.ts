@@ -68,8 +68,8 @@ interface Dependencies {
 export class SnapshotSender {
   readonly #parts: Dependencies
   /**
-   * Followers that need a snapshot, but are waiting for a retry delay or for their previous
-   * transfer to finish.
+   * Followers that need a snapshot, but are waiting for a retry delay, for their previous transfer
+   * to finish, or for the snapshot to be taken.
    */
   readonly #requested = new Set<NodeId>()
   readonly #sending = new Map<NodeId, Sending>()
@@ -108,6 +108,14 @@ export class SnapshotSender {
     return false
   }
 
+  /** True if a transfer would start as soon as there is a snapshot with data. */
+  get isWaiting(): boolean {
+    if (this.#requested.size === 0) return false
+    return this.#parts.raft.peers.some(
+      ({ id, state }) => state === 'snapshot' && this.#requested.has(id) && this.#isDue(id),
+    )
+  }
+
   /**
    * Returns the progress of the snapshot transfer to this follower, or null if no transfer is
    * active.
@@ -141,9 +149,14 @@ export class SnapshotSender {
     sending.controller.abort(new Error(`${stalled}: check the follower's disk and network`))
   }
 
+  #isDue(to: NodeId): boolean {
+    const retryAtTick = this.#backoffs.get(to)?.retryAtTick ?? 0
+    return !this.#sending.has(to) && this.#parts.ticker.now >= retryAtTick
+  }
+
   #startIfDue(to: NodeId): void {
-    const { ticker, lifetime } = this.#parts
-    if (this.#sending.has(to) || ticker.now < (this.#backoffs.get(to)?.retryAtTick ?? 0)) return
+    const { store, lifetime } = this.#parts
+    if (!store.hasData || !this.#isDue(to)) return
     this.#requested.delete(to)
     lifetime.spawn(this.#send(to))
   }

@@ -32,6 +32,11 @@ export class SnapshotStore {
     return this.#newest
   }
 
+  /** False if the latest snapshot is only a sync point, which cannot be read. */
+  get hasData(): boolean {
+    return this.#snapshots.hasData ?? true
+  }
+
   /** The last index of the latest snapshot. */
   get index(): LogIndex {
     return this.#newest?.position.index ?? 0
@@ -69,6 +74,11 @@ export class SnapshotStore {
   /** Takes a snapshot of the current state. Any partial snapshot must be discarded first. */
   take(meta: SnapshotMeta): Promise<void> {
     return this.#replace(meta, this.#snapshots.take(meta))
+  }
+
+  /** Like `take`, but copies no data if the state machine has sync points. */
+  sync(meta: SnapshotMeta): Promise<void> {
+    return this.#replace(meta, this.#snapshots.sync?.(meta) ?? this.#snapshots.take(meta))
   }
 
   /**

@@ -8,9 +8,11 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
+import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Waiting } from '../requests.ts'
 import type { SnapshotProgress } from '../status.ts'
+import { isSynced } from '../sync-point.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
 import type { WriteQueue } from '../write-queue.ts'
@@ -21,6 +23,7 @@ import { type Restorer, SnapshotReceiver } from './receive-snapshots.ts'
 import { SnapshotSender } from './send-snapshots.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
+import { SyncedState } from './synced-state.ts'
 import { type AppliedState, SnapshotTaker } from './take-snapshots.ts'
 
 /**
@@ -43,6 +46,7 @@ export class Snapshots {
     readonly environment: Environment
     readonly options: NodeOptions
     readonly trace: Trace | null
+    readonly onSnapshotFailure: Warn
     readonly scheduler: Scheduler
     readonly ticker: Ticker
     readonly lifetime: Lifetime
@@ -118,7 +122,7 @@ export class Snapshots {
   }
 }
 
-/** Creates the snapshot adapter for a durable or in-memory state machine. */
+/** Creates the snapshot adapter for the kind of state machine. */
 export function stateSnapshotsOf(parts: {
   readonly raft: Raft
   readonly storage: Storage
@@ -127,7 +131,8 @@ export function stateSnapshotsOf(parts: {
   readonly scheduler: Scheduler
 }): StateSnapshots {
   const { storage, stateMachine, lifetime, scheduler } = parts
-  return isDurable(stateMachine)
-    ? new DurableState(stateMachine, lifetime, parts.raft)
-    : new MemoryState(storage, stateMachine, lifetime.signal, scheduler)
+  if (isDurable(stateMachine)) return new DurableState(stateMachine, lifetime, parts.raft)
+  const copies = new MemoryState(storage, stateMachine, lifetime.signal, scheduler)
+  if (!isSynced(stateMachine)) return copies
+  return new SyncedState({ ...parts, machine: stateMachine, copies })
 }

@@ -7,13 +7,22 @@ import type { SnapshotMeta } from '../../types.ts'
  */
 export type SnapshotInterval = number
 
+/** The state machine failed to produce a snapshot. Nothing has changed, so the node can continue. */
+export class SnapshotReadError extends Error {
+  constructor(cause: unknown) {
+    super(`the state machine failed to produce a snapshot (${String(cause)})`, { cause })
+  }
+}
+
 /**
- * A common interface for snapshots kept in the Raft storage and snapshots kept by a durable state
- * machine (§7). `take` and `write` are never called concurrently.
+ * A common interface for snapshots kept in the Raft storage, snapshots kept by a durable state
+ * machine, and sync points (§7). `take`, `sync` and `write` are never called concurrently.
  */
 export interface StateSnapshots {
   /** True if the first snapshot must be taken as early as possible. */
   readonly needsInitial?: boolean
+  /** False if the latest snapshot is only a sync point, which cannot be read. Default true. */
+  readonly hasData?: boolean
   /**
    * True while `prepare` or `take` is reading the live state. Commands must not be applied during
    * that time.
@@ -26,8 +35,11 @@ export interface StateSnapshots {
   /**
    * Takes a snapshot of the current state. The state machine is idle when this is called. The node
    * continues to apply commands while the snapshot is written, unless `isReadingState` is true.
+   * Any error other than a `SnapshotReadError`, here or in `prepare`, is fatal.
    */
   take(meta: SnapshotMeta): Promise<SnapshotInterval>
+  /** Like `take`, but only makes the state durable where it is, without copying it. */
+  sync?(meta: SnapshotMeta): Promise<SnapshotInterval>
   /**
    * Replaces the stored snapshot with a snapshot received from the leader. `after` is the byte
    * offset at which to resume an interrupted write.

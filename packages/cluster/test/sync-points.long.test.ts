@@ -1,0 +1,118 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer, json } from 'node:stream/consumers'
+import type { StateMachine } from '@coracle/raft-core'
+import { eventually, freeAddresses } from '@coracle/tooling-test-support'
+import { beforeEach, describe, expect, test } from 'vitest'
+import { bootstrapMember, type LogEvent, recoverMember, restoreBackup } from '../src/index.ts'
+import { COMMAND, startInRealTime } from './support.ts'
+
+let root = ''
+
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'coracle-sync-points-'))
+  return () => rm(root, { recursive: true })
+})
+
+/** A counter in a database. Opening it again loses the commands after the last sync point. */
+class Database {
+  synced = { count: 0, durableIndex: 0, syncPoint: null as string | null }
+  snapshots = 0
+  failure: Error | null = null
+
+  open(): StateMachine<number> {
+    let state = { ...this.synced }
+    const encode = async function* (captured: typeof state) {
+      yield Buffer.from(JSON.stringify(captured))
+    }
+    return {
+      ...state,
+      apply: (commands) =>
+        commands.map(({ index }) => {
+          state = { ...state, count: state.count + 1, durableIndex: index }
+          return state.count
+        }),
+      saveSyncPoint: async (syncPoint) => {
+        this.synced = state = { ...state, syncPoint }
+      },
+      snapshot: () => {
+        if (this.failure !== null) throw this.failure
+        this.snapshots += 1
+        return encode(state)
+      },
+      async restore(chunks) {
+        state = (await json(chunks)) as typeof state
+      },
+    }
+  }
+}
+
+describe.each([false, true])('with workerThread: %s', (workerThread) => {
+  const start = (name: string, database: Database, options = {}) =>
+    startInRealTime({
+      workerThread,
+      location: join(root, name),
+      stateMachine: database.open(),
+      snapshotEntries: 5,
+      keepEntries: 0,
+      ...options,
+    })
+
+  test('every initial member receives imported data, and one can be recovered', async () => {
+    const existing = new Database()
+    existing.synced.count = 100
+    await bootstrapMember({ stateMachine: existing.open(), location: join(root, '1') })
+    const founders = await freeAddresses(3)
+    const databases = founders.map(() => new Database())
+    const members = await Promise.all(
+      founders.map((address, at) =>
+        start(`${at}`, databases[at]!, { address, founders, secret: 's'.repeat(32) }),
+      ),
+    )
+    for (const [at, { node }] of members.entries())
+      expect((await node.propose(COMMAND)).result).toBe(101 + at)
+    await members[2]!.node.read()
+    await Promise.all(members.map((member) => member.close()))
+
+    await recoverMember({ location: join(root, '2'), stateMachine: databases[2]!.open() })
+    const { node } = await start('2', databases[2]!, {
+      address: founders[2],
+      founders,
+      secret: 's'.repeat(32),
+    })
+    expect((await node.propose(COMMAND)).result).toBe(104)
+  })
+
+  test('only a backup takes a snapshot, and it restores into an empty database', async () => {
+    const database = new Database()
+    const first = await start('original', database)
+    for (let n = 0; n < 22; n++) await first.node.propose(COMMAND)
+    await eventually(() => expect(first.node.status().firstIndex).toBeGreaterThan(15))
+    await first.close()
+    const member = await start('original', database)
+    expect((await member.node.propose(COMMAND)).result).toBe(23)
+    expect(database.snapshots).toBe(0)
+
+    const backup = await buffer(member.backup())
+    await member.node.propose(COMMAND)
+    await member.node.snapshot()
+    await member.close()
+    await restoreBackup(backup, { location: join(root, 'restored') })
+    await expect(start('restored', database)).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+    const restored = await start('restored', new Database())
+    expect((await restored.node.propose(COMMAND)).result).toBe(24)
+  })
+
+  test('a failed snapshot fails the backup, and is logged', async () => {
+    const database = new Database()
+    database.failure = new Error('ENOSPC')
+    const events: LogEvent[] = []
+    const member = await start('a', database, { log: (event: LogEvent) => events.push(event) })
+    await expect(buffer(member.backup())).rejects.toMatchObject({ code: 'UNAVAILABLE' })
+    expect((await member.node.propose(COMMAND)).result).toBe(1)
+    await eventually(() =>
+      expect(events).toContainEqual(expect.objectContaining({ type: 'snapshot-failed' })),
+    )
+  })
+})

@@ -1,0 +1,83 @@
+import type { Environment } from '../../environment.ts'
+import type { NodeOptions } from '../../options.ts'
+
+/** Each node varies its size and age thresholds by up to this fraction, in either direction. */
+const SPREAD = 0.25
+/** The longest delay after a failed snapshot, in election timeouts. */
+const MAX_RETRY_TIMEOUTS = 64
+
+/** What has happened since the latest snapshot. */
+interface Growth {
+  readonly entries: number
+  /** The size of all commands applied since the node started. */
+  readonly bytesApplied: number
+  /** The least log growth that justifies rewriting the snapshot, in bytes. */
+  readonly minBytes: number
+  /** Multiplies all thresholds. */
+  readonly factor: number
+  readonly hasPeers: boolean
+}
+
+/** Decides when the next automatic snapshot is due, and when a failed snapshot is retried. */
+export class SnapshotSchedule {
+  readonly #environment: Environment
+  readonly #options: NodeOptions
+  #bytesAppliedAtLast = 0
+  #takenAtMs: number
+  /**
+   * All nodes apply the same commands. With equal thresholds, they would all pause for a snapshot at
+   * the same moment.
+   */
+  #spread: number
+  #failures = 0
+  #retryAtMs = -Infinity
+
+  constructor(environment: Environment, options: NodeOptions) {
+    this.#environment = environment
+    this.#options = options
+    this.#takenAtMs = environment.now()
+    this.#spread = this.#drawSpread()
+  }
+
+  /** Whether the delay after a failed snapshot is still running. */
+  get isBackingOff(): boolean {
+    return this.#failures > 0 && this.#environment.now() < this.#retryAtMs
+  }
+
+  /** Whether `snapshotEntries`, `snapshotBytes` or `snapshotAgeMs` is reached. */
+  isDue({ entries, bytesApplied, minBytes, factor, hasPeers }: Growth): boolean {
+    const { snapshotEntries, snapshotBytes, snapshotAgeMs } = this.#options
+    const scale = hasPeers ? factor * this.#spread : factor
+    const ageMs = this.#environment.now() - this.#takenAtMs
+    return (
+      bytesApplied - this.#bytesAppliedAtLast >= scale * Math.max(snapshotBytes, minBytes) ||
+      (snapshotEntries > 0 && entries >= factor * snapshotEntries) ||
+      (snapshotAgeMs > 0 && ageMs >= scale * snapshotAgeMs)
+    )
+  }
+
+  /** Starts the next interval from the values at which a successful snapshot began. */
+  noteTaken(bytesApplied: number, atMs: number): void {
+    this.#bytesAppliedAtLast = bytesApplied
+    this.#takenAtMs = atMs
+    this.#spread = this.#drawSpread()
+  }
+
+  /** Ends the backoff, because the state machine has produced a snapshot. */
+  noteRead(): void {
+    this.#failures = 0
+  }
+
+  /** Returns the delay before the next attempt, in milliseconds. */
+  noteFailure(): number {
+    const { electionTicks, tickMs } = this.#options
+    const delayMs = Math.min(2 ** this.#failures, MAX_RETRY_TIMEOUTS) * electionTicks * tickMs
+    this.#failures += 1
+    this.#retryAtMs = this.#environment.now() + delayMs
+    return delayMs
+  }
+
+  #drawSpread(): number {
+    return 1 + SPREAD * (2 * this.#environment.random() - 1)
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * A sync point records how far a state machine has synced its own database. The log can be compacted
+ * up to that point without a snapshot. It also identifies the node that owns the database.
+ */
+import { checkInteger } from '../checks.ts'
+import {
+  type DurableSnapshotMeta,
+  type DurableStateMachine,
+  isDurable,
+} from '../contracts/durable-state-machine.ts'
+import type { StateMachine } from '../contracts/state-machine.ts'
+import type { Stored } from '../contracts/storage.ts'
+import { RaftError } from '../errors.ts'
+import type { NodeId } from '../types.ts'
+import { checkMembership } from './arguments.ts'
+import { checkStateOwner } from './owner.ts'
+
+const FORMAT = 1
+
+interface SyncPoint extends DurableSnapshotMeta {
+  readonly format: number
+  readonly node: NodeId
+}
+
+export type SyncedStateMachine = StateMachine & Required<Pick<StateMachine, 'saveSyncPoint'>>
+
+export function isSynced(
+  machine: StateMachine | DurableStateMachine,
+): machine is SyncedStateMachine {
+  return !isDurable(machine) && machine.saveSyncPoint !== undefined
+}
+
+export function encodeSyncPoint(node: NodeId, meta: DurableSnapshotMeta): string {
+  return JSON.stringify({ format: FORMAT, node, ...meta } satisfies SyncPoint)
+}
+
+/**
+ * Returns the sync point from which node `id` continues. Returns null if there is none, or if the
+ * snapshot in the storage must be restored, which replaces whatever a crash has left of the state.
+ * Throws `WRONG_STORAGE` if the state does not belong to the storage.
+ *
+ * @internal
+ */
+export function loadSyncPoint(
+  stored: Stored,
+  machine: StateMachine,
+  id: NodeId | undefined,
+): DurableSnapshotMeta | null {
+  if (!isSynced(machine)) return null
+  const point = decodeSyncPoint(machine.syncPoint)
+  const durableIndex = machine.durableIndex ?? 0
+  const syncedIndex = point?.position.index ?? 0
+  const snapshotIndex = stored.snapshot?.position.index ?? 0
+  const isOwn = point?.node === id
+  const needsRestore = snapshotIndex > (isOwn ? syncedIndex : 0)
+  // A snapshot may contain the sync point of the node that took it, at the snapshot's own index. An
+  // interrupted restore leaves that sync point behind, which names another cluster after a backup.
+  const isFromSnapshot =
+    needsRestore && syncedIndex === snapshotIndex && durableIndex <= snapshotIndex
+  if (!isFromSnapshot) checkStateOwner(stored, point)
+  if (point !== null && !isOwn && !needsRestore)
+    reject(`the state belongs to node ${point.node}, not to ${id}`)
+  const lastIndex = Math.max(stored.lastIndex, snapshotIndex, syncedIndex)
+  if (durableIndex > lastIndex)
+    reject(`the state has data up to entry ${durableIndex}, but the log ends at ${lastIndex}`)
+  if (point === null || needsRestore) return null
+  const { position, membership, membershipIndex } = point
+  return { position, membership, membershipIndex }
+}
+
+function decodeSyncPoint(text: string | null | undefined): SyncPoint | null {
+  if (text === undefined || text === null || text === '') return null
+  try {
+    const point = JSON.parse(text) as SyncPoint
+    if (point.format !== FORMAT) throw new RangeError(`unknown format ${point.format}`)
+    checkInteger('index', point.position.index)
+    checkMembership(point.membership)
+    return point
+  } catch (cause) {
+    throw new RaftError(
+      'WRONG_STORAGE',
+      "the state machine's syncPoint is corrupt or from a newer release; nothing was modified: " +
+        'return exactly the string that saveSyncPoint received',
+      { cause },
+    )
+  }
+}
+
+function reject(reason: string): never {
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `${reason}; neither the state nor the storage was modified. Check both locations. ` +
+      'A new member must start with an empty state, and bootstrapFromState imports existing data',
+  )
+}

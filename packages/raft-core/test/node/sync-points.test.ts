@@ -1,0 +1,241 @@
+import { describe, expect, test } from 'vitest'
+import { bootstrapFromState } from '../../src/node/bootstrap-from-state.ts'
+import { recoverCluster } from '../../src/node/recover-cluster.ts'
+import { Disk } from '../support/disk.ts'
+import { text, voters } from '../support/messages.ts'
+import { type Database, emptyDatabase, SyncedListMachine } from '../support/synced-machine.ts'
+import { ListMachine, TestStorage, watchOutcome, World } from '../support/world.ts'
+
+const OPTIONS = { snapshotEntries: 4, keepEntries: 0 }
+
+const machineOf = (world: World, id: string) => world.at(id).machine as SyncedListMachine
+const numbers = (count: number) => Array.from({ length: count }, (_, n) => `${n}`)
+
+async function startCluster(...ids: readonly string[]): Promise<World> {
+  const world = new World()
+  for (const id of ids) {
+    const stateMachine = new SyncedListMachine()
+    await world.start(id, { ...OPTIONS, membership: voters(...ids), stateMachine })
+  }
+  await world.elect(ids[0]!)
+  return world
+}
+
+async function write(world: World, values: readonly string[]): Promise<void> {
+  for (const value of values) {
+    watchOutcome(world.at('a').node.propose(text(value)))
+    await world.settle()
+  }
+}
+
+function losePower(world: World, id: string, database = machineOf(world, id).database) {
+  return world.restart(id, { ...OPTIONS, stateMachine: new SyncedListMachine(database) })
+}
+
+test('the log is compacted without a snapshot', async () => {
+  await using world = await startCluster('a')
+  await write(world, numbers(20))
+  expect(world.at('a').node.status().firstIndex).toBeGreaterThan(18)
+  expect(machineOf(world, 'a').snapshots).toBe(0)
+  expect(world.at('a').storage.disk.snapshot).toBeNull()
+})
+
+test('the log is not compacted, and no command is applied, while a sync is pending', async () => {
+  await using world = await startCluster('a')
+  machineOf(world, 'a').syncs.isShut = true
+  await write(world, numbers(8))
+  expect(world.at('a').node.status()).toMatchObject({ firstIndex: 1, appliedIndex: 6 })
+  machineOf(world, 'a').syncs.open()
+  await world.settle()
+  expect(machineOf(world, 'a').state).toEqual(numbers(8))
+})
+
+test('a failed sync stops the node', async () => {
+  await using world = await startCluster('a')
+  const failure = (machineOf(world, 'a').syncs.failure = new Error('EIO'))
+  await write(world, numbers(4))
+  expect(await world.at('a').node.stopped).toBe(failure)
+})
+
+test.each([0, 6])(
+  'a restart applies each command once if %i unsynced ones survive',
+  async (kept) => {
+    await using world = await startCluster('a')
+    await write(world, numbers(7))
+    const { database } = machineOf(world, 'a')
+    expect(database.state).toEqual(numbers(4))
+    if (kept > 0) Object.assign(database, { state: numbers(kept), durableIndex: 2 + kept })
+    await losePower(world, 'a')
+    expect(machineOf(world, 'a')).toMatchObject({ state: numbers(7), restores: 0 })
+  },
+)
+
+test("the node's own snapshot is discarded, and never restored", async () => {
+  await using world = await startCluster('a')
+  const { disk } = world.at('a').storage
+  for (const discard of [() => write(world, numbers(4)), () => losePower(world, 'a')]) {
+    watchOutcome(world.at('a').node.snapshot())
+    await world.settle()
+    expect(disk.snapshot?.bytes).toEqual(text(JSON.stringify(machineOf(world, 'a').state)))
+    await discard()
+    expect(disk.snapshot?.bytes).toHaveLength(0)
+    expect(machineOf(world, 'a').restores).toBe(0)
+  }
+})
+
+test('a state machine can start to use sync points', async () => {
+  await using world = await World.of(['a'], OPTIONS)
+  await write(world, numbers(7))
+  await losePower(world, 'a', emptyDatabase())
+  await losePower(world, 'a')
+  expect(machineOf(world, 'a')).toMatchObject({ state: numbers(7), restores: 0 })
+})
+
+describe('a lagging follower', () => {
+  async function lagBehind(): Promise<World> {
+    const world = await startCluster('a', 'b', 'c')
+    world.isolate('c')
+    await write(world, numbers(10))
+    world.heal()
+    return world
+  }
+
+  test('receives a snapshot that is taken on demand', async () => {
+    await using world = await lagBehind()
+    await world.tick(6)
+    expect(machineOf(world, 'c').state).toEqual(numbers(10))
+    expect(['a', 'b'].map((id) => machineOf(world, id).snapshots)).toEqual([1, 0])
+    expect(world.at('c').storage.disk.snapshot?.bytes).toHaveLength(0)
+  })
+
+  test('catches up although every command triggers a sync point', async () => {
+    await using world = await lagBehind()
+    watchOutcome(world.at('a').node.reconfigure({ snapshotEntries: 1 }))
+    for (let round = 0; round < 8; round++) {
+      await write(world, ['x', 'y', 'z'])
+      await world.tick()
+    }
+    expect(machineOf(world, 'c').state).toHaveLength(34)
+    expect(machineOf(world, 'a').snapshots).toBe(1)
+  })
+
+  test("repeats a restore that left part of the leader's database behind", async () => {
+    await using world = await lagBehind()
+    machineOf(world, 'c').syncs.failure = new Error('power failure')
+    await world.tick(6)
+    await losePower(world, 'c', { ...machineOf(world, 'a').database, state: ['partial'] })
+    await world.tick(3)
+    expect(machineOf(world, 'c')).toMatchObject({ state: numbers(10), restores: 1 })
+  })
+})
+
+describe('startup fails and changes nothing if the database', () => {
+  async function runCluster(writes: number): Promise<{ log: Disk; database: Database }> {
+    await using world = new World()
+    world.random = () => writes / 100
+    const stateMachine = new SyncedListMachine()
+    await world.start('a', { ...OPTIONS, membership: voters('a'), stateMachine })
+    await write(world, numbers(writes))
+    return { log: world.at('a').storage.disk, database: stateMachine.database }
+  }
+
+  async function expectRejected(log: Disk, database: Database, code: string, reason: RegExp) {
+    await using world = new World()
+    const before = structuredClone([log.load(), database])
+    const options = { membership: voters('a'), stateMachine: new SyncedListMachine(database) }
+    const message = expect.stringMatching(reason)
+    await expect(world.start('a', options, log)).rejects.toMatchObject({ code, message })
+    expect([log.load(), database]).toEqual(before)
+  }
+
+  test('has lost its log, even before the first compaction', async () => {
+    await expectRejected(new Disk(), (await runCluster(0)).database, 'WRONG_STORAGE', /is empty/)
+  })
+
+  test('belongs to another cluster', async () => {
+    const [{ log }, { database }] = [await runCluster(8), await runCluster(9)]
+    await expectRejected(log, database, 'WRONG_STORAGE', /different clusters/)
+  })
+
+  test.each<[string, (database: Database) => Partial<Database>, string, RegExp]>([
+    ['was lost', emptyDatabase, 'STATE_MISSING', /log starts at entry 11/],
+    ['is ahead of the log', () => ({ durableIndex: 99 }), 'WRONG_STORAGE', /up to entry 99/],
+    ['has a corrupt sync point', () => ({ syncPoint: '{}' }), 'WRONG_STORAGE', /corrupt/],
+    [
+      'belongs to another member',
+      ({ syncPoint }) => ({ syncPoint: syncPoint!.replace('"node":"a"', '"node":"b"') }),
+      'WRONG_STORAGE',
+      /belongs to node b/,
+    ],
+  ])('%s', async (_, change, code, reason) => {
+    const { log, database } = await runCluster(8)
+    await expectRejected(log, { ...database, ...change(database) }, code, reason)
+  })
+})
+
+test('recoverCluster takes the membership from the sync point', async () => {
+  await using world = await startCluster('a', 'b', 'c')
+  await write(world, numbers(10))
+  const { node, storage } = world.at('a')
+  await node.close()
+  const options = { id: 'a', members: [{ id: 'a', address: 'a' }], commitUncertain: true }
+  await expect(recoverCluster(storage, options)).rejects.toMatchObject({ code: 'STATE_MISSING' })
+  const stateMachine = new SyncedListMachine(machineOf(world, 'a').database)
+  const { previous } = await recoverCluster(storage, { ...options, stateMachine })
+  expect(previous.voters).toEqual(['a', 'b', 'c'])
+  await losePower(world, 'a')
+  expect(machineOf(world, 'a').state).toEqual(numbers(10))
+})
+
+describe('bootstrapFromState', () => {
+  const existing = (fields = {}) => Object.assign(new ListMachine(), { state: ['old'], ...fields })
+  const bootstrap = (disk: Disk, stateMachine: ListMachine) =>
+    bootstrapFromState(new TestStorage(disk), { id: 'a', address: 'a', stateMachine })
+
+  test.each([ListMachine, SyncedListMachine])('gives the state to each new %o', async (Machine) => {
+    await using world = new World()
+    const disk = new Disk()
+    await bootstrap(disk, existing())
+    const { node } = await world.start('a', { stateMachine: new Machine() }, disk)
+    await write(world, ['new'])
+    const contacts = [{ id: 'a', address: 'a' }]
+    const { machine } = await world.start('b', { stateMachine: new Machine(), contacts })
+    world.breaks = () => new Error('the link is down')
+    const added = watchOutcome(node.addMember({ id: 'b', address: 'b' }))
+    await world.tick(5)
+    expect(node.status().membership.voters).toEqual(['a'])
+    world.breaks = () => null
+    await world.tick(30)
+    expect(added.value()?.voters).toEqual(['a', 'b'])
+    expect(machine.state).toEqual(['old', 'new'])
+  })
+
+  test('starts the log after the durableIndex of the state', async () => {
+    await using world = new World()
+    const disk = new Disk()
+    const stateMachine = existing({ durableIndex: 50 })
+    await bootstrap(disk, stateMachine)
+    await world.start('a', { stateMachine }, disk)
+    await write(world, ['new'])
+    expect(stateMachine).toMatchObject({ state: ['old', 'new'], applied: [52] })
+  })
+
+  test('rejects a storage that is in use', async () => {
+    const disk = new Disk()
+    await bootstrap(disk, existing())
+    const before = structuredClone(disk.load())
+    await expect(bootstrap(disk, existing())).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+    expect(disk.load()).toEqual(before)
+  })
+
+  test('leaves a storage on which no node starts if it fails', async () => {
+    await using world = new World()
+    const disk = new Disk()
+    async function* snapshot(): AsyncGenerator<Uint8Array> {
+      yield text('[')
+      throw new Error('EIO')
+    }
+    await expect(bootstrap(disk, existing({ snapshot }))).rejects.toThrow(/EIO.*delete the storage/)
+    await expect(world.start('a', { membership: voters('a') }, disk)).rejects.toThrow(/incomplete/)
+  })
+})
