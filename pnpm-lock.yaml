@@ -42,6 +42,9 @@ catalogs:
     '@peculiar/asn1-x509':
       specifier: ^3.1.0
       version: 3.1.0
+    '@photostructure/sqlite':
+      specifier: ^1.2.1
+      version: 1.2.1
     '@preact/signals':
       specifier: ^2.12.0
       version: 2.12.0
@@ -304,6 +307,12 @@ importers:
       '@coracle/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
+      '@coracle/demo-kit':
+        specifier: workspace:*
+        version: link:../demo-kit
+      '@coracle/demo-sqlite':
+        specifier: workspace:*
+        version: link:../demo-sqlite
       '@coracle/embedded':
         specifier: workspace:*
         version: link:../../packages/embedded
@@ -352,6 +361,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2
@@ -516,7 +528,7 @@ importers:
         specifier: workspace:*
         version: link:../../packages/transport-memory
 
-  apps/demo-kv:
+  apps/demo-kit:
     dependencies:
       '@coracle/kv-state-machine':
         specifier: workspace:*
@@ -539,6 +551,18 @@ importers:
       '@coracle/transport-tcp':
         specifier: workspace:*
         version: link:../../packages/transport-tcp
+
+  apps/demo-kv:
+    dependencies:
+      '@coracle/demo-kit':
+        specifier: workspace:*
+        version: link:../demo-kit
+      '@coracle/kv-state-machine':
+        specifier: workspace:*
+        version: link:../../packages/kv-state-machine
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
     devDependencies:
       '@coracle/tooling-processes':
         specifier: workspace:*
@@ -573,6 +597,25 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+    devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
+
+  apps/demo-sqlite:
+    dependencies:
+      '@coracle/demo-kit':
+        specifier: workspace:*
+        version: link:../demo-kit
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
+      '@photostructure/sqlite':
+        specifier: 'catalog:'
+        version: 1.2.1
     devDependencies:
       '@coracle/tooling-processes':
         specifier: workspace:*
@@ -2593,6 +2636,12 @@ packages:
     resolution: {integrity: sha512-Iw+pcp/fKEmKFhM3GCBXWBnfI/KvgZiAnquogvkQf+ExvrVSaj6H0Exa3nU0LgyNRpgnOFyFFpm4T2jAcvbJ0Q==}
     engines: {node: ^20.19.0 || >=22.12.0}
 
+  '@photostructure/sqlite@1.2.1':
+    resolution: {integrity: sha512-DfWwnfp9t4kCorSWsL0/d9pNvAC6n7kYWs239r325WeRllRg9FlTtVgdzz/P8HG1RM5VwCwn6FPp1a42q2gAMQ==}
+    engines: {node: '>=20.0.0'}
+    cpu: [x64, arm64]
+    os: [darwin, linux, win32]
+
   '@pinojs/redact@0.4.0':
     resolution: {integrity: sha512-k2ENnmBugE/rzQfEcdWHcCY+/FM3VLzH9cYEsbdsoqrvzAKRhUZeRNhAZvB8OitQJ1TBed3yqWtdjzS6wJKBwg==}
 
@@ -4247,6 +4296,10 @@ packages:
   negotiator@1.1.0:
     resolution: {integrity: sha512-NMPBRMJgiQHjbd8phG3Vebdx4kZ1H121rbl5IkMqeOsahptB9BKo/d7oJ3zTXqTgagn2bWlNSXkh0QUGM31RYg==}
     engines: {node: '>=18'}
+
+  node-addon-api@8.9.2:
+    resolution: {integrity: sha512-VijLXbi3UACN69I0JVXJsX4tjACjNoQDgv2gTF6sx2wWEi8tkSg2eX8p5gSIFi8z2+DL3oHmY6OyKce38SDolg==}
+    engines: {node: ^18 || ^20 || >= 21}
 
   node-fetch@2.7.0:
     resolution: {integrity: sha512-c4FRfUm/dbcWZ7U+1Wq0AwCyFL+3nt2bEw05wfxSz+DWpWsitgmSgYmy2dQdWyKC1694ELPqMs/YzUSNozLt8A==}
@@ -6181,6 +6234,11 @@ snapshots:
 
   '@peculiar/utils@4.1.1': {}
 
+  '@photostructure/sqlite@1.2.1':
+    dependencies:
+      node-addon-api: 8.9.2
+      node-gyp-build: 4.8.4
+
   '@pinojs/redact@0.4.0': {}
 
   '@preact/signals-core@1.15.0': {}
@@ -7699,6 +7757,8 @@ snapshots:
   negotiator@1.1.0:
     dependencies:
       content-type: 2.1.0
+
+  node-addon-api@8.9.2: {}
 
   node-fetch@2.7.0:
     dependencies:

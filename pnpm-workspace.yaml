@@ -21,6 +21,8 @@ catalog:
   '@opentelemetry/sdk-trace-node': ^2.12.0
   '@peculiar/asn1-schema': ^3.1.0
   '@peculiar/asn1-x509': ^3.1.0
+  # The next major version needs Node 22.
+  '@photostructure/sqlite': ^1.2.1
   '@preact/signals': ^2.12.0
   '@types/d3-hierarchy': ^3.1.7
   '@types/damerau-levenshtein': ^1.0.2
@@ -123,6 +125,7 @@ engineStrict: true
 
 # None of these needs its install script: prebuilt binaries come inside the packages.
 allowBuilds:
+  '@photostructure/sqlite': false
   classic-level: false
   esbuild: false
   koffi: false

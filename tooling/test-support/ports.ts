@@ -28,6 +28,14 @@ export async function freeAddresses(count: number): Promise<string[]> {
   return (await freePorts(count)).map((port) => `127.0.0.1:${port}`)
 }
 
+/** Like {@link freePorts}, but returns the first of `count` consecutive ports. */
+export async function freePortRange(count: number): Promise<number> {
+  for (;;) {
+    const [first = 0, ...others] = await freePorts(count)
+    if (others.every((port, at) => port === first + 1 + at)) return first
+  }
+}
+
 async function* reservedPorts(): AsyncGenerator<number, never> {
   for (let tried = 0; tried < BLOCKS; tried++) {
     // Choose the starting block by PID. If all processes started at the same block, they could

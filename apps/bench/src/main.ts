@@ -20,6 +20,7 @@ import { benchProtocol } from './protocol.ts'
 import { benchReplica } from './replica/bench.ts'
 import { useScratchDirectory } from './scratch.ts'
 import { benchSimulation } from './simulation.ts'
+import { benchSqlite } from './sqlite.ts'
 import { benchStore } from './store.ts'
 import { TABLES_BENCHES } from './tables/bench.ts'
 import { type Bench, machine, type Row } from './report.ts'
@@ -34,6 +35,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   store: benchStore,
   libraries: benchLibraries,
   adapters: benchAdapters,
+  sqlite: benchSqlite,
   replica: benchReplica,
   simulation: benchSimulation,
   client: benchClient,

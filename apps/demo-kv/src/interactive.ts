@@ -1,9 +1,5 @@
 /** The default mode: prints commands to try, and restarts crashed members. */
-import { setTimeout as sleep } from 'node:timers/promises'
-import { INITIAL_MEMBERS, type LocalCluster } from './cluster.ts'
-import { isDurable } from './layers.ts'
-
-const RESTART_SECONDS = 5
+import { INITIAL_MEMBERS, type LocalCluster, supervise } from '@coracle/demo-kit'
 
 export async function runInteractive(cluster: LocalCluster): Promise<void> {
   const { id: leader } = await cluster.findLeader()
@@ -30,20 +26,4 @@ Watch for changes:
 
 Press Ctrl-C to stop the cluster and delete its data.`)
   await Promise.all(INITIAL_MEMBERS.map((id) => supervise(cluster, id)))
-}
-
-async function supervise(cluster: LocalCluster, id: string): Promise<void> {
-  const { signal, flags } = cluster
-  for (;;) {
-    const code = await cluster.exited(id)
-    if (signal.aborted) return
-    if (code === 0) return console.log(`  ${id} shut down`)
-    if (code !== null) throw new Error(`${id} failed with exit code ${code}`)
-    if (!isDurable(flags.storage))
-      return console.log(`  ${id} crashed, and cannot restart because its storage is lost`)
-    console.log(`  ${id} crashed, and restarts in ${RESTART_SECONDS} seconds`)
-    await sleep(RESTART_SECONDS * 1_000, null, { signal })
-    await cluster.start(id)
-    console.log(`  ${id} restarted (pid ${cluster.processes.get(id)?.pid})`)
-  }
 }

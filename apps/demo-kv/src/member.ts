@@ -1,10 +1,17 @@
 /** One member of the cluster: a Raft node with a key-value store, behind an HTTP API. */
+import {
+  adminRoutes,
+  HOST,
+  HttpError,
+  type MemberConfig,
+  printEvents,
+  runUntilStopped,
+  serve,
+  STORAGES,
+  TRANSPORTS,
+} from '@coracle/demo-kit'
 import { kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
-import { bootstrapMembership, describeEvent } from '@coracle/raft-core'
-import { parseAddress } from '@coracle/raft-core/transport'
-import { HOST, type MemberConfig } from './config.ts'
-import { HttpError, serve } from './http.ts'
-import { STORAGES, TRANSPORTS } from './layers.ts'
+import { bootstrapMembership } from '@coracle/raft-core'
 
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig
 const { id, peers } = config
@@ -23,14 +30,8 @@ await using kv = await startKvStore({
   // Far below the defaults, so that a short demo compacts its log and transfers snapshots.
   snapshotEntries: 50,
   keepEntries: 10,
-  trace(event) {
-    const isElected = event.type === 'role-changed' && event.role === 'leader'
-    if (isElected) console.log(`  ${describeEvent(event)}`)
-    if (event.type === 'snapshot-installed')
-      console.log(`  ${id} installed a snapshot at log index ${event.position.index}`)
-  },
+  trace: printEvents,
 })
-const { node } = kv
 
 await using _ = await serve(config.httpPort, {
   async 'GET /kv/:name'({ name }) {
@@ -65,33 +66,7 @@ await using _ = await serve(config.httpPort, {
       yield { type, key: pair.keyText, value: pair.text, revision: pair.modRevision }
   },
 
-  'GET /status'() {
-    const { role, leader, term, appliedIndex, firstIndex, membership } = node.status()
-    const { voters, learners } = membership
-    return { id, pid: process.pid, role, leader, term, appliedIndex, firstIndex, voters, learners }
-  },
-
-  async 'PUT /members/:name'({ name, body, signal }) {
-    const address = String(body)
-    if (parseAddress(address) === null)
-      throw new HttpError(400, "the body must be the member's Raft address, as host:port")
-    if (node.status().membership.peers.some((peer) => peer.address === address && peer.id !== name))
-      throw new HttpError(409, 'another member has this address')
-    const { voters } = await node.addMember({ id: name, address }, { signal })
-    return { voters }
-  },
-
-  async 'DELETE /members/:name'({ name }) {
-    const { voters } = await node.changeMembership([{ type: 'remove', id: name }])
-    return { voters }
-  },
+  ...adminRoutes(kv.node),
 })
 
-// Run until a signal arrives, the parent process exits, or the node fails or is removed.
-const shutdown = new Promise<null>((resolve) => {
-  for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.on(event, () => resolve(null))
-})
-process.send?.('ready')
-const error = await Promise.race([node.stopped, shutdown])
-if (process.connected) process.disconnect()
-if (error !== null && !node.status().removed) throw error
+await runUntilStopped(kv.node)

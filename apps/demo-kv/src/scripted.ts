@@ -1,7 +1,6 @@
 /** The scripted mode. It fails unless every member ends up with every acknowledged write. */
 import { deepStrictEqual } from 'node:assert'
-import { INITIAL_MEMBERS, type LocalCluster } from './cluster.ts'
-import { isDurable } from './layers.ts'
+import { INITIAL_MEMBERS, isDurable, type LocalCluster } from '@coracle/demo-kit'
 
 /** Enough writes to trigger two snapshots, forcing a lagging member to catch up from a snapshot. */
 const WRITES = 120
@@ -59,20 +58,12 @@ export async function runScripted(cluster: LocalCluster): Promise<void> {
 }
 
 async function addMember(cluster: LocalCluster, id: string): Promise<void> {
-  await cluster.start(id)
-  await cluster.retry(async () => {
-    const leader = await cluster.findLeader()
-    await cluster.request(leader.id, `PUT /members/${id}`, cluster.raftAddress(id))
-  })
+  await cluster.addMember(id)
   await printVoters(cluster)
 }
 
 async function removeMember(cluster: LocalCluster, id: string): Promise<void> {
-  await cluster.retry(async () => {
-    const leader = await cluster.findLeader()
-    if (leader.voters.includes(id)) await cluster.request(leader.id, `DELETE /members/${id}`)
-    if (cluster.processes.has(id)) throw new Error(`${id} did not exit after its removal`)
-  })
+  await cluster.removeMember(id)
   await printVoters(cluster)
 }
 

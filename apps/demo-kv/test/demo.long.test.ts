@@ -2,22 +2,16 @@ import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { MAX_MEMBERS, STORAGES, TRANSPORTS } from '@coracle/demo-kit'
 import { type Program, startProgram } from '@coracle/tooling-processes/program'
-import { freePorts } from '@coracle/tooling-test-support'
+import { freePortRange } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { MAX_MEMBERS } from '../src/config.ts'
-import { STORAGES, TRANSPORTS } from '../src/layers.ts'
 
 function startDemo(...args: readonly string[]): Program {
   return startProgram(process.execPath, [join(import.meta.dirname, '../dist/main.js'), ...args])
 }
 
-async function findPortRange(): Promise<number> {
-  for (;;) {
-    const ports = await freePorts(2 * MAX_MEMBERS)
-    if (ports.every((port, at) => port === ports[0]! + at)) return ports[0]!
-  }
-}
+const findPortRange = (): Promise<number> => freePortRange(2 * MAX_MEMBERS)
 
 async function startInteractive(...args: readonly string[]) {
   const demo = startDemo(`--port=${await findPortRange()}`, ...args)

@@ -5,22 +5,9 @@
 import { findBlocks } from '../markdown.js'
 import { readPage } from './example-projects.ts'
 
-/** Types for modules that are unavailable on Node 20. */
+/** Types for modules that the examples import, but that are not installed. */
 export const AMBIENT_MODULES = `
-  declare module '@harperfast/rocksdb-js'
-  declare module 'node:sqlite' {
-    type Value = null | number | bigint | string | Uint8Array
-    export class DatabaseSync {
-      constructor(path: string)
-      exec(sql: string): void
-      close(): void
-      prepare(sql: string): {
-        run(...values: Value[]): { lastInsertRowid: number | bigint }
-        get(): Record<string, Value> | undefined
-        all(): Record<string, Value>[]
-      }
-    }
-  }`
+  declare module '@harperfast/rocksdb-js'`
 
 const TABLES = `
   import { createReadStream } from 'node:fs'
@@ -62,6 +49,9 @@ const NODE_LAYERS = `
 const GUIDES = {
   'apps/docs/build/jobs.md': HELP_DESK,
   'apps/docs/build/observing-tables.md': HELP_DESK,
+  'apps/docs/build/state-machine.md': `
+    import type { StateMachine } from '@coracle/raft-core'
+    declare const existing: StateMachine, stateMachine: StateMachine`,
   'apps/docs/build/tables.md': SHOP,
   'apps/docs/operate/backup.md': HELP_DESK,
   'apps/docs/start/choosing.md': `${firstExample('raft-core')}

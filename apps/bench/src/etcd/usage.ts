@@ -3,11 +3,11 @@ import { execFile } from 'node:child_process'
 import { readdir, readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 
-/** The resident memory, in bytes. */
-export async function memoryOf(pid: number): Promise<number> {
+/** The resident memory, in bytes. `VmHWM` selects its peak. */
+export async function memoryOf(pid: number, field: 'VmRSS' | 'VmHWM' = 'VmRSS'): Promise<number> {
   const status = await readFile(`/proc/${pid}/status`, 'utf8')
-  const [, kibibytes] = /^VmRSS:\s+(\d+) kB$/m.exec(status) ?? []
-  if (kibibytes === undefined) throw new Error(`process ${pid} has no VmRSS`)
+  const [, kibibytes] = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status) ?? []
+  if (kibibytes === undefined) throw new Error(`process ${pid} has no ${field}`)
   return Number(kibibytes) * 1_024
 }
 

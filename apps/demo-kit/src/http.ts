@@ -18,7 +18,7 @@ interface RouteInput {
  * Handlers keyed by route pattern, such as `PUT /kv/:name?ttl`. Bytes are sent unchanged, async
  * iterables as NDJSON, and other results as JSON.
  */
-type Routes = Readonly<Record<string, (input: RouteInput) => object>>
+export type Routes = Readonly<Record<string, (input: RouteInput) => object>>
 
 const MAX_BODY_BYTES = 1 << 20
 

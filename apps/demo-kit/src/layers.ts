@@ -2,7 +2,7 @@
 import type { Storage, Transport } from '@coracle/raft-core'
 import { fileStorage } from '@coracle/storage-file'
 import { levelStorage } from '@coracle/storage-level'
-import { memoryStorage } from '@coracle/storage-memory'
+import { memoryDisk } from '@coracle/storage-memory'
 import { grpcTransport } from '@coracle/transport-grpc'
 import { tcpTransport } from '@coracle/transport-tcp'
 
@@ -12,8 +12,11 @@ interface Endpoint {
   readonly listen: { readonly host: string; readonly port: number }
 }
 
+/** Lets a process close and reopen its memory storage. */
+const disk = memoryDisk()
+
 export const STORAGES = {
-  memory: (): Storage => memoryStorage(),
+  memory: (): Storage => disk.open(),
   level: (location: string): Storage => levelStorage({ location }),
   file: (location: string): Storage => fileStorage({ location }),
 }

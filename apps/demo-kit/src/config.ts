@@ -1,4 +1,4 @@
-/** The demo's flags, and the configuration that it passes to each member. */
+/** A demo's flags, and the configuration that it passes to each member. */
 import { parseArgs } from 'node:util'
 import type { Peer } from '@coracle/raft-core'
 import { STORAGES, TRANSPORTS } from './layers.ts'
@@ -9,6 +9,16 @@ export interface Flags {
   readonly port: number
   readonly scripted: boolean
   readonly help: boolean
+}
+
+/** The differences between the demos' command lines. */
+export interface Usage {
+  /** The name of the script, after `demo:`. */
+  readonly name: string
+  /** What the scripted mode does. */
+  readonly scripted: string
+  /** Descriptions of additional flags, each of which takes a file. */
+  readonly files?: Readonly<Record<string, string>>
 }
 
 export interface MemberConfig extends Pick<Flags, 'storage' | 'transport'> {
@@ -24,17 +34,23 @@ export const HOST = '127.0.0.1'
 /** Each member has an HTTP port and a Raft port. */
 export const MAX_MEMBERS = 5
 
-export const USAGE: string = `Usage: pnpm demo:kv [options]
+export function describeUsage({ name, scripted, files = {} }: Usage): string {
+  const flags = [
+    ...Object.entries(files).map(([flag, meaning]) => [`--${flag} FILE`, meaning]),
+    ['--storage NAME', `${Object.keys(STORAGES).join(', ')} (default: level)`],
+    ['--transport NAME', `${Object.keys(TRANSPORTS).join(', ')} (default: tcp)`],
+    ['--port NUMBER', `the first of ${2 * MAX_MEMBERS} consecutive ports (default: 7401)`],
+    ['--scripted', `${scripted}, then exit`],
+    ['--help', 'print this message'],
+  ]
+  const lines = flags.map(([flag = '', meaning]) => `  ${flag.padEnd(19)}${meaning}`)
+  return `Usage: pnpm demo:${name} [options]\n\n${lines.join('\n')}`
+}
 
-  --storage NAME     ${Object.keys(STORAGES).join(', ')} (default: level)
-  --transport NAME   ${Object.keys(TRANSPORTS).join(', ')} (default: tcp)
-  --port NUMBER      the first of ${2 * MAX_MEMBERS} consecutive ports (default: 7401)
-  --scripted         show failover, snapshots and membership changes, then exit
-  --help             print this message`
-
-export function parseFlags(): Flags {
+export function parseFlags({ files = {} }: Usage): Flags {
   const { values } = parseArgs({
     options: {
+      ...Object.fromEntries(Object.keys(files).map((flag) => [flag, { type: 'string' } as const])),
       storage: { type: 'string', default: 'level' },
       transport: { type: 'string', default: 'tcp' },
       port: { type: 'string', default: '7401' },

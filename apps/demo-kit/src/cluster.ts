@@ -16,9 +16,11 @@ export class LocalCluster implements AsyncDisposable {
   /** Aborted when the demo is interrupted. */
   readonly signal: AbortSignal
   readonly processes: Map<string, ChildProcess> = new Map()
-  readonly #directory = mkdtempSync(join(tmpdir(), 'demo-kv-'))
+  readonly directory: string = mkdtempSync(join(tmpdir(), 'coracle-demo-'))
+  readonly #program: string
 
-  constructor(flags: Flags, signal: AbortSignal) {
+  constructor(program: string, flags: Flags, signal: AbortSignal) {
+    this.#program = program
     this.flags = flags
     this.signal = signal
   }
@@ -31,16 +33,16 @@ export class LocalCluster implements AsyncDisposable {
     return `${HOST}:${this.#ports(id).raftPort}`
   }
 
-  /** Resolves when the member accepts requests. */
-  async start(id: string): Promise<void> {
+  /** Resolves when the member accepts requests. `extra` is added to its configuration. */
+  async start(id: string, extra: object = {}): Promise<void> {
     const ports = this.#ports(id)
     for (const port of Object.values(ports)) await checkPort(port)
     this.signal.throwIfAborted()
     const peers = INITIAL_MEMBERS.map((peer) => ({ id: peer, address: this.raftAddress(peer) }))
     const { storage, transport } = this.flags
-    const directory = join(this.#directory, id)
+    const directory = join(this.directory, id)
     const config: MemberConfig = { id, storage, transport, directory, peers, ...ports }
-    const child = fork(join(import.meta.dirname, 'member.js'), [JSON.stringify(config)])
+    const child = fork(this.#program, [JSON.stringify({ ...config, ...extra })], { execArgv: [] })
     this.processes.set(id, child)
     child.on('exit', () => this.processes.delete(id))
     const [message] = await Promise.race([once(child, 'message'), once(child, 'exit')])
@@ -92,9 +94,26 @@ export class LocalCluster implements AsyncDisposable {
     })
   }
 
+  /** Starts a new member, and resolves when it has caught up and is a voter. */
+  async addMember(id: string): Promise<void> {
+    await this.start(id)
+    await this.retry(async () => {
+      const leader = await this.findLeader()
+      await this.request(leader.id, `PUT /members/${id}`, this.raftAddress(id))
+    })
+  }
+
+  async removeMember(id: string): Promise<void> {
+    await this.retry(async () => {
+      const leader = await this.findLeader()
+      if (leader.voters.includes(id)) await this.request(leader.id, `DELETE /members/${id}`)
+      if (this.processes.has(id)) throw new Error(`${id} did not exit after its removal`)
+    })
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.processes.keys()].map((id) => this.kill(id)))
-    rmSync(this.#directory, { recursive: true })
+    rmSync(this.directory, { recursive: true })
   }
 
   #ports(id: string): Pick<MemberConfig, 'httpPort' | 'raftPort'> {

@@ -1,0 +1,7 @@
+export { INITIAL_MEMBERS, LocalCluster } from './cluster.ts'
+export { type Flags, HOST, MAX_MEMBERS, type MemberConfig } from './config.ts'
+export { HttpError, serve } from './http.ts'
+export { launch } from './launch.ts'
+export { isDurable, STORAGES, TRANSPORTS } from './layers.ts'
+export { adminRoutes, printEvents, runUntilStopped } from './member.ts'
+export { supervise } from './supervise.ts'

@@ -1,0 +1,145 @@
+/**
+ * A Raft state machine on a SQLite file. On Node 22.16 and later, the same classes are in `node:sqlite`.
+ */
+import { randomUUID } from 'node:crypto'
+import { createReadStream, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { open, rm, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { Command, StateMachine } from '@coracle/raft-core'
+import { backup, DatabaseSync, type DatabaseSyncInstance as Database } from '@photostructure/sqlite'
+
+export type Result<Value> = { readonly value: Value } | { readonly error: string }
+
+/** The application's part. It is created again whenever the database is reopened. */
+export interface Executor<Value> {
+  /** Runs a command inside a transaction. Must be deterministic. An exception rolls it back. */
+  execute(command: Uint8Array): Value
+}
+
+/** SQLite's codes for failures of this machine, such as a full disk, which other members may not have. */
+const LOCAL_FAILURES = [5, 7, 8, 10, 11, 13, 14, 15, 26]
+
+export class SqliteStateMachine<
+  Value,
+  App extends Executor<Value> = Executor<Value>,
+> implements StateMachine<Result<Value>> {
+  readonly path: string
+  readonly #temporary: string
+  readonly #connect: (db: Database) => App
+  #db: Database
+  app: App
+
+  constructor(path: string, connect: (db: Database) => App) {
+    this.path = path
+    this.#connect = connect
+    this.#temporary = `${path}-snapshots`
+    rmSync(this.#temporary, { recursive: true, force: true })
+    mkdirSync(this.#temporary, { recursive: true })
+    this.#db = openDatabase(path)
+    this.app = connect(this.#db)
+  }
+
+  get durableIndex(): number {
+    return Number(this.#db.prepare('SELECT applied FROM _raft').get().applied)
+  }
+
+  get syncPoint(): string | null {
+    return this.#db.prepare('SELECT sync_point FROM _raft_sync').get().sync_point
+  }
+
+  apply(commands: readonly Command[]): readonly Result<Value>[] {
+    return commands.map(({ index, data }) => {
+      this.#db.exec('BEGIN')
+      try {
+        const value = this.app.execute(data)
+        this.#db.exec(`UPDATE _raft SET applied = ${index}; COMMIT`)
+        return { value }
+      } catch (error) {
+        const { errcode = 0, message } = error as Error & { errcode?: number }
+        if (LOCAL_FAILURES.includes(errcode & 0xff)) throw error
+        // The index need not advance. A replay of this command fails in the same way.
+        if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
+        return { error: message }
+      }
+    })
+  }
+
+  /** A synced commit also makes all earlier commits in SQLite's write-ahead log durable. */
+  saveSyncPoint(syncPoint: string): void {
+    this.#db.exec('PRAGMA synchronous = FULL')
+    // Change the row even if the sync point is the same, because SQLite skips an empty commit.
+    this.#db.prepare('UPDATE _raft_sync SET sync_point = ?, count = count + 1').run(syncPoint)
+    this.#db.exec('PRAGMA synchronous = NORMAL')
+  }
+
+  snapshot(): AsyncIterable<Uint8Array> {
+    return snapshotOf(this.path, this.#temporary)
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const received = join(this.#temporary, 'received')
+    await writeFile(received, chunks, { flush: true })
+    openDatabase(received, { isSnapshot: true }).close()
+    // Queries must not see a closed database, so nothing is awaited until it is open again.
+    this.#db.close()
+    for (const suffix of ['-wal', '-shm']) rmSync(this.path + suffix, { force: true })
+    renameSync(received, this.path)
+    this.#db = openDatabase(this.path)
+    this.app = this.#connect(this.#db)
+    await using directory = await open(dirname(this.path))
+    if (process.platform !== 'win32') await directory.sync()
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#db.isOpen) this.#db.close()
+  }
+}
+
+/** Returns an existing database as the argument of `bootstrapFromState`. The file is only read. */
+export function existingDatabase(
+  path: string,
+  temporary: string,
+): Pick<StateMachine, 'durableIndex' | 'snapshot'> {
+  using db = new DatabaseSync(path, { readOnly: true })
+  const applied = hasTable(db, '_raft') ? db.prepare('SELECT applied FROM _raft').get().applied : 0
+  return { durableIndex: Number(applied), snapshot: () => snapshotOf(path, temporary) }
+}
+
+/** Captures the state in a read transaction, and copies it in the background while writes continue. */
+function snapshotOf(path: string, temporary: string): AsyncIterable<Uint8Array> {
+  const reader = new DatabaseSync(path, { readOnly: true })
+  reader.exec('BEGIN; SELECT count(*) FROM sqlite_schema')
+  const copy = join(temporary, randomUUID())
+  return (async function* () {
+    try {
+      await backup(reader, copy, { rate: 2_000 }).finally(() => reader.close())
+      yield* createReadStream(copy, { highWaterMark: 256 << 10 })
+    } finally {
+      await rm(copy, { force: true })
+    }
+  })()
+}
+
+function openDatabase(path: string, { isSnapshot = false } = {}): Database {
+  const db = new DatabaseSync(path, { defensive: true })
+  if (!isSnapshot && !hasTable(db, '_raft') && hasTable(db, '%')) {
+    db.close()
+    throw new Error(
+      `other members would not receive the data in ${path}: import it with bootstrapFromState`,
+    )
+  }
+  db.exec(`
+    PRAGMA journal_mode = WAL;
+    PRAGMA synchronous = NORMAL;
+    PRAGMA journal_size_limit = ${64 << 20};
+    BEGIN;
+    CREATE TABLE IF NOT EXISTS _raft AS SELECT 0 AS applied;
+    CREATE TABLE IF NOT EXISTS _raft_sync AS SELECT NULL AS sync_point, 0 AS count;
+    COMMIT;
+  `)
+  return db
+}
+
+function hasTable(db: Database, pattern: string): boolean {
+  return db.prepare('SELECT 1 FROM sqlite_schema WHERE name LIKE ?').get(pattern) !== undefined
+}
