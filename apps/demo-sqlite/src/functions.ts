@@ -33,6 +33,7 @@ const REJECTED = [
   'last_insert_rowid',
   'load_extension',
   'fts3_tokenizer',
+  'fts5_source_id',
   'sqlite_version',
   'sqlite_source_id',
   'sqlite_compileoption_get',
@@ -69,12 +70,9 @@ export function replaceFunctions(db: Database, context: () => Context): void {
 /** Date functions may be used in indexes, so they must not depend even on the command's time. */
 function callDateFunction(name: string, args: readonly Value[]): Value {
   const texts = args.map((arg) => String(arg instanceof Uint8Array ? Buffer.from(arg) : arg))
-  const time = texts[name === 'strftime' ? 1 : 0]
-  if (
-    time === undefined ||
-    /^subsec/i.test(time) ||
-    texts.some((text) => /^(now|localtime|utc)\b/i.test(text))
-  )
+  const times = name === 'timediff' ? [texts[0], texts[1]] : [texts[name === 'strftime' ? 1 : 0]]
+  const usesClock = times.some((time) => time === undefined || /^subsec/i.test(time))
+  if (usesClock || texts.some((text) => /^(now|localtime|utc)\b/i.test(text)))
     throw new Error(
       `${name}() cannot use the clock or the time zone: pass CURRENT_TIMESTAMP, which is in UTC`,
     )

@@ -11,15 +11,13 @@ export interface Script {
 
 export type Rows = readonly Readonly<Record<string, unknown>>[]
 
-const MAX_ROWS = 10_000
+const MAX_RESULT_BYTES = 4 << 20
 
-const READS: readonly number[] = [
+/** Not listed, and therefore rejected: ATTACH, transaction control, temporary objects, recursion. */
+const ALLOWED_ACTIONS: readonly number[] = [
   constants.SQLITE_SELECT,
   constants.SQLITE_READ,
   constants.SQLITE_FUNCTION,
-]
-/** Not listed, and therefore rejected: ATTACH, transaction control, temporary objects, recursion. */
-const WRITES: readonly number[] = [
   constants.SQLITE_INSERT,
   constants.SQLITE_UPDATE,
   constants.SQLITE_DELETE,
@@ -39,7 +37,7 @@ const WRITES: readonly number[] = [
 /** Full-text indexes and ALTER TABLE use the last two. */
 const PRAGMAS = ['table_info', 'index_list', 'foreign_key_list', 'data_version', 'quick_check']
 /** Tables whose content differs between members. */
-const LOCAL_TABLES = /\b(_raft|_raft_sync|dbstat|pragma_\w+)\b/i
+const LOCAL_TABLES = /\b(_raft|_raft_sync|dbstat|sqlite_stat\d|pragma_data_version)\b/i
 
 /** A string, a quoted name, a comment, a word or any other character. */
 const TOKEN = /'[^']*'?|"[^"]*"?|`[^`]*`?|\[[^\]]*\]?|--[^\n]*|\/\*[^]*?(?:\*\/|$)|\w+|[^]/g
@@ -52,28 +50,30 @@ export function encodeCommand(script: Script): Uint8Array {
 export class Sql {
   readonly #db: Database
   #context = newContext()
-  /** The actions that the running statement may take. Null for the state machine's own statements. */
-  #allowed: readonly number[] | null = null
+  /** False for the state machine's own statements, which are not restricted. */
+  #isClientRunning = false
 
   constructor(db: Database) {
     this.#db = db
     replaceFunctions(db, () => this.#context)
-    db.setAuthorizer((action, name, _, schema) =>
-      this.#isAllowed(action, name ?? '', schema) ? constants.SQLITE_OK : constants.SQLITE_DENY,
+    db.setAuthorizer((action, name, argument, schema) =>
+      !this.#isClientRunning || isAllowed(action, name ?? '', argument, schema)
+        ? constants.SQLITE_OK
+        : constants.SQLITE_DENY,
     )
   }
 
   execute(command: Uint8Array): Rows {
     const { time, seed, ...script } = JSON.parse(new TextDecoder().decode(command)) as Script &
       Context
-    return this.#run(script, [...READS, ...WRITES], { time, seed, draws: 0 })
+    return this.#run(script, { time, seed, draws: 0 })
   }
 
   query(script: Script): Rows {
-    // Some statements, such as VACUUM INTO, are not reported to the authorizer, but fail here.
+    // VACUUM INTO would write a file despite `query_only`, but fails inside a transaction.
     this.#db.exec('PRAGMA query_only = ON; BEGIN')
     try {
-      return this.#run(script, READS, newContext())
+      return this.#run(script, newContext())
     } finally {
       if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
       this.#db.exec('PRAGMA query_only = OFF')
@@ -95,20 +95,23 @@ export class Sql {
   }
 
   /** Returns the rows of the last statement. */
-  #run({ sql, params = {} }: Script, allowed: readonly number[], context: Context): Rows {
+  #run({ sql, params = {} }: Script, context: Context): Rows {
     if (LOCAL_TABLES.test(sql)) throw new Error(`${LOCAL_TABLES.exec(sql)?.[0]} is not replicated`)
     this.#context = context
-    this.#allowed = allowed
+    this.#isClientRunning = true
     try {
       let rows: Rows = []
       for (const text of splitStatements(sql)) {
         const statement = this.#read(text)
         statement.setAllowUnknownNamedParameters(true)
-        rows = collect(statement.iterate(params))
+        // Prefer `run`, whose errors have a code.
+        const hasRows = statement.columns().length > 0
+        rows = hasRows ? collect(statement.iterate(params)) : []
+        if (!hasRows) statement.run(params)
       }
       return rows
     } finally {
-      this.#allowed = null
+      this.#isClientRunning = false
     }
   }
 
@@ -117,14 +120,20 @@ export class Sql {
     statement.setReadBigInts(true)
     return statement
   }
+}
 
-  #isAllowed(action: number, name: string, schema: string | null): boolean {
-    if (this.#allowed === null) return true
-    if (action === constants.SQLITE_PRAGMA) return PRAGMAS.includes(name.toLowerCase())
-    // `CREATE TABLE temp.name` is reported as an ordinary table.
-    if (action === constants.SQLITE_INSERT && schema === 'temp') return false
-    return this.#allowed.includes(action)
-  }
+function isAllowed(
+  action: number,
+  name: string,
+  argument: string | null,
+  schema: string | null,
+): boolean {
+  // R-tree indexes read the page size.
+  if (action === constants.SQLITE_PRAGMA)
+    return PRAGMAS.includes(name.toLowerCase()) || (name === 'page_size' && argument === null)
+  // `CREATE TABLE temp.name` is reported as an ordinary table.
+  if (action === constants.SQLITE_INSERT && schema === 'temp') return false
+  return ALLOWED_ACTIONS.includes(action)
 }
 
 function newContext(): Context {
@@ -148,11 +157,16 @@ function* splitStatements(sql: string): Generator<string> {
   if (text.trim() !== '') yield text
 }
 
+/** Every member holds the result of a write in memory, so it must be small. */
 function collect(source: Iterable<object>): Rows {
   const rows = []
-  for (const row of source)
-    if (rows.push(toJson(row)) > MAX_ROWS)
-      throw new RangeError(`more than ${MAX_ROWS} rows: add a LIMIT`)
+  let bytes = 0
+  for (const row of source) {
+    rows.push(toJson(row))
+    bytes += JSON.stringify(rows.at(-1)).length
+    if (bytes > MAX_RESULT_BYTES)
+      throw new RangeError(`the result exceeds ${MAX_RESULT_BYTES} bytes: add a LIMIT`)
+  }
   return rows
 }
 

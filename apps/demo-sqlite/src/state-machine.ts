@@ -16,8 +16,13 @@ export interface Executor<Value> {
   execute(command: Uint8Array): Value
 }
 
-/** SQLite's codes for failures of this machine, such as a full disk, which other members may not have. */
-const LOCAL_FAILURES = [5, 7, 8, 10, 11, 13, 14, 15, 26]
+/** SQLite's codes for local failures, such as a full disk, which other members may not have. */
+const LOCAL_CODES = [5, 7, 8, 10, 11, 13, 14, 15, 26]
+/** The binding omits the code if a statement that returns rows fails. */
+const LOCAL_MESSAGES =
+  /^(database (is locked|or disk is full|disk image is malformed)|disk I\/O error|out of memory|unable to open|attempt to write a readonly|locking protocol|file is not a database)/
+/** A client can cause this one on every member, by misusing a full-text index. */
+const CORRUPT_VTAB = 267
 
 export class SqliteStateMachine<
   Value,
@@ -55,11 +60,10 @@ export class SqliteStateMachine<
         this.#db.exec(`UPDATE _raft SET applied = ${index}; COMMIT`)
         return { value }
       } catch (error) {
-        const { errcode = 0, message } = error as Error & { errcode?: number }
-        if (LOCAL_FAILURES.includes(errcode & 0xff)) throw error
+        if (isLocalFailure(error as Error)) throw error
         // The index need not advance. A replay of this command fails in the same way.
         if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
-        return { error: message }
+        return { error: (error as Error).message }
       }
     })
   }
@@ -122,7 +126,7 @@ function snapshotOf(path: string, temporary: string): AsyncIterable<Uint8Array> 
 
 function openDatabase(path: string, { isSnapshot = false } = {}): Database {
   const db = new DatabaseSync(path, { defensive: true })
-  if (!isSnapshot && !hasTable(db, '_raft') && hasTable(db, '%')) {
+  if (!isSnapshot && !hasTable(db, '_raft') && hasTable(db, '*')) {
     db.close()
     throw new Error(
       `other members would not receive the data in ${path}: import it with bootstrapFromState`,
@@ -140,6 +144,11 @@ function openDatabase(path: string, { isSnapshot = false } = {}): Database {
   return db
 }
 
+function isLocalFailure({ errcode, message }: Error & { errcode?: number }): boolean {
+  if (errcode === undefined) return LOCAL_MESSAGES.test(message)
+  return errcode !== CORRUPT_VTAB && LOCAL_CODES.includes(errcode & 0xff)
+}
+
 function hasTable(db: Database, pattern: string): boolean {
-  return db.prepare('SELECT 1 FROM sqlite_schema WHERE name LIKE ?').get(pattern) !== undefined
+  return db.prepare('SELECT 1 FROM sqlite_schema WHERE name GLOB ?').get(pattern) !== undefined
 }

@@ -92,6 +92,8 @@ test('statements that are unsafe to replicate are rejected and change nothing', 
     'INSERT INTO t (a) VALUES (1)',
     'UPDATE t SET b = date(a)',
     'UPDATE t SET b = unixepoch()',
+    "UPDATE t SET b = timediff(0, 'subsec')",
+    'SELECT zeroblob(3e6)',
     "UPDATE t SET b = time(0, 'localtime')",
     'UPDATE t SET b = last_insert_rowid()',
     'WITH RECURSIVE r(n) AS (SELECT 1 UNION SELECT n + 1 FROM r) SELECT count(*) FROM r',
@@ -100,7 +102,7 @@ test('statements that are unsafe to replicate are rejected and change nothing', 
     expect(machine.run(sql), sql).toHaveProperty('error')
     expect(() => machine.app.query({ sql }), sql).toThrow(/./)
   }
-  expect(() => machine.app.query({ sql: 'DELETE FROM t' })).toThrow(/not authorized/)
+  expect(() => machine.app.query({ sql: 'DELETE FROM t' })).toThrow(/readonly/)
   expect(machine.app.digest()).toBe(before)
   expect(existsSync(outside)).toBe(false)
 })
@@ -110,18 +112,27 @@ test('a script can change the schema, and use comments, triggers and full-text s
     CREATE TABLE a (text); -- ä; a comment
     CREATE VIRTUAL TABLE search USING fts5(text);
     CREATE TRIGGER copy AFTER INSERT ON a BEGIN INSERT INTO search VALUES (new.text); END;
+    CREATE VIRTUAL TABLE boxes USING rtree(id, x, y);
     ALTER TABLE a ADD n CHECK (n IS NOT 0); ALTER TABLE a RENAME TO b; CREATE INDEX i ON b (date(n));
     INSERT INTO b (text) VALUES ('größe; 😀 raft');;
     SELECT text FROM search('raft'); /* done */`)
   expect(result).toEqual({ value: [{ text: 'größe; 😀 raft' }] })
 })
 
+test.each(['', 'RETURNING n'])('a local failure of INSERT %s is thrown, not returned', (clause) => {
+  const machine = new Machine()
+  machine.run('CREATE TABLE t (n)')
+  using other = new DatabaseSync(machine.path)
+  other.exec('BEGIN IMMEDIATE')
+  expect(() => machine.run(`INSERT INTO t VALUES (1) ${clause}`)).toThrow('database is locked')
+})
+
 test('an existing database must be imported', async () => {
   const path = join(directory, 'existing.db')
   using db = new DatabaseSync(path)
-  db.exec('PRAGMA page_size = 1024; CREATE TABLE t AS SELECT 7 AS n')
+  db.exec('PRAGMA page_size = 1024; CREATE TABLE draft AS SELECT 7 AS n')
   expect(() => new Machine(path)).toThrow('import it with bootstrapFromState')
   const machine = new Machine()
   await machine.restore(existingDatabase(path, directory).snapshot())
-  expect(machine.app.query({ sql: 'SELECT n FROM t' })).toEqual([{ n: 7 }])
+  expect(machine.app.query({ sql: 'SELECT n FROM draft' })).toEqual([{ n: 7 }])
 })

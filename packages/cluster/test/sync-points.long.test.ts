@@ -104,6 +104,32 @@ describe.each([false, true])('with workerThread: %s', (workerThread) => {
     expect((await restored.node.propose(COMMAND)).result).toBe(24)
   })
 
+  test('a restore of a backup is resumed after a crash before its sync point', async () => {
+    const original = await start('original', new Database())
+    await original.node.propose(COMMAND)
+    await restoreBackup(await buffer(original.backup()), { location: join(root, 'restored') })
+    const database = new Database()
+    const stateMachine: StateMachine<number> = {
+      ...database.open(),
+      async restore(chunks) {
+        database.synced = (await json(chunks)) as Database['synced']
+        throw new Error('crash')
+      },
+    }
+    await expect(start('restored', database, { stateMachine })).rejects.toThrow('crash')
+    const { node } = await start('restored', database)
+    expect((await node.propose(COMMAND)).result).toBe(2)
+  })
+
+  test('an error from apply names the entry', async () => {
+    const database = new Database()
+    const stateMachine = { ...database.open(), apply: () => JSON.parse('poison') }
+    const member = await start('a', database, { stateMachine })
+    await expect(member.node.propose(COMMAND)).rejects.toMatchObject({ code: 'STOPPED' })
+    expect(String(await member.node.stopped)).toMatch(/JSON \(while applying log entry 3\)$/)
+    await Promise.allSettled([member.close()])
+  })
+
   test('a failed snapshot fails the backup, and is logged', async () => {
     const database = new Database()
     database.failure = new Error('ENOSPC')

@@ -47,7 +47,7 @@ export interface StateMachine<Result = unknown> {
 
   /**
    * Applies committed commands in order and returns one result for each, in the same order. The
-   * result must not depend on how commands are grouped into calls.
+   * result must not depend on how commands are grouped into calls, and `commands` may be empty.
    */
   apply(commands: readonly Command[]): readonly Result[] | Promise<readonly Result[]>
 

@@ -192,12 +192,15 @@ function commandsAmong(entries: readonly Entry[]): readonly Command[] {
 /**
  * Names the failed entries in an error from `apply`. The error object is kept if possible, because
  * programs recognize it by its identity, class or code.
+ *
+ * @internal
  */
-function withEntries(error: unknown, commands: readonly Command[]): Error {
+export function withEntries(error: unknown, commands: readonly Command[]): Error {
   const [from, to] = [commands[0]?.index, commands.at(-1)?.index]
   const note = `(while applying log ${from === to ? `entry ${from}` : `entries ${from} to ${to}`})`
   if (error instanceof Error) {
     const { message, stack } = error
+    if (String(message).endsWith(note)) return error
     if (Reflect.set(error, 'message', `${message} ${note}`)) {
       // An uncaught error is printed by its stack, which has its own copy of the message.
       Reflect.set(error, 'stack', stack?.replace(/(?=\n\s+at )|$/, ` ${note}`))

@@ -50,6 +50,10 @@ export function checkStateMachine(machine: StateMachine | DurableStateMachine): 
     checkInteger(`${name}.durableIndex`, machine.durableIndex ?? 0)
     if (machine.saveSyncPoint === undefined) return
     checkMethods(name, machine, ['saveSyncPoint'])
+    // Without these, a restart would apply commands twice, or find that the log has a gap.
+    for (const property of ['durableIndex', 'syncPoint'])
+      if (!(property in machine))
+        throw new TypeError(`${name} has saveSyncPoint, so it also needs ${property}`)
     checkString(`${name}.syncPoint`, machine.syncPoint ?? '')
   }
 }

@@ -45,11 +45,15 @@ export async function restoreState(
 }
 
 /** Throws `STATE_MISSING` if there is a gap between a state machine's own data and the log. */
-export function checkDurableSnapshot({ compacted }: Stored, snapshot: SnapshotMeta | null): void {
+export function checkDurableSnapshot(
+  { compacted }: Stored,
+  snapshot: SnapshotMeta | null,
+  kind = 'snapshot',
+): void {
   if (compacted.index <= indexOf(snapshot)) return
   throw new RaftError(
     'STATE_MISSING',
-    `the log starts at entry ${compacted.index + 1}, and the newest snapshot of the state ` +
+    `the log starts at entry ${compacted.index + 1}, and the newest ${kind} of the state ` +
       `machine ends at ${indexOf(snapshot)}: start the node with the state that belongs to its log. ` +
       'If that state is lost, replace this member',
   )
@@ -90,7 +94,7 @@ async function restoreSynced(parts: Dependencies<SyncedStateMachine>): Promise<R
   const own = loadSyncPoint(stored, stateMachine, id)
   const copy = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
   const snapshot = own ?? copy
-  checkDurableSnapshot(stored, snapshot)
+  checkDurableSnapshot(stored, snapshot, 'sync point')
   warnOfMissingSafeguard(parts, null)
   let appliedIndex = Math.max(stateMachine.durableIndex ?? 0, indexOf(own))
   if (own === null && copy !== null) {

@@ -90,6 +90,6 @@ function reject(reason: string): never {
   throw new RaftError(
     'WRONG_STORAGE',
     `${reason}; neither the state nor the storage was modified. Check both locations. ` +
-      'A new member must start with an empty state, and bootstrapFromState imports existing data',
+      'If the right data is lost, replace this member with one whose state is empty',
   )
 }

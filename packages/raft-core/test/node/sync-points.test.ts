@@ -50,6 +50,13 @@ test('the log is not compacted, and no command is applied, while a sync is pendi
   expect(machineOf(world, 'a').state).toEqual(numbers(8))
 })
 
+test.each(['durableIndex', 'syncPoint'])('a state machine without %s is rejected', async (name) => {
+  await using world = new World()
+  const stateMachine = new SyncedListMachine()
+  Reflect.deleteProperty(stateMachine, name)
+  await expect(world.start('a', { stateMachine })).rejects.toThrow(`also needs ${name}`)
+})
+
 test('a failed sync stops the node', async () => {
   await using world = await startCluster('a')
   const failure = (machineOf(world, 'a').syncs.failure = new Error('EIO'))

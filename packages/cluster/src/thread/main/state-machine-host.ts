@@ -8,6 +8,7 @@ import {
   type StateMachine,
   type Term,
   type Waiting,
+  withEntries,
 } from '@coracle/raft-core'
 import type { MainCalls, ToWorker } from '../shared/calls.ts'
 import type { Streams } from '../shared/streams.ts'
@@ -72,11 +73,15 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     machine: Pick<StateMachine<Result>, 'apply'>,
     commands: readonly Command[],
   ): Promise<void> {
-    const applying = machine.apply(commands)
-    const results = checkResults<Result>(
-      commands,
-      Array.isArray(applying) ? applying : await applying,
-    )
+    let results: readonly Result[]
+    try {
+      const applying = machine.apply(commands)
+      results = Array.isArray(applying) ? applying : await applying
+    } catch (error) {
+      // The application receives this object, and not the copy that the worker's node annotates.
+      throw withEntries(error, commands)
+    }
+    checkResults(commands, results)
     const batch = new Map(commands.map(({ index }, at) => [index, results[at] as Result]))
     this.#results = [batch, ...this.#results.slice(0, 1)]
     this.appliedIndex = commands.at(-1)?.index ?? this.appliedIndex

@@ -6,7 +6,7 @@ import type { Scheduler } from '../scheduler.ts'
 import { encodeSyncPoint, type SyncedStateMachine } from '../sync-point.ts'
 import { withClusterId } from './durable-state.ts'
 import { discardSnapshot, type MemoryState } from './memory-state.ts'
-import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
+import { type SnapshotInterval, SnapshotReadError, type StateSnapshots } from './state-snapshots.ts'
 
 interface Dependencies {
   readonly raft: Pick<Raft, 'id' | 'clusterId'>
@@ -41,14 +41,6 @@ export class SyncedState implements StateSnapshots {
     return this.#isSyncing || this.#parts.copies.isReadingState
   }
 
-  prepare(): Promise<void> | undefined {
-    return this.#parts.copies.prepare()
-  }
-
-  canTake(): boolean {
-    return this.#parts.copies.canTake()
-  }
-
   async sync(meta: SnapshotMeta): Promise<SnapshotInterval> {
     const hadData = this.hasData
     this.#stored = null
@@ -58,11 +50,21 @@ export class SyncedState implements StateSnapshots {
     return 0
   }
 
-  /** Saves a sync point first. Otherwise, a restart would restore the node's own snapshot. */
+  /**
+   * Saves a sync point first, or a restart would restore the node's own snapshot. That must also precede
+   * `prepareSnapshot`, which may capture the state (see `loadSyncPoint`).
+   */
   async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
+    const { copies } = this.#parts
     await this.#saveSyncPoint(meta)
-    const taking = this.#parts.copies.take(meta)
-    this.#resume()
+    let taking: Promise<SnapshotInterval>
+    try {
+      for (let work = copies.prepare(); work !== undefined; work = copies.prepare()) await work
+      if (!copies.canTake()) throw new SnapshotReadError(new Error('canSnapshot returned false'))
+      taking = copies.take(meta)
+    } finally {
+      this.#resume()
+    }
     return await this.#store(meta, taking)
   }
 
