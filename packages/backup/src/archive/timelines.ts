@@ -109,6 +109,21 @@ export function lastActiveTime({ last, heartbeat }: Pick<Timeline, 'last' | 'hea
   return Math.max(last.time, heartbeat?.time ?? 0)
 }
 
+/** How far the clock of a replaced agent may be ahead of its successor's. */
+const TAKEOVER_SKEW_MS = 2_000
+
+/**
+ * Whether a cluster kept writing to the timeline after another timeline began. A replaced agent can
+ * still upload its last file, dated by its own clock. A running cluster also renews its heartbeat.
+ */
+export function isActiveAfter(
+  { last, heartbeat }: Pick<Timeline, 'last' | 'heartbeat'>,
+  began: number,
+): boolean {
+  if (heartbeat === null) return last.time > began
+  return heartbeat.time > began || last.time > began + TAKEOVER_SKEW_MS
+}
+
 /**
  * Returns the time up to which all writes are backed up, assuming that the files up to `last` are
  * intact. `header` is the header of `last`, or null if it is unreadable.

@@ -1,7 +1,7 @@
 /** Detects whether several clusters are writing to the same archive. */
 import type { Origin } from '../archive/archive.ts'
 import { isShared, readHeartbeat, remainingMs } from '../archive/heartbeat.ts'
-import { lastActiveTime, type Timeline } from '../archive/timelines.ts'
+import { isActiveAfter, type Timeline } from '../archive/timelines.ts'
 import { sleepOrThrow } from '../base/clock.ts'
 import type { Reader } from './files.ts'
 
@@ -11,7 +11,7 @@ const POLL_MS = 500
 export function findConcurrent(timelines: readonly Timeline[]): readonly Timeline[] {
   const newest = timelines.at(-1)
   if (newest === undefined) return []
-  return timelines.filter((each) => each === newest || lastActiveTime(each) > newest.began)
+  return timelines.filter((each) => each === newest || isActiveAfter(each, newest.began))
 }
 
 /**

@@ -10,7 +10,7 @@ import {
   writeHeartbeat,
 } from '../archive/heartbeat.ts'
 import { type ArchiveFile, heartbeatName, parseTime } from '../archive/names.ts'
-import { lastActiveTime } from '../archive/timelines.ts'
+import { isActiveAfter } from '../archive/timelines.ts'
 import { describe, isForbidden } from '../base/error.ts'
 import { fetchVoters, HistoryError } from './history.ts'
 import type { Journal } from './journal.ts'
@@ -147,6 +147,6 @@ export class Ownership {
     for await (const file of archive.listFiles(other, { fromRevision, signal })) last = file
     this.#lastRevisions.set(other, last?.revision ?? 0)
     if (last === undefined) return false
-    return other > this.#timeline || lastActiveTime({ last, heartbeat }) > parseTime(this.#timeline)
+    return other > this.#timeline || isActiveAfter({ last, heartbeat }, parseTime(this.#timeline))
   }
 }
