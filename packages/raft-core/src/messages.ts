@@ -190,8 +190,14 @@ export interface HeartbeatReply extends Header<'heartbeat-reply'>, WithPriority 
   readonly promiseMs: number
 }
 
+/** Lets `sharedTransport` carry the traffic of Raft groups in a message that has no effect of its own. */
+interface WithGroups {
+  /** Opaque bytes. A node never acts on them, and older releases drop them. */
+  readonly groups?: Uint8Array
+}
+
 /** Starts a snapshot transfer (Fig. 13). The reply is an {@link AppendEntriesReply}. */
-export interface InstallSnapshot extends Header<'install-snapshot'>, WithClusterId {
+export interface InstallSnapshot extends Header<'install-snapshot'>, WithClusterId, WithGroups {
   readonly meta: SnapshotMeta
   /**
    * Set if the sender supports incremental snapshots, which omit data that the receiver already
@@ -241,7 +247,7 @@ export interface BatchOrder {
 }
 
 /** Proposals that a follower forwards to the leader (§8). */
-export interface Propose extends Header<'propose'> {
+export interface Propose extends Header<'propose'>, WithGroups {
   /** The id of this batch, chosen by the sender and never reused. */
   readonly id: number
   readonly commands: readonly Uint8Array[]

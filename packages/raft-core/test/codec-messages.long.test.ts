@@ -286,11 +286,11 @@ describe('a message from an older version', () => {
 
   const REPLIES = ['heartbeat-reply', 'append-entries-reply'] as const
 
-  /** Version 10 added one trailing byte to these types. */
+  /** Version 10 added one trailing byte to these types, and two to `propose`. */
   function asVersion9(message: Message): Uint8Array {
-    const hasFlag = ['propose', 'propose-reply', ...REPLIES].includes(message.type)
+    const hasFlag = ['install-snapshot', 'propose-reply', ...REPLIES].includes(message.type)
     return encodeMessage(message)
-      .slice(0, hasFlag ? -1 : undefined)
+      .slice(0, message.type === 'propose' ? -2 : hasFlag ? -1 : undefined)
       .with(0, 9)
   }
 

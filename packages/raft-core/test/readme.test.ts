@@ -33,12 +33,12 @@ test('README.md lists every error code', async () => {
   for (const code of codes) expect(readme).toContain(`\`${code}\``)
 })
 
-test('the docs list every file in the protocol, node and transport directories', async () => {
+test('the docs list every file in the protocol, node, groups and transport directories', async () => {
   const page =
     (await textOf('../../apps/docs/internals/architecture.md')) + (await textOf('src/README.md'))
-  const files = Object.keys(import.meta.glob('../src/{protocol,node,transport}/**/*.ts')).map(
-    (path) => path.split('/').at(-1),
-  )
+  const files = Object.keys(
+    import.meta.glob('../src/{protocol,node,groups,transport}/**/*.ts'),
+  ).map((path) => path.split('/').at(-1))
   expect(files.length).toBeGreaterThan(40)
   for (const file of files) expect(page).toContain(`\`${file}\``)
   // Ignore file names inside links. They refer to other packages, and the documentation link test

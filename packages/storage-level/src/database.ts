@@ -7,6 +7,8 @@ import { keyName, type KeyRange } from './keys.ts'
 /** A larger value gets its own buffer, so that the shared buffer stays small. */
 const MAX_REUSED_BYTES = 1 << 20
 
+const ALL_KEYS: KeyRange = { gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) }
+
 /** Callback that serializes a value. */
 export type Fill = (writer: Writer) => void
 
@@ -15,6 +17,9 @@ export interface Batch {
   put(key: Uint8Array, fill: Fill, capacityBytes?: number): void
   delete(key: Uint8Array): void
 }
+
+/** The records of one storage: an entire database, or one group's part of it. */
+export type Keyspace = Pick<Database, keyof Database>
 
 /**
  * A LevelDB wrapper that checksums every value and adds the directory and key to errors. LevelDB's
@@ -99,9 +104,9 @@ export class Database {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  /** Runs a full LevelDB compaction to reclaim space from deleted and overwritten values. */
-  async rewrite(): Promise<void> {
-    await this.#attempt(() => this.#engine.compactRange(Uint8Array.of(0), Uint8Array.of(0xff)))
+  /** Runs a LevelDB compaction to reclaim space from deleted and overwritten values. */
+  async rewrite({ gte, lt }: KeyRange = ALL_KEYS): Promise<void> {
+    await this.#attempt(() => this.#engine.compactRange(gte, lt))
   }
 
   async close(): Promise<void> {

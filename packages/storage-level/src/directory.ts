@@ -11,7 +11,7 @@ import {
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'
-import { FORMAT_KEY, FORMAT_VERSION } from './keys.ts'
+import { FORMAT_KEY, FORMAT_VERSION, SHARED_FORMAT_VERSION } from './keys.ts'
 import { WriteSequence } from './write-sequence.ts'
 import { syncPath } from './sync-directory.ts'
 
@@ -31,6 +31,8 @@ export interface DirectoryOptions {
   /** The engine that `createEngine` returns. Default LevelDB. */
   readonly engineName?: EngineName
   readonly createEngine: (location: string) => Engine
+  /** Whether the directory holds many groups. Default false. */
+  readonly isShared?: boolean
 }
 
 /**
@@ -112,13 +114,20 @@ async function readSize(path: string): Promise<number> {
 async function checkFormat(
   database: Database,
   before: Inspection,
-  { createIfMissing }: DirectoryOptions,
+  { createIfMissing, isShared = false }: DirectoryOptions,
 ): Promise<void> {
   const { location } = database
   const version = await database.read(FORMAT_KEY, (reader) => reader.u32())
-  if (version === FORMAT_VERSION) return
-  if (version !== undefined)
-    throw newerFormatError(location, { found: version, supported: FORMAT_VERSION })
+  const supported = isShared ? SHARED_FORMAT_VERSION : FORMAT_VERSION
+  if (version === supported) return
+  if (version === FORMAT_VERSION || version === SHARED_FORMAT_VERSION) {
+    const [content, opener] = isShared
+      ? ['one node', 'levelStorage']
+      : ['many groups', 'sharedLevelStorage']
+    const message = `contains the data of ${content}; open it with ${opener}`
+    throw new StorageError('NOT_A_STORAGE', message, { location })
+  }
+  if (version !== undefined) throw newerFormatError(location, { found: version, supported })
   const all = { gte: new Uint8Array(), lt: Uint8Array.of(0xff, 0xff) }
   if ((await database.keys(all, { limit: 1 })).length > 0)
     throw new StorageError('NOT_A_STORAGE', "contains another application's database", {
@@ -126,7 +135,7 @@ async function checkFormat(
     })
   if (before.hasData || !createIfMissing) throw lostDataError(location)
   await database.write((batch) => {
-    batch.put(FORMAT_KEY, (writer) => writer.u32(FORMAT_VERSION))
+    batch.put(FORMAT_KEY, (writer) => writer.u32(supported))
     WriteSequence.create(batch)
   })
 }

@@ -5,7 +5,7 @@
  */
 import type { Entry, LogIndex, LogOutline } from '@coracle/raft-core'
 import { ENTRY_OVERHEAD_BYTES, readEntry, type Reader, writeEntry } from '@coracle/raft-core/codec'
-import type { Batch, Database } from './database.ts'
+import type { Batch, Keyspace } from './database.ts'
 import { entryKey, entryKeys } from './keys.ts'
 
 /** Maximum size of a multi-entry record. Limits read amplification when fetching a single entry. */
@@ -52,7 +52,7 @@ export interface Truncation {
 
 /** Plans a truncation of all entries at or after `from`. Compacted entries are not rewritten. */
 export async function truncation(
-  database: Database,
+  database: Keyspace,
   { from, compacted }: { readonly from: LogIndex; readonly compacted: LogIndex },
 ): Promise<Truncation> {
   const removed = await database.keys(entryKeys(from))
@@ -67,7 +67,7 @@ export async function truncation(
  * mismatch. Returns at least one entry, even if it exceeds `maxBytes`.
  */
 export async function readEntries(
-  database: Database,
+  database: Keyspace,
   outline: LogOutline,
   {
     from,

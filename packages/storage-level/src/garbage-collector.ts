@@ -1,4 +1,4 @@
-import type { Database } from './database.ts'
+import type { Keyspace } from './database.ts'
 import type { KeyRange } from './keys.ts'
 
 /**
@@ -11,12 +11,12 @@ const STEP_KEYS = 500
  * stalling appends. After a crash, collection resumes at the next startup.
  */
 export class GarbageCollector {
-  readonly #database: Database
+  readonly #database: Keyspace
   readonly #ranges: KeyRange[] = []
   #work: Promise<void> | null = null
   #stopping = false
 
-  constructor(database: Database) {
+  constructor(database: Keyspace) {
     this.#database = database
   }
 

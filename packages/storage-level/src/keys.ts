@@ -17,14 +17,27 @@ import type { LogIndex } from '@coracle/raft-core'
  *
  * Every value starts with a CRC-32 of its key and content. Metadata records then store their write
  * number (see write-sequence.ts).
+ *
+ * A shared directory has its own `f` and `b` records, and these:
+ *
+ * | key | value |
+ * |---|---|
+ * | `n` | metadata: the number of groups that were ever created |
+ * | `g` group | the name and state of the group with this number |
+ * | `d` group key | one of the above records of that group, except `f` |
  */
 export const FORMAT_VERSION = 1
+/** The upper half marks the kind of directory. Releases without groups reject it as a newer format. */
+export const SHARED_FORMAT_VERSION = 0x1_00_01
 
 const BOUNDS = letter('b')
 const CHUNK = letter('c')
+const DATA = letter('d')
 const ENTRY = letter('e')
+const GROUP = letter('g')
 
 export const FORMAT_KEY: Uint8Array = Uint8Array.of(letter('f'))
+export const GROUP_COUNT_KEY: Uint8Array = Uint8Array.of(letter('n'))
 export const HARD_STATE_KEY: Uint8Array = Uint8Array.of(letter('h'))
 export const MEMBERSHIPS_KEY: Uint8Array = Uint8Array.of(letter('m'))
 export const OWNER_KEY: Uint8Array = Uint8Array.of(letter('o'))
@@ -39,6 +52,16 @@ export interface KeyRange {
 
 export const BOUNDS_KEYS: KeyRange = { gte: Uint8Array.of(BOUNDS), lt: Uint8Array.of(BOUNDS + 1) }
 export const CHUNK_KEYS: KeyRange = { gte: Uint8Array.of(CHUNK), lt: Uint8Array.of(CHUNK + 1) }
+export const GROUP_KEYS: KeyRange = { gte: Uint8Array.of(GROUP), lt: Uint8Array.of(GROUP + 1) }
+
+export function groupKey(group: number): Uint8Array {
+  return numbered(GROUP, group)
+}
+
+/** Returns the range of a group's data. `gte` is also the prefix of its keys. */
+export function dataKeys(group: number): KeyRange {
+  return { gte: numbered(DATA, group), lt: numbered(DATA, group + 1) }
+}
 
 export function boundsKey(write: number): Uint8Array {
   return numbered(BOUNDS, write)
@@ -73,6 +96,7 @@ export function numberIn(key: Uint8Array): number {
 
 /** Formats a key for error messages, for example `e/42`. */
 export function keyName(key: Uint8Array): string {
+  if (key[0] === DATA) return `d/${numberIn(key)}/${keyName(key.subarray(9))}`
   const numbers = Array.from({ length: (key.byteLength - 1) / 8 }, (_, i) =>
     numberIn(key.subarray(i * 8)),
   )

@@ -24,8 +24,7 @@ import {
   writeOwner,
   writeTermRuns,
 } from '@coracle/raft-core/codec'
-import type { Database } from './database.ts'
-import { type DirectoryOptions, openDirectory } from './directory.ts'
+import type { Keyspace } from './database.ts'
 import { putEntries, readEntries, truncation, type Truncation } from './entry-records.ts'
 import { entryKeys, HARD_STATE_KEY, MEMBERSHIPS_KEY, OWNER_KEY, TERM_RUNS_KEY } from './keys.ts'
 import { type RecordBatch, WriteSequence } from './write-sequence.ts'
@@ -34,7 +33,7 @@ import { GarbageCollector } from './garbage-collector.ts'
 
 /** Resources held by an open storage. */
 interface Opened {
-  readonly database: Database
+  readonly database: Keyspace
   readonly writes: WriteSequence
   readonly collector: GarbageCollector
   readonly snapshots: LevelSnapshots
@@ -42,16 +41,14 @@ interface Opened {
   readonly stored: Stored
 }
 
-/** The implementation of `levelStorage`, for any LevelDB-compatible engine. */
+/** A Raft storage in a directory of its own, or in a group's part of a shared one. */
 export class LevelStorage implements Storage {
-  readonly #location: string
-  readonly #options: DirectoryOptions
+  readonly #open: () => Promise<Keyspace>
   readonly #lifecycle = new StorageLifecycle<Opened>({ release, mayRetryLoad: true })
   #outline: LogOutline = new LogOutline()
 
-  constructor(location: string, options: DirectoryOptions) {
-    this.#location = location
-    this.#options = options
+  constructor(open: () => Promise<Keyspace>) {
+    this.#open = open
   }
 
   async load(): Promise<Stored> {
@@ -155,7 +152,7 @@ export class LevelStorage implements Storage {
   }
 
   async #acquire(): Promise<Opened> {
-    const database = await openDirectory(this.#location, this.#options)
+    const database = await this.#open()
     try {
       return await this.#loadFrom(database)
     } catch (error) {
@@ -164,7 +161,7 @@ export class LevelStorage implements Storage {
     }
   }
 
-  async #loadFrom(database: Database): Promise<Opened> {
+  async #loadFrom(database: Keyspace): Promise<Opened> {
     const writes = await WriteSequence.open(database)
     const collector = new GarbageCollector(database)
     const outline = await loadOutline(database, writes)
@@ -189,7 +186,7 @@ async function release({ collector, database }: Opened): Promise<void> {
 }
 
 /** Loads the log metadata and membership entries, without reading other entries. */
-async function loadOutline(database: Database, writes: WriteSequence): Promise<LogOutline> {
+async function loadOutline(database: Keyspace, writes: WriteSequence): Promise<LogOutline> {
   const { compacted, lastIndex } = writes.bounds
   const termRuns = (await writes.readRecord(TERM_RUNS_KEY, readTermRuns)) ?? []
   const indexes = (await writes.readRecord(MEMBERSHIPS_KEY, readIndexes)) ?? []

@@ -6,7 +6,7 @@ import {
   type Writer,
   writeSnapshotMeta,
 } from '@coracle/raft-core/codec'
-import type { Database } from './database.ts'
+import type { Keyspace } from './database.ts'
 import { CHUNK_KEYS, chunkKey, chunkKeys, numberIn, SNAPSHOT_KEY } from './keys.ts'
 import type { WriteSequence } from './write-sequence.ts'
 import type { GarbageCollector } from './garbage-collector.ts'
@@ -26,7 +26,7 @@ interface StoredMeta {
  * one small atomic write. The previous snapshot is deleted once it has no readers.
  */
 export class LevelSnapshots {
-  readonly #database: Database
+  readonly #database: Keyspace
   readonly #writes: WriteSequence
   readonly #collector: GarbageCollector
   #newest: StoredMeta | null
@@ -40,7 +40,7 @@ export class LevelSnapshots {
 
   private constructor(
     parts: {
-      readonly database: Database
+      readonly database: Keyspace
       readonly writes: WriteSequence
       readonly collector: GarbageCollector
     },
@@ -56,7 +56,7 @@ export class LevelSnapshots {
 
   /** Loads the latest snapshot's metadata and deletes orphaned chunks left by a crash. */
   static async open(
-    database: Database,
+    database: Keyspace,
     writes: WriteSequence,
     collector: GarbageCollector,
   ): Promise<LevelSnapshots> {
@@ -156,12 +156,12 @@ class SnapshotWriter {
   readonly generation: number
   /** The number of bytes received so far. */
   bytes = 0
-  readonly #database: Database
+  readonly #database: Keyspace
   #chunkCount = 0
   readonly #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
   #filled = 0
 
-  constructor(database: Database, generation: number) {
+  constructor(database: Keyspace, generation: number) {
     this.#database = database
     this.generation = generation
   }

@@ -1,7 +1,7 @@
 import type { LogIndex, Position } from '@coracle/raft-core'
 import { ORIGIN } from '@coracle/raft-core'
 import { type Reader, readPosition, type Writer, writePosition } from '@coracle/raft-core/codec'
-import type { Batch, Database, Fill } from './database.ts'
+import type { Batch, Fill, Keyspace } from './database.ts'
 import { BOUNDS_KEYS, boundsKey, numberIn } from './keys.ts'
 
 /** The log's index range. */
@@ -23,21 +23,21 @@ export interface RecordBatch extends Batch {
  * missing or duplicate header, or as a record with a stale write number.
  */
 export class WriteSequence {
-  readonly #database: Database
+  readonly #database: Keyspace
   #number: number
   #bounds: Bounds
   /** Sequence number of the last write to each metadata record, by key prefix. */
   #records: ReadonlyMap<number, number>
   #last: Promise<void> = Promise.resolve()
 
-  private constructor(database: Database, number: number, header: WriteHeader) {
+  private constructor(database: Keyspace, number: number, header: WriteHeader) {
     this.#database = database
     this.#number = number
     this.#bounds = header.bounds
     this.#records = header.records
   }
 
-  static async open(database: Database): Promise<WriteSequence> {
+  static async open(database: Keyspace): Promise<WriteSequence> {
     const [key, other] = await database.keys(BOUNDS_KEYS, { limit: 2 })
     if (key === undefined) throw database.corruption('the header of the last write is missing')
     if (other !== undefined) throw database.corruption('a write was lost: there are two headers')

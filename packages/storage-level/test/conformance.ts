@@ -2,13 +2,14 @@ import { copyFileSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Storage } from '@coracle/raft-core'
+import { type Storage, wrapStorage } from '@coracle/raft-core'
 import { storageConformance } from '@coracle/raft-core/conformance'
 import { ClassicLevel } from 'classic-level'
 import { test } from 'vitest'
 import type { Engine } from '../src/engine.ts'
-import { levelStorage } from '../src/index.ts'
-import { CHUNK_KEYS } from '../src/keys.ts'
+import { levelStorage, type LevelStorageOptions, sharedLevelStorage } from '../src/index.ts'
+import { CHUNK_KEYS, dataKeys, type KeyRange } from '../src/keys.ts'
+import { prefixed } from '../src/shared/group-keyspace.ts'
 
 /** A data directory, plus the storage instances abandoned by simulated crashes. */
 interface Disk {
@@ -65,9 +66,9 @@ function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0
 }
 
-async function damageSnapshot(engine: Engine): Promise<void> {
+async function damageSnapshot(engine: Engine, chunks: KeyRange): Promise<void> {
   await engine.open()
-  const [key] = await engine.keys({ ...CHUNK_KEYS, limit: 1 }).all()
+  const [key] = await engine.keys({ ...chunks, limit: 1 }).all()
   const value = (await engine.get(key!))!
   value[value.length >> 1] = (value[value.length >> 1] ?? 0) ^ 4
   const batch = engine.batch()
@@ -76,14 +77,35 @@ async function damageSnapshot(engine: Engine): Promise<void> {
   await engine.close()
 }
 
+/** Tests a group that is the only one in its shared directory. */
+export function testGroupConformance(
+  options: Partial<LevelStorageOptions> = {},
+  createEngine?: (location: string) => Engine,
+): void {
+  const prefix = dataKeys(0).gte
+  testConformance({
+    fsync: false,
+    chunks: { gte: prefixed(prefix, CHUNK_KEYS.gte), lt: prefixed(prefix, CHUNK_KEYS.lt) },
+    ...(createEngine && { createEngine }),
+    open(own) {
+      const disk = sharedLevelStorage({ ...options, ...own })
+      const storage = disk.group('room-7')
+      return wrapStorage(storage, { [Symbol.asyncDispose]: () => storage.close().then(disk.close) })
+    },
+  })
+}
+
 export function testConformance({
   fsync,
   open = levelStorage,
+  chunks = CHUNK_KEYS,
   createEngine = (path) =>
     new ClassicLevel<Uint8Array, Uint8Array>(path, { keyEncoding: 'view', valueEncoding: 'view' }),
 }: {
   fsync: boolean
-  open?: typeof levelStorage
+  open?: (options: LevelStorageOptions) => Storage
+  /** The keys of the snapshot's chunks. */
+  chunks?: KeyRange
   createEngine?: (location: string) => Engine
 }): void {
   storageConformance<Disk>({
@@ -98,7 +120,7 @@ export function testConformance({
       await rm(disk.root, { recursive: true })
     },
     crash,
-    damageSnapshot: ({ location }) => damageSnapshot(createEngine(location)),
+    damageSnapshot: ({ location }) => damageSnapshot(createEngine(location), chunks),
     exclusive: true,
     multipleDisks: true,
   })

@@ -18,6 +18,7 @@ import type { AppendBatch, Entry, Stored } from '@coracle/raft-core'
 import { crc32 } from '@coracle/raft-core/codec'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { openDirectory } from '../src/directory.ts'
 import { levelStorage, StorageError } from '../src/index.ts'
 import {
   boundsKey,
@@ -441,7 +442,9 @@ describe('write failures', () => {
       return engine
     }
     return {
-      storage: new LevelStorage(location, { fsync: true, createIfMissing: true, createEngine }),
+      storage: new LevelStorage(() =>
+        openDirectory(location, { fsync: true, createIfMissing: true, createEngine }),
+      ),
       break: () => {
         broken = true
       },

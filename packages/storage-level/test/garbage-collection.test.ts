@@ -6,6 +6,7 @@ import type { AppendBatch } from '@coracle/raft-core'
 import { eventually } from '@coracle/tooling-test-support'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { openDirectory } from '../src/directory.ts'
 import type { Engine as StorageEngine } from '../src/engine.ts'
 import { CHUNK_KEYS, chunkKey, entryKeys, numberIn } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
@@ -24,7 +25,9 @@ function open(): LevelStorage {
     engine = new ClassicLevel(path, { keyEncoding: 'view', valueEncoding: 'view' })
     return engine
   }
-  return new LevelStorage(location, { fsync: false, createIfMissing: true, createEngine })
+  return new LevelStorage(() =>
+    openDirectory(location, { fsync: false, createIfMissing: true, createEngine }),
+  )
 }
 
 function batch(from: number, to: number): AppendBatch {

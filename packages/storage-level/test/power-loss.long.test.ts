@@ -6,6 +6,7 @@ import type { Entry } from '@coracle/raft-core'
 import { seededRandom } from '@coracle/raft-core/conformance'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { openDirectory } from '../src/directory.ts'
 import { LevelStorage } from '../src/level-storage.ts'
 
 let root = ''
@@ -18,16 +19,18 @@ afterEach(() => rm(root, { recursive: true }))
 
 /** Opens a storage with a small write buffer, so that LevelDB rotates its log often. */
 function openStorage(): LevelStorage {
-  return new LevelStorage(location, {
-    fsync: false,
-    createIfMissing: true,
-    createEngine: (path) =>
-      new ClassicLevel(path, {
-        keyEncoding: 'view',
-        valueEncoding: 'view',
-        writeBufferSize: 64 << 10,
-      }),
-  })
+  return new LevelStorage(() =>
+    openDirectory(location, {
+      fsync: false,
+      createIfMissing: true,
+      createEngine: (path) =>
+        new ClassicLevel(path, {
+          keyEncoding: 'view',
+          valueEncoding: 'view',
+          writeBufferSize: 64 << 10,
+        }),
+    }),
+  )
 }
 
 async function append(storage: LevelStorage, index: number, dataBytes: number): Promise<void> {

@@ -6,10 +6,10 @@ import { Readable } from 'node:stream'
 import { bootstrapMembership, copyStorage, ORIGIN, type Storage } from '@coracle/raft-core'
 import { storageProcessTests } from '@coracle/tooling-test-support'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
-import { levelStorage } from '../src/index.ts'
+import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 import type { RocksDatabase } from '../src/rocksdb-binding.ts'
 import { RocksDbEngine } from '../src/rocksdb-engine.ts'
-import { copyLiveDirectory, testConformance } from './conformance.ts'
+import { copyLiveDirectory, testConformance, testGroupConformance } from './conformance.ts'
 import { hasRocksDb, loadBinding, rocksStorage } from './rocksdb.ts'
 
 let root = ''
@@ -58,6 +58,24 @@ async function flipBit(path: string): Promise<void> {
   bytes[path.endsWith('.blob') ? 1_000 : 12]! ^= 4
   await writeFile(path, bytes)
 }
+
+describe.runIf(hasRocksDb)('a group on RocksDB', () => {
+  const rocksdb = hasRocksDb ? loadBinding() : {}
+  testGroupConformance({ rocksdb }, (path) => new RocksDbEngine(loadBinding(), path, 1 << 20))
+
+  test('deleting a group frees its space', async () => {
+    await using disk = sharedLevelStorage({ location, rocksdb })
+    {
+      await using storage = disk.group('large')
+      await storage.load()
+      for (let index = 1; index <= 400; index++) await append(storage, index)
+    }
+    await disk.delete('large')
+    const data = (await readdir(location)).filter((name) => /\.(sst|blob|log)$/.test(name))
+    const files = await Promise.all(data.map((name) => stat(join(location, name))))
+    expect(files.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(200_000)
+  })
+})
 
 describe.runIf(hasRocksDb)('RocksDB', () => {
   describe.each([true, false])('with fsync %s', (fsync) => {

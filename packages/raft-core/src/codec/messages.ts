@@ -107,13 +107,17 @@ export function encodeMessageParts(
   if (!hasLargeCommand(message)) return [encodeMessage(message, options)]
   const writer = new PartsWriter()
   for (let left = options.reserveBytes ?? 0; left > 0; left--) writer.u8(0)
-  writeHead(writer, message)
-  if (message.type === 'append-entries') {
-    checkEntryRun(message.entries, message.prevLog)
-    for (const entry of message.entries) writeEntry(writer, entry)
-    writeTail(writer, message)
-  }
+  writeMessage(writer, message)
   return writer.parts()
+}
+
+/** Like {@link encodeMessage}, but appends to `writer`. */
+export function writeMessage(writer: Writer, message: Message): void {
+  writeHead(writer, message)
+  if (message.type !== 'append-entries') return
+  checkEntryRun(message.entries, message.prevLog)
+  for (const entry of message.entries) writeEntry(writer, entry)
+  writeTail(writer, message)
 }
 
 /**
@@ -135,15 +139,22 @@ export function decodeMessage(bytes: Uint8Array, ends: Ends): Message | null {
   return message
 }
 
+/** Whether the decoded message could contain views into `bytes`. */
+export function mayHaveCommands(bytes: Uint8Array): boolean {
+  const type = MESSAGE_TYPES[bytes[1] ?? 0]
+  return type === 'append-entries' || type === 'propose'
+}
+
 function capacityFor(message: Message): number {
-  let capacity = FIXED_BYTES
-  if (message.type === 'propose')
-    for (const command of message.commands) capacity += COMMAND_OVERHEAD_BYTES + command.byteLength
+  if (message.type !== 'propose') return FIXED_BYTES
+  let capacity = FIXED_BYTES + (message.groups?.length ?? 0)
+  for (const command of message.commands) capacity += COMMAND_OVERHEAD_BYTES + command.byteLength
   return capacity
 }
 
 function hasLargeCommand(message: Message): boolean {
-  if (message.type === 'propose') return message.commands.some(isLarge)
+  if (message.type === 'propose')
+    return message.groups === undefined ? message.commands.some(isLarge) : isLarge(message.groups)
   return message.type === 'append-entries' && message.entries.some(({ data }) => isLarge(data))
 }
 
@@ -188,7 +199,8 @@ function writeFields(writer: Writer, message: Message): void {
     case 'install-snapshot':
       writeSnapshotMeta(writer, message.meta)
       writeClusterId(writer, message)
-      return writer.boolean(message.incremental === true)
+      writer.boolean(message.incremental === true)
+      return writeGroups(writer, message)
     case 'timeout-now':
       return
     case 'read-index':
@@ -229,6 +241,8 @@ const URGENT_SINCE = 9
 const STANDBY_SINCE = 10
 /** The message format version that added the order of forwarded batches. */
 const ORDER_SINCE = 10
+/** The message format version that added the `groups` field. */
+const GROUPS_SINCE = 10
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
@@ -361,7 +375,7 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       const meta = readSnapshotMeta(reader)
       const message = { type, from, to, term, meta, ...readClusterId(reader, version) }
       const incremental = version >= INCREMENTAL_SINCE && reader.boolean()
-      return incremental ? { ...message, incremental } : message
+      return { ...message, ...(incremental && { incremental }), ...readGroups(reader, version) }
     }
     case 'timeout-now':
       return { type, from, to, term }
@@ -478,6 +492,16 @@ function writePropose(writer: Writer, message: Propose): void {
     writer.u64(message.order.incarnation)
     writer.u64(message.order.previous)
   }
+  writeGroups(writer, message)
+}
+
+function writeGroups(writer: Writer, { groups }: Pick<Propose, 'groups'>): void {
+  writer.boolean(groups !== undefined)
+  if (groups !== undefined) writer.bytes(groups)
+}
+
+function readGroups(reader: Reader, version: number): Pick<Propose, 'groups'> | null {
+  return version >= GROUPS_SINCE && reader.boolean() ? { groups: reader.bytes() } : null
 }
 
 function readPropose(reader: Reader, { from, to, version }: Source, term: Term): Propose {
@@ -489,7 +513,7 @@ function readPropose(reader: Reader, { from, to, version }: Source, term: Term):
   if (version >= URGENT_SINCE && reader.boolean()) message.urgent = true
   if (version >= ORDER_SINCE && reader.boolean())
     message.order = { incarnation: reader.u64(), previous: reader.u64() }
-  return message
+  return Object.assign(message, readGroups(reader, version))
 }
 
 function writeProposeReply(writer: Writer, message: ProposeReply): void {

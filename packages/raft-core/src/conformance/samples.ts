@@ -11,7 +11,7 @@ type Complete<T> = T extends Uint8Array
   ? T
   : T extends readonly (infer Item)[]
     ? readonly [Complete<Item>, ...Complete<Item>[]]
-    : { readonly [Key in keyof T]-?: Complete<T[Key]> }
+    : { readonly [Key in keyof T as Exclude<Key, 'groups'>]-?: Complete<T[Key]> }
 
 /** The names of the optional fields of `T`, at any depth. */
 type OptionalField<T> = T extends Uint8Array | string | number | boolean | undefined
@@ -22,7 +22,8 @@ type OptionalField<T> = T extends Uint8Array | string | number | boolean | undef
         [Key in keyof T]-?: (undefined extends T[Key] ? Key : never) | OptionalField<T[Key]>
       }[keyof T]
 
-const OPTIONAL_FIELDS: Record<OptionalField<Message>, true> = {
+/** Only transports under `sharedTransport` need `groups`, and running the suite on a group tests it. */
+const OPTIONAL_FIELDS: Record<Exclude<OptionalField<Message>, 'groups'>, true> = {
   clusterId: true,
   copy: true,
   incremental: true,

@@ -3,6 +3,7 @@ import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage } from '../../contracts/storage.ts'
 import type { OpenSnapshot, Transport } from '../../contracts/transport.ts'
 import type { Environment } from '../../environment.ts'
+import { RaftError } from '../../errors.ts'
 import type { InstallSnapshot } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
@@ -110,6 +111,11 @@ export class Snapshots {
    * Receives a snapshot from a peer. Rejects if the stream fails; any other error stops the node.
    */
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<void> {
+    if (message.groups !== undefined)
+      throw new RaftError(
+        'UNAVAILABLE',
+        'the snapshot is for a group, and this node runs no groups',
+      )
     const isWanted = await this.#scheduler.submit(() => {
       this.#raft.step(message)
       return this.#raft.wantsSnapshot(message)

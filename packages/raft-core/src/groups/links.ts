@@ -1,0 +1,148 @@
+/** The peer processes of a shared transport, and the groups that use each of them. */
+import type { Transport, TransportHandlers } from '../contracts/transport.ts'
+import type { Environment } from '../environment.ts'
+import type { NodeId, Peer } from '../types.ts'
+import { type Backlog, BacklogBudget, Outbox } from './outbox.ts'
+import { envelope } from './records.ts'
+import { SnapshotTurns, type TurnHistory } from './snapshot-turns.ts'
+
+/** How long an address is tried before the next one, if groups disagree about it. */
+const ADDRESS_MS = 2_000
+
+/** A claim on a peer process: by a group, or by the application's `peers`. */
+export interface Listing {
+  readonly address: string
+  readonly isTrusted: boolean
+}
+
+/** The path from a running group to one of its peers. */
+export interface Route extends Backlog, TurnHistory {
+  readonly group: string
+  readonly link: Link
+  readonly handlers: TransportHandlers
+  listing: Listing
+  /** Whether the group has sent a message since it was last told of a loss. */
+  hasSent: boolean
+  isSendingSnapshot: boolean
+}
+
+export interface Link {
+  readonly id: NodeId
+  readonly outbox: Outbox
+  readonly snapshots: SnapshotTurns
+  readonly routes: Set<Route>
+  /** The listings by address. */
+  readonly listings: Map<string, { count: number; trusted: number }>
+  address: string
+  switchedAtMs: number
+  /** True from `onDown` until the peer is connected or heard again. */
+  isDown: boolean
+}
+
+interface Dependencies {
+  readonly transport: Transport
+  readonly environment: Environment
+  readonly maxQueuedBytes: number
+  readonly maxInflightBytes: number
+  readonly ownId: NodeId
+}
+
+/**
+ * Merges the peer lists of all groups into the one list of the underlying transport. An address stays in
+ * use while anyone lists it and it works, so one group with an outdated address cannot break the others.
+ */
+export class Links {
+  readonly budget: BacklogBudget
+  readonly #parts: Dependencies
+  readonly #links = new Map<NodeId, Link>()
+  #isChanged = false
+
+  constructor(parts: Dependencies) {
+    this.#parts = parts
+    this.budget = new BacklogBudget(parts.maxQueuedBytes)
+  }
+
+  get(id: NodeId): Link | undefined {
+    return this.#links.get(id)
+  }
+
+  /** Adds a listing. Like `unlist`, it takes effect in `announce`. */
+  list(id: NodeId, { address, isTrusted }: Listing): Link {
+    const link = this.#links.get(id) ?? this.#create(id, address)
+    const listing = link.listings.get(address) ?? { count: 0, trusted: 0 }
+    link.listings.set(address, listing)
+    listing.count += 1
+    if (isTrusted && ++listing.trusted === 1) this.#isChanged = true
+    // An address that a stranger has announced must not keep out the one from a membership.
+    if (isTrusted && link.listings.get(link.address)?.trusted === 0) this.#use(link, address)
+    return link
+  }
+
+  unlist(id: NodeId, { address, isTrusted }: Listing): void {
+    const link = this.#links.get(id)
+    const listing = link?.listings.get(address)
+    if (link === undefined || listing === undefined) return
+    if (isTrusted && --listing.trusted === 0) this.#isChanged = true
+    if (--listing.count > 0) return
+    this.#isChanged = true
+    link.listings.delete(address)
+    const [other] = link.listings.keys()
+    if (other === undefined) {
+      link.outbox.close()
+      this.#links.delete(id)
+    } else if (link.address === address) this.#use(link, other)
+  }
+
+  /** Tries the next address of a peer that cannot be reached. */
+  switchAddress(link: Link): void {
+    if (link.listings.size < 2 || this.#parts.environment.now() - link.switchedAtMs < ADDRESS_MS)
+      return
+    const addresses = [...link.listings.keys()]
+    this.#use(link, addresses[(addresses.indexOf(link.address) + 1) % addresses.length] as string)
+    this.announce()
+  }
+
+  /** Passes any changes to the transport. */
+  announce(): void {
+    if (!this.#isChanged) return
+    this.#isChanged = false
+    const links = [...this.#links.values()]
+    const peers = links.map(({ id, address }): Peer => ({ id, address }))
+    const untrusted = links.filter(({ listings, address }) => listings.get(address)?.trusted === 0)
+    this.#parts.transport.setPeers(
+      peers,
+      untrusted.map(({ id }) => id),
+    )
+  }
+
+  #use(link: Link, address: string): void {
+    link.address = address
+    link.switchedAtMs = this.#parts.environment.now()
+    link.isDown = false
+    this.#isChanged = true
+  }
+
+  #create(id: NodeId, address: string): Link {
+    const { transport, environment, maxInflightBytes, ownId } = this.#parts
+    const outbox = new Outbox({
+      environment,
+      budget: this.budget,
+      windowBytes: maxInflightBytes,
+      maxMessageBytes: transport.maxMessageBytes ?? Infinity,
+      send: (records, isBulk) => transport.send(envelope(ownId, id, records, isBulk)),
+    })
+    const link: Link = {
+      id,
+      outbox,
+      snapshots: new SnapshotTurns(environment),
+      routes: new Set(),
+      listings: new Map(),
+      address,
+      switchedAtMs: environment.now(),
+      isDown: false,
+    }
+    this.#links.set(id, link)
+    this.#isChanged = true
+    return link
+  }
+}

@@ -1,0 +1,172 @@
+import { Writer } from '../codec/bytes.ts'
+import { type Environment, runAfter } from '../environment.ts'
+import { encodeRecord, Kind, OVERHEAD_BYTES } from './records.ts'
+
+/** The target size of an envelope. A larger record is sent by itself. */
+const ENVELOPE_BYTES = 128 << 10
+/** How much a group may send before the next waiting group has its turn. */
+const TURN_BYTES = 64 << 10
+/** How often a blocked outbox asks for an acknowledgement, in case an earlier one was lost. */
+const PROBE_MS = 200
+
+/** One group's bulk records that wait for the window to one peer. */
+export interface Backlog {
+  readonly records: Uint8Array[]
+  bytes: number
+  /** Called after the records were dropped. */
+  readonly onLost: () => void
+}
+
+/** Limits the total size of all backlogs of a process. */
+export class BacklogBudget {
+  readonly #maxBytes: number
+  readonly #backlogs = new Set<Backlog>()
+  #bytes = 0
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
+  }
+
+  /** At the limit, drops the largest backlog, so that a flooding group loses only its own messages. */
+  push(backlog: Backlog, record: Uint8Array): void {
+    while (this.#bytes > 0 && this.#bytes + record.length > this.#maxBytes) {
+      const largest = [...this.#backlogs].reduce((a, b) => (b.bytes > a.bytes ? b : a))
+      this.clear(largest)
+      largest.onLost()
+    }
+    backlog.records.push(record)
+    this.#resize(backlog, record.length)
+  }
+
+  shift(backlog: Backlog): Uint8Array | undefined {
+    const record = backlog.records.shift()
+    this.#resize(backlog, -(record?.length ?? 0))
+    return record
+  }
+
+  clear(backlog: Backlog): void {
+    backlog.records.length = 0
+    this.#resize(backlog, -backlog.bytes)
+  }
+
+  #resize(backlog: Backlog, bytes: number): void {
+    backlog.bytes += bytes
+    this.#bytes += bytes
+    if (backlog.bytes > 0) this.#backlogs.add(backlog)
+    else this.#backlogs.delete(backlog)
+  }
+}
+
+interface Dependencies {
+  readonly environment: Environment
+  readonly budget: BacklogBudget
+  readonly windowBytes: number
+  readonly maxMessageBytes: number
+  readonly send: (records: Uint8Array, isBulk: boolean) => void
+}
+
+/**
+ * Collects the records for one peer, and sends those of an event-loop iteration together.
+ *
+ * The transport's own queue is first in, first out, so a flooding group could delay all others. At most
+ * `windowBytes` of bulk records are therefore unacknowledged. The rest wait here, and the groups take turns.
+ */
+export class Outbox {
+  readonly #parts: Dependencies
+  readonly #envelopeBytes: number
+  readonly #pending = { control: new Writer(), bulk: new Writer() }
+  /** The backlogs that may have records, in the order of their turns. */
+  readonly #waiting = new Set<Backlog>()
+  #sentBytes = 0
+  #markedBytes = 0
+  #acknowledgedBytes = 0
+  #isFlushScheduled = false
+  #stopProbing: (() => void) | null = null
+
+  constructor(parts: Dependencies) {
+    this.#parts = parts
+    this.#envelopeBytes = Math.min(ENVELOPE_BYTES, parts.maxMessageBytes - OVERHEAD_BYTES)
+  }
+
+  /** Copies the record, and sends it on the control connection. */
+  sendControl(record: Uint8Array): void {
+    this.#append('control', record)
+  }
+
+  /** Copies the record, and sends it on the bulk connection when it is the backlog's turn. */
+  sendBulk(backlog: Backlog, record: Uint8Array): void {
+    if (this.#waiting.size === 0 && this.#isWindowOpen) return this.#appendBulk(record)
+    this.#parts.budget.push(backlog, record.slice())
+    this.#waiting.add(backlog)
+    this.#keepProbing()
+  }
+
+  /** Handles an `echo`. Without an argument, gives up on everything that is in flight. */
+  acknowledge(bytes: number = this.#sentBytes): void {
+    // A higher count answers an earlier incarnation of this process.
+    if (bytes > this.#sentBytes || bytes <= this.#acknowledgedBytes) return
+    this.#acknowledgedBytes = bytes
+    for (const backlog of this.#waiting) {
+      if (!this.#isWindowOpen) return
+      this.#waiting.delete(backlog)
+      for (const end = this.#sentBytes + TURN_BYTES; backlog.bytes > 0 && this.#sentBytes < end;)
+        this.#appendBulk(this.#parts.budget.shift(backlog) as Uint8Array)
+      if (backlog.bytes > 0) this.#waiting.add(backlog)
+    }
+  }
+
+  /** Sends what is pending, and drops the backlogs. */
+  close(): void {
+    this.#stopProbing?.()
+    for (const backlog of this.#waiting) this.#parts.budget.clear(backlog)
+    this.#waiting.clear()
+    this.#flushAll()
+  }
+
+  get #isWindowOpen(): boolean {
+    return this.#sentBytes - this.#acknowledgedBytes < this.#parts.windowBytes
+  }
+
+  #appendBulk(record: Uint8Array): void {
+    this.#append('bulk', record)
+    this.#sentBytes += record.length
+    if (4 * (this.#sentBytes - this.#markedBytes) >= this.#parts.windowBytes) this.#mark()
+  }
+
+  #mark(): void {
+    this.#markedBytes = this.#sentBytes
+    this.#append('bulk', encodeRecord(Kind.mark, '', this.#sentBytes))
+  }
+
+  #keepProbing(): void {
+    this.#stopProbing ??= runAfter(this.#parts.environment, PROBE_MS, () => {
+      this.#stopProbing = null
+      if (this.#waiting.size === 0) return
+      this.#mark()
+      this.#keepProbing()
+    })
+  }
+
+  #append(lane: 'control' | 'bulk', record: Uint8Array): void {
+    if (this.#pending[lane].length + record.length > this.#envelopeBytes) this.#flush(lane)
+    this.#pending[lane].raw(record)
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
+    this.#parts.environment.schedule(() => {
+      this.#isFlushScheduled = false
+      this.#flushAll()
+    })
+  }
+
+  #flushAll(): void {
+    this.#flush('control')
+    this.#flush('bulk')
+  }
+
+  #flush(lane: 'control' | 'bulk'): void {
+    const records = this.#pending[lane].finish()
+    if (records.length === 0) return
+    this.#pending[lane] = new Writer(Math.min(records.length, this.#envelopeBytes))
+    this.#parts.send(records, lane === 'bulk')
+  }
+}

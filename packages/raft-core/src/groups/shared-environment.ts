@@ -1,0 +1,47 @@
+import { bindContext } from '../async-context.ts'
+import { type Environment, runAfter } from '../environment.ts'
+
+/**
+ * Returns an environment in which all timers with the same interval fire together, and all scheduled
+ * callbacks share one event-loop task. The nodes then send their heartbeats, and write, in one batch.
+ */
+export function shareEnvironment(base: Environment): Environment {
+  const timers = new Map<number, { readonly beats: Set<() => void>; readonly stop: () => void }>()
+  let turns: (() => void)[] = []
+
+  function startTimer(intervalMs: number): NonNullable<ReturnType<typeof timers.get>> {
+    const beats = new Set<() => void>()
+    const stop = base.every(intervalMs, () => {
+      for (const beat of Array.from(beats)) if (beats.has(beat)) beat()
+    })
+    timers.set(intervalMs, { beats, stop })
+    return { beats, stop }
+  }
+
+  function runTurns(): void {
+    const due = turns
+    turns = []
+    for (const turn of due) turn()
+  }
+
+  return {
+    now: () => base.now(),
+    random: () => base.random(),
+    ...(base.timeOfDay && { timeOfDay: base.timeOfDay.bind(base) }),
+    schedule(turn) {
+      if (turns.push(turn) === 1) base.schedule(runTurns)
+    },
+    every(intervalMs, callback) {
+      const { beats, stop } = timers.get(intervalMs) ?? startTimer(intervalMs)
+      const beat = bindContext(callback)
+      beats.add(beat)
+      return () => {
+        if (!beats.delete(beat) || beats.size > 0) return
+        stop()
+        timers.delete(intervalMs)
+      }
+    },
+    // A shared timer may fire early the first time, which a one-shot timer must not.
+    after: (delayMs, callback) => runAfter(base, delayMs, callback),
+  }
+}

@@ -1,0 +1,164 @@
+/** Runs many Raft groups over one transport. */
+import { guardCallback, warnOfFailure } from '../callbacks.ts'
+import { checkMethods, checkObject, checkOptional } from '../checks.ts'
+import type { Closable } from '../contracts/closable.ts'
+import type { Transport } from '../contracts/transport.ts'
+import { type Environment, systemEnvironment } from '../environment.ts'
+import { RaftError } from '../errors.ts'
+import { idFrom, peersFrom } from '../node/arguments.ts'
+import type { StartOptions } from '../node/node.ts'
+import type { NodeOptions } from '../options.ts'
+import { resolveNumbers } from '../transport/options.ts'
+import type { NodeId, Peer } from '../types.ts'
+import { emitWarning, warnUnknownOptions } from '../warnings.ts'
+import { Dispatcher, type StoppedGroup } from './dispatcher.ts'
+import { type GroupHost, GroupTransport } from './group-transport.ts'
+import { Links } from './links.ts'
+import { shareEnvironment } from './shared-environment.ts'
+
+export interface SharedTransportOptions {
+  /** This process's id, which is its node id in every group. Default: the transport's `nodeId`. */
+  readonly id?: NodeId | undefined
+  /**
+   * The processes to stay connected to, whether or not a running group includes them. With mutual TLS,
+   * only a listed process can introduce a new group. To change the list, call `setPeers`.
+   */
+  readonly peers?: readonly Peer[] | undefined
+  /**
+   * Called when a leader or candidate contacts a group that is not running here, at most once per second
+   * and group. The message is dropped, and Raft sends it again. A failure becomes a process warning.
+   */
+  readonly onStoppedGroup?: ((group: StoppedGroup) => unknown) | undefined
+  /**
+   * The total size of the log entries that wait to be sent, for all groups and peers, in bytes. At the
+   * limit, the group with the longest queue loses its messages. Default 64 MiB.
+   */
+  readonly maxQueuedBytes?: number
+  /**
+   * The size of the log entries in flight to one process, in bytes. It bounds how long a flooding group
+   * can delay the others. Set it to about twice the bandwidth times the round-trip time. Default 2 MiB.
+   */
+  readonly maxInflightBytes?: number
+  /** Source of time and scheduling. Defaults to the system environment. */
+  readonly environment?: Environment | undefined
+  /** Receives warnings, such as about a peer that runs no groups. Default: `process.emitWarning`. */
+  readonly onWarning?: ((message: string) => void) | undefined
+}
+
+export interface SharedTransport extends AsyncDisposable, Closable {
+  /**
+   * Options to spread into `startNode` or `startKvStore`. They make the nodes share their timers, and
+   * lower the limits that apply to each node.
+   */
+  readonly nodeOptions: Partial<NodeOptions> &
+    Pick<StartOptions<unknown>, 'id' | 'environment' | 'handOver'>
+  /**
+   * Creates the transport for one run of a group. Close it when the node has stopped. Throws a RangeError
+   * unless the name has 1 to 255 bytes of UTF-8.
+   */
+  group(name: string): Transport & Closable
+  /** Starts listening. The first group also does so, so call it only to be reachable before then. */
+  start(): Promise<void>
+  /** Replaces the `peers` option. */
+  setPeers(peers: readonly Peer[]): void
+  /** Closes the transports of all groups, and the underlying transport. */
+  close(): Promise<void>
+}
+
+const LIMITS = { maxQueuedBytes: 64 << 20, maxInflightBytes: 2 << 20 }
+const OPTIONS = [
+  'id',
+  'peers',
+  'onStoppedGroup',
+  'maxQueuedBytes',
+  'maxInflightBytes',
+  'environment',
+  'onWarning',
+] as const
+
+/** The defaults of a node assume that it has the process to itself. */
+const NODE_LIMITS: Partial<NodeOptions> = {
+  maxMessageBytes: 256 << 10,
+  maxInflightBytes: 2 << 20,
+  maxUncommittedBytes: 4 << 20,
+  maxPendingProposalBytes: 16 << 20,
+  maxPendingProposals: 10_000,
+  maxWindowBytes: 256 << 10,
+  maxApplyBytes: 256 << 10,
+  snapshotBytes: 1 << 20,
+  keepEntries: 1_000,
+  keepBytes: 4 << 20,
+  // Lets a new group elect its leader as soon as a second member has started.
+  initialElectionTickAdvance: 1,
+}
+
+/**
+ * Lets many Raft groups share the port and the connections of `transport`, which must not have been
+ * started. Every process of a group must use a shared transport.
+ *
+ * @example
+ * await using network = sharedTransport(tcpTransport({ id, cluster, listen }))
+ * const transport = network.group('room-7')
+ * await startNode({ ...network.nodeOptions, transport, storage, stateMachine, membership })
+ */
+export function sharedTransport(
+  transport: Transport,
+  options: SharedTransportOptions = {},
+): SharedTransport {
+  checkMethods('transport', transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
+  checkObject('options', options)
+  checkOptional(options, { onStoppedGroup: 'function', onWarning: 'function' })
+  const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
+  warnUnknownOptions('sharedTransport', options, OPTIONS, warn)
+  const id = resolveId(transport, options)
+  const { environment = systemEnvironment(), onStoppedGroup = (): void => {} } = options
+  const links = new Links({ ...resolveNumbers(options, LIMITS), transport, environment, ownId: id })
+  const running = new Map<string, GroupTransport>()
+  let listed: readonly Peer[] = []
+  let starting: Promise<void> | null = null
+  let closing: Promise<void> | null = null
+
+  async function start(): Promise<void> {
+    if (closing !== null) throw new RaftError('STOPPED', 'the shared transport was disposed')
+    const onStopped = guardCallback(onStoppedGroup, (error) =>
+      warn(`the onStoppedGroup callback failed: ${String(error)}`),
+    )
+    await (starting ??= transport.start(new Dispatcher(host, onStopped, warn)))
+    if (closing !== null) throw new RaftError('STOPPED', 'the shared transport was disposed')
+  }
+
+  function setPeers(peers: readonly Peer[]): void {
+    const previous = listed
+    listed = peersFrom('peers', peers)
+    for (const peer of listed) links.list(peer.id, { ...peer, isTrusted: true })
+    for (const peer of previous) links.unlist(peer.id, { ...peer, isTrusted: true })
+    links.announce()
+  }
+
+  async function dispose(): Promise<void> {
+    await Promise.all(Array.from(running.values(), (group) => group.close()))
+    setPeers([])
+    await transport[Symbol.asyncDispose]()
+  }
+
+  const host: GroupHost = { id, transport, environment, links, running, start }
+  const close = (): Promise<void> => (closing ??= dispose())
+  setPeers(options.peers ?? [])
+  const handOver = options.environment === undefined
+  return {
+    nodeOptions: { ...NODE_LIMITS, id, environment: shareEnvironment(environment), handOver },
+    group: (name) => new GroupTransport(name, host),
+    start,
+    setPeers,
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}
+
+function resolveId({ nodeId }: Transport, { id = nodeId }: SharedTransportOptions): NodeId {
+  if (id === undefined)
+    throw new TypeError('the transport does not declare its nodeId: pass the id option')
+  if (nodeId !== undefined && id !== nodeId)
+    throw new RangeError(`the transport was created with the id ${nodeId}, not ${id}`)
+  return idFrom('id', id)
+}

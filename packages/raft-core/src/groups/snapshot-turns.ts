@@ -1,0 +1,92 @@
+import type { OpenSnapshot } from '../contracts/transport.ts'
+import { type Environment, runAfter } from '../environment.ts'
+import { RaftError } from '../errors.ts'
+import { AbortScope, unlessAborted } from '../waiting.ts'
+
+/** How long a transfer may continue while others are waiting. */
+const TURN_MS = 5_000
+
+/** Starts a transfer on the underlying transport. */
+type Send = (open: OpenSnapshot, signal: AbortSignal) => Promise<void>
+
+/** What one group remembers about its transfers to one peer. */
+export interface TurnHistory {
+  /** The number of consecutive turns that ended early, and whose progress was lost. */
+  wastedTurns: number
+  wasInterrupted: boolean
+}
+
+/**
+ * Runs the snapshot transfers to one peer, one at a time. A long transfer is interrupted if others are
+ * waiting. Its node retries, and resumes it at the same offset.
+ */
+export class SnapshotTurns {
+  readonly #environment: Environment
+  #last: Promise<unknown> = Promise.resolve()
+  #waiting = 0
+
+  constructor(environment: Environment) {
+    this.#environment = environment
+  }
+
+  async run(
+    history: TurnHistory,
+    send: Send,
+    open: OpenSnapshot,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const previous = this.#last
+    const transfer = this.#awaitTurn(previous, signal).then(() =>
+      this.#takeTurn(history, send, open, signal),
+    )
+    // Discard the results, or each link of this chain would retain the previous one.
+    this.#last = Promise.allSettled([previous, transfer]).then(() => null)
+    await transfer
+  }
+
+  async #awaitTurn(previous: Promise<unknown>, signal: AbortSignal): Promise<void> {
+    this.#waiting += 1
+    try {
+      await unlessAborted(previous, signal)
+    } finally {
+      this.#waiting -= 1
+    }
+  }
+
+  async #takeTurn(
+    history: TurnHistory,
+    send: Send,
+    open: OpenSnapshot,
+    signal: AbortSignal,
+  ): Promise<void> {
+    using scope = new AbortScope(signal)
+    let stopTimer = (): void => {}
+    const startTimer = (): void => {
+      if (scope.signal.aborted) return
+      stopTimer = runAfter(this.#environment, TURN_MS * 2 ** history.wastedTurns, () => {
+        if (this.#waiting === 0) return startTimer()
+        history.wasInterrupted = true
+        scope.abort(
+          new RaftError('UNAVAILABLE', "the transfer was paused for another group's turn"),
+        )
+      })
+    }
+    // Resuming reads all earlier data again. That time must not count, or a large transfer would never
+    // advance. A transfer that cannot resume gets longer turns instead.
+    const openInTurn: OpenSnapshot = async (held) => {
+      stopTimer()
+      const rest = await open(held)
+      if (history.wasInterrupted && rest.offset === 0) history.wastedTurns += 1
+      history.wasInterrupted = false
+      startTimer()
+      return rest
+    }
+    startTimer()
+    try {
+      await send(openInTurn, scope.signal)
+      history.wastedTurns = 0
+    } finally {
+      stopTimer()
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import { resolve } from 'node:path'
+import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { ClassicLevel } from 'classic-level'
+import type { Keyspace } from './database.ts'
+import { type DirectoryOptions, openDirectory } from './directory.ts'
+import { checkBinding } from './rocksdb-binding.ts'
+import { RocksDbEngine } from './rocksdb-engine.ts'
+
+/**
+ * LevelDB memtable size. The 4 MiB default causes frequent compactions that stall appends, while a
+ * much larger value slows down recovery.
+ */
+const WRITE_BUFFER_BYTES = 16 << 20
+
+export interface LevelStorageOptions {
+  /** Path to the data directory, which is created if missing and locked for exclusive use. */
+  readonly location: string
+  /**
+   * Whether to fsync every write. If disabled, acknowledged writes survive a process crash but may
+   * be lost on power failure, which violates Raft's safety guarantees. Default true.
+   */
+  readonly fsync?: boolean
+  /**
+   * Whether to initialize a missing or empty directory. Set to false when restarting an existing
+   * node, so that a wiped directory is rejected as `CORRUPT` instead of being mistaken for a new
+   * node. Default true.
+   */
+  readonly createIfMissing?: boolean
+  /**
+   * Selects RocksDB instead of LevelDB. Install `@harperfast/rocksdb-js` 2.15 or later, and pass the
+   * module's namespace object. A directory can be opened only with the engine that created it.
+   */
+  readonly rocksdb?: object
+}
+
+/** Validates the options, and returns a function that opens the directory. */
+export function directoryOpener(
+  caller: string,
+  options: LevelStorageOptions,
+  isShared: boolean,
+): () => Promise<Keyspace> {
+  checkObject('options', options)
+  warnUnknownOptions(caller, options, ['location', 'fsync', 'createIfMissing', 'rocksdb'])
+  checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean' })
+  if (typeof options.location !== 'string' || options.location === '')
+    throw new TypeError('location must be the path of a directory')
+  const location = resolve(options.location)
+  const rocksdb = options.rocksdb === undefined ? null : checkBinding(options.rocksdb)
+  const resolved: DirectoryOptions = {
+    isShared,
+    fsync: options.fsync ?? true,
+    createIfMissing: options.createIfMissing ?? true,
+    engineName: rocksdb ? 'RocksDB' : 'LevelDB',
+    createEngine: (path) =>
+      rocksdb
+        ? new RocksDbEngine(rocksdb, path, WRITE_BUFFER_BYTES)
+        : new ClassicLevel<Uint8Array, Uint8Array>(path, {
+            keyEncoding: 'view',
+            valueEncoding: 'view',
+            writeBufferSize: WRITE_BUFFER_BYTES,
+          }),
+  }
+  return () => openDirectory(location, resolved)
+}

@@ -1,0 +1,90 @@
+import { StorageError } from '@coracle/raft-core'
+import type { Reader } from '@coracle/raft-core/codec'
+import type { Batch, Fill, Keyspace } from '../database.ts'
+import type { KeyRange } from '../keys.ts'
+import type { GroupCommit } from './group-commit.ts'
+
+interface Dependencies {
+  readonly database: Keyspace
+  readonly commits: Pick<GroupCommit, 'write'>
+  readonly name: string
+  readonly prefix: Uint8Array
+  readonly onClose: () => void
+}
+
+/** One group's part of a shared database. Checksums cover the prefix, so records cannot change groups. */
+export class GroupKeyspace implements Keyspace {
+  readonly location: string
+  readonly #parts: Dependencies
+  #failure: StorageError | null = null
+
+  constructor(parts: Dependencies) {
+    this.#parts = parts
+    this.location = parts.database.location
+  }
+
+  read<T>(key: Uint8Array, decode: (reader: Reader) => T): Promise<T | undefined> {
+    return this.#parts.database.read(this.#prefixed(key), decode)
+  }
+
+  readonly visit: Keyspace['visit'] = (keys, visitor) =>
+    this.#parts.database.visit(this.#range(keys), visitor)
+
+  async keys(range: KeyRange, options?: Parameters<Keyspace['keys']>[1]): Promise<Uint8Array[]> {
+    const keys = await this.#parts.database.keys(this.#range(range), options)
+    return keys.map((key) => key.subarray(this.#parts.prefix.length))
+  }
+
+  async write(fill: (batch: Batch) => void): Promise<void> {
+    if (this.#failure !== null) throw this.#failure
+    const changes: { key: Uint8Array; value?: Fill; capacityBytes?: number }[] = []
+    let bytes = 0
+    fill({
+      put: (key, value, capacityBytes = 0) => {
+        changes.push({ key: this.#prefixed(key), value, capacityBytes })
+        bytes += capacityBytes
+      },
+      delete: (key) => changes.push({ key: this.#prefixed(key) }),
+    })
+    await this.#parts.commits.write(bytes, (batch) => {
+      for (const { key, value, capacityBytes } of changes)
+        if (value === undefined) batch.delete(key)
+        else batch.put(key, value, capacityBytes)
+    })
+  }
+
+  /** Fails only this group. A failed commit fails the database, and therefore every group. */
+  fail(error: unknown): void {
+    if (error instanceof StorageError) this.#failure ??= error
+  }
+
+  rewrite(): Promise<void> {
+    return this.#parts.database.rewrite()
+  }
+
+  async close(): Promise<void> {
+    this.#parts.onClose()
+  }
+
+  corruption(what: string, cause?: unknown): StorageError {
+    return this.#parts.database.corruption(
+      `in the group ${JSON.stringify(this.#parts.name)}, ${what}`,
+      cause,
+    )
+  }
+
+  #range({ gte, lt }: KeyRange): KeyRange {
+    return { gte: this.#prefixed(gte), lt: this.#prefixed(lt) }
+  }
+
+  #prefixed(key: Uint8Array): Uint8Array {
+    return prefixed(this.#parts.prefix, key)
+  }
+}
+
+export function prefixed(prefix: Uint8Array, key: Uint8Array): Uint8Array {
+  const joined = Buffer.allocUnsafe(prefix.length + key.length)
+  joined.set(prefix)
+  joined.set(key, prefix.length)
+  return joined
+}

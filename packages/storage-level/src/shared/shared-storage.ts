@@ -1,0 +1,94 @@
+import { type AsyncStorage, checkGroupName, type Closable, RaftError } from '@coracle/raft-core'
+import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
+import { Database, type Keyspace } from '../database.ts'
+import type { Engine } from '../engine.ts'
+import { BOUNDS_KEYS } from '../keys.ts'
+import { LevelStorage } from '../level-storage.ts'
+import { WriteSequence } from '../write-sequence.ts'
+import { SharedDirectory } from './directory.ts'
+
+/**
+ * One directory for many Raft groups. It is opened at first use, and each method then rejects with a
+ * `StorageError` if it is locked, corrupt or not a shared directory. Names have 1 to 255 bytes of UTF-8.
+ */
+export interface SharedLevelStorage extends AsyncDisposable, Closable {
+  /**
+   * Creates the storage for one run of a group. Close it when the node has stopped.
+   *
+   * `load` creates the group if necessary. With `createIfMissing: false`, it rejects with `STATE_MISSING`
+   * instead. It rejects with `REMOVED` if the group was deleted, and with `LOCKED` if it is in use.
+   */
+  group(
+    name: string,
+    options?: { readonly createIfMissing?: boolean | undefined },
+  ): AsyncStorage & Closable
+  /** Lists the groups in the order of their creation, without the deleted ones. */
+  list(): Promise<readonly string[]>
+  /**
+   * Deletes a group permanently and atomically, and resolves when its space is freed. The name can never be
+   * used again in this directory, even if the group did not exist. Rejects with `LOCKED` if it is in use.
+   */
+  delete(name: string): Promise<void>
+  /** Runs a manual compaction to reclaim the space of compacted logs, without blocking reads or writes. */
+  defragment(): Promise<void>
+  /** Closes the directory. Close the nodes first, because later writes fail. */
+  close(): Promise<void>
+}
+
+export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLevelStorage {
+  let opening: Promise<SharedDirectory> | null = null
+  let closing: Promise<void> | null = null
+
+  async function open(): Promise<SharedDirectory> {
+    opening ??=
+      closing === null ? openDatabase().then((database) => SharedDirectory.open(database)) : null
+    const attempt = opening
+    const directory = await attempt?.catch((error: unknown) => {
+      // The next call tries again, for example after another process has released the lock.
+      if (opening === attempt) opening = null
+      throw error
+    })
+    if (directory === undefined || closing !== null)
+      throw new RaftError('STOPPED', 'the shared storage was disposed')
+    return directory
+  }
+
+  async function dispose(): Promise<void> {
+    const [outcome] = await Promise.allSettled([opening])
+    if (outcome.status === 'fulfilled') await outcome.value?.close()
+  }
+
+  const close = (): Promise<void> => (closing ??= dispose())
+  return {
+    group(name, options = {}) {
+      checkGroupName(name)
+      checkObject('options', options)
+      warnUnknownOptions('group', options, ['createIfMissing'])
+      checkOptional(options, { createIfMissing: 'boolean' })
+      const { createIfMissing = true } = options
+      return new LevelStorage(async () => (await open()).openGroup(name, createIfMissing))
+    },
+    list: async () => (await open()).list(),
+    async delete(name) {
+      checkGroupName(name)
+      await (await open()).delete(name)
+    },
+    defragment: async () => (await open()).defragment(),
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}
+
+/**
+ * Runs the shared storage on an engine without a directory, for the simulator.
+ *
+ * @internal
+ */
+export function sharedStorageOn(engine: Engine): SharedLevelStorage {
+  return sharedStorage(async () => {
+    const database = new Database('memory', engine, { sync: true })
+    const isNew = (await database.keys(BOUNDS_KEYS, { limit: 1 })).length === 0
+    if (isNew) await database.write((batch) => WriteSequence.create(batch))
+    return database
+  })
+}

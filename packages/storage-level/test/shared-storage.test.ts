@@ -1,0 +1,192 @@
+import { randomBytes } from 'node:crypto'
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Storage } from '@coracle/raft-core'
+import { ClassicLevel } from 'classic-level'
+import { beforeEach, expect, test } from 'vitest'
+import type { Engine } from '../src/engine.ts'
+import {
+  levelStorage,
+  type SharedLevelStorage,
+  sharedLevelStorage,
+  sharedStorageOn,
+} from '../src/index.ts'
+import { dataKeys, groupKey } from '../src/keys.ts'
+
+let location = ''
+beforeEach(async () => {
+  location = await mkdtemp(join(tmpdir(), 'shared-storage-'))
+  return () => rm(location, { recursive: true })
+})
+
+const open = (options = {}) => sharedLevelStorage({ location, fsync: false, ...options })
+const openEngine = () =>
+  new ClassicLevel<Uint8Array, Uint8Array>(location, { keyEncoding: 'view', valueEncoding: 'view' })
+
+function append(storage: Storage, index: number, data: Uint8Array): Promise<void> | undefined {
+  return storage.append({
+    reset: null,
+    entries: [{ index, term: 1, type: 'command', data }],
+    hardState: null,
+  })
+}
+
+async function write(
+  disk: SharedLevelStorage,
+  name: string,
+  data: Uint8Array = Buffer.from(name),
+): Promise<void> {
+  await using storage = disk.group(name)
+  await append(storage, (await storage.load()).lastIndex + 1, data)
+}
+
+async function read(disk: SharedLevelStorage, name: string): Promise<string[]> {
+  await using storage = disk.group(name, { createIfMissing: false })
+  const entries = await storage.entries(1, (await storage.load()).lastIndex + 1, {
+    maxBytes: Infinity,
+  })
+  return entries.map(({ data }) => String(Buffer.from(data)))
+}
+
+/** Opens the shared storage on an engine that passes each write through `intercept`. */
+async function openIntercepted(intercept: (write: () => Promise<void>) => Promise<void>) {
+  const engine: Engine = openEngine()
+  await engine.open()
+  const createBatch = engine.batch.bind(engine)
+  engine.batch = () => {
+    const batch = createBatch()
+    const commit = batch.write.bind(batch)
+    return Object.assign(batch, { write: () => intercept(() => commit({ sync: false })) })
+  }
+  return sharedStorageOn(engine)
+}
+
+test('groups with similar names keep their own data across a restart', async () => {
+  const names = ['a', 'a\0', 'ab', '../a', 'ü'.repeat(127), '__proto__']
+  {
+    await using disk = open()
+    await Promise.all(names.map((name) => write(disk, name)))
+  }
+  await using disk = open({ createIfMissing: false })
+  await write(disk, 'new')
+  expect(await disk.list()).toEqual([...names, 'new'])
+  for (const name of names) expect(await read(disk, name)).toEqual([name])
+})
+
+test.each(['', 'ü'.repeat(128), '\ud800', 7])('the name %j is rejected', (name) => {
+  expect(() => open().group(name as string)).toThrow(/name of a group/)
+})
+
+test('concurrent groups share a write, and an invalid batch fails only its own group', async () => {
+  let writes = 0
+  await using disk = await openIntercepted((commit) => (writes++, commit()))
+  const storages = Array.from({ length: 50 }, (_, at) => disk.group(`${at}`))
+  await Promise.all(storages.map((storage) => storage.load()))
+  writes = 0
+  const appends = storages.map(async (storage, at) =>
+    append(storage, 1, at === 7 ? ('text' as never) : Uint8Array.of(at)),
+  )
+  const outcomes = await Promise.allSettled(appends)
+  expect(outcomes.flatMap(({ status }, at) => (status === 'rejected' ? at : []))).toEqual([7])
+  expect(writes).toBeLessThanOrEqual(2)
+  await Promise.all(storages.map((storage) => storage.close()))
+  expect(await read(disk, '8')).toEqual(['\x08'])
+})
+
+test('a group is opened and deleted only if it is not in use', async () => {
+  await using disk = open()
+  await using storage = disk.group('a')
+  await storage.load()
+  await expect(disk.group('a').load()).rejects.toMatchObject({ code: 'LOCKED' })
+  await expect(disk.delete('a')).rejects.toMatchObject({ code: 'LOCKED' })
+  await append(storage, 1, Uint8Array.of(1))
+})
+
+test('a missing group or directory is not created without createIfMissing', async () => {
+  await expect(open({ createIfMissing: false }).list()).rejects.toMatchObject({ code: 'CORRUPT' })
+  await using disk = open()
+  await expect(read(disk, 'a')).rejects.toMatchObject({ code: 'STATE_MISSING' })
+  expect(await disk.list()).toEqual([])
+})
+
+test('deleting a group frees its space, and its name never returns', async () => {
+  {
+    await using disk = open()
+    await write(disk, 'kept')
+    await write(disk, 'large', randomBytes(3 << 20))
+    await Promise.all([disk.delete('large'), disk.delete('large'), disk.delete('never created')])
+    const files = await Promise.all(
+      (await readdir(location)).map((name) => stat(join(location, name))),
+    )
+    expect(files.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(1 << 20)
+  }
+  await using disk = open()
+  for (const name of ['large', 'never created'])
+    await expect(disk.group(name).load()).rejects.toMatchObject({ code: 'REMOVED' })
+  expect(await disk.list()).toEqual(['kept'])
+  expect(await read(disk, 'kept')).toEqual(['kept'])
+})
+
+test.each([0, 1, 2])(
+  'a deletion that is interrupted after %i writes is atomic',
+  async (completed) => {
+    let left = Infinity
+    {
+      await using disk = await openIntercepted((commit) =>
+        left-- > 0 ? commit() : Promise.reject(new Error('crash')),
+      )
+      await write(disk, 'a')
+      left = completed
+      await expect(disk.delete('a')).rejects.toThrow('crash')
+    }
+    {
+      await using disk = await openIntercepted((commit) => commit())
+      expect(await disk.list()).toEqual(completed === 0 ? ['a'] : [])
+      if (completed === 0) expect(await read(disk, 'a')).toEqual(['a'])
+      await disk.delete('a')
+    }
+    await using engine = openEngine()
+    expect(await engine.keys(dataKeys(0)).all()).toEqual([])
+  },
+)
+
+test('a lost write is detected even if its group never writes again', async () => {
+  let isLost = false
+  {
+    await using disk = await openIntercepted(async (commit) => (isLost ? undefined : commit()))
+    await write(disk, 'idle')
+    isLost = true
+    await write(disk, 'idle')
+    isLost = false
+    await write(disk, 'busy')
+  }
+  await using disk = await openIntercepted((commit) => commit())
+  await expect(disk.list()).rejects.toThrow('a write was lost')
+})
+
+test('a group that is missing from the list is corruption, not a new group', async () => {
+  {
+    await using disk = open()
+    await write(disk, 'a')
+  }
+  {
+    await using engine = openEngine()
+    await engine.del(groupKey(0))
+  }
+  await expect(open().group('a').load()).rejects.toMatchObject({ code: 'CORRUPT' })
+})
+
+test('each kind of directory rejects the other', async () => {
+  const [single, shared] = [join(location, 'single'), join(location, 'shared')]
+  {
+    await using storage = levelStorage({ location: single, fsync: false })
+    await storage.load()
+    await using disk = open({ location: shared })
+    await disk.list()
+  }
+  await expect(open({ location: single }).list()).rejects.toThrow('open it with levelStorage')
+  await expect(levelStorage({ location: shared }).load()).rejects.toThrow(
+    'open it with sharedLevelStorage',
+  )
+})
