@@ -1,17 +1,10 @@
 import { randomBytes } from 'node:crypto'
-import { type FileHandle, open, rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { assert, corruptionError, RaftError, type StorageError } from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
 import { attempt, ioFailed, type OnError } from './errors.ts'
-import { readFully, syncFile } from './files.ts'
-import {
-  hasAmpleSpace,
-  isFull,
-  isResourceExhausted,
-  type WaitForSpace,
-  retryOnExhaustion,
-} from './full-disk.ts'
+import { readFully } from './files.ts'
+import { isFull, isResourceExhausted, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
+import { formatFileName, type LogFile, LogFiles } from './log-files.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { RecordExtent } from './entry-index.ts'
 import {
@@ -24,19 +17,6 @@ import {
   type StoredRecord,
   type Summary,
 } from './records.ts'
-import { syncDirectory } from './sync-directory.ts'
-
-/** Maximum files kept for recycling, which avoids the cost of zero-filling new segments. */
-const MAX_FREE_FILES = 20
-/** Above this average record size, zero-filling costs more than the metadata updates it avoids. */
-const LARGE_RECORD_BYTES = 128 << 10
-
-/** An open, fixed-size log file. */
-interface LogFile {
-  readonly number: number
-  readonly bytes: number
-  readonly handle: FileHandle
-}
 
 /** A logical segment. Recycling its file creates a new segment with a new marker. */
 interface Segment {
@@ -90,23 +70,13 @@ export interface LogParts {
  */
 export class WriteAheadLog {
   readonly #parts: LogParts
+  readonly #files: LogFiles
   /** Encoding buffer for the current record. Untouched pages use no physical memory. */
   readonly #scratch = Buffer.allocUnsafeSlow(4 << 20)
   /** Segments in manifest order. Any segments after the active segment are empty. */
   #segments: Segment[] = []
   /** The segment being appended to. Null only during initialization. */
   #active: Segment | null = null
-  /**
-   * Released files available for recycling. They are not part of the log, and still contain stale
-   * records.
-   */
-  #free: LogFile[] = []
-  /**
-   * Free files that the on-disk manifest may list, because an update failed after its rename. They
-   * must not be deleted before the next successful update (invariant 3).
-   */
-  readonly #possiblyListed = new Set<LogFile>()
-  #nextFile = 1
   #nextSegment = 1
   /** Sequence number of the last durable record. */
   #lastRecord = 0
@@ -125,14 +95,14 @@ export class WriteAheadLog {
    * this queue.
    */
   #segmentQueue: Promise<unknown> = Promise.resolve()
-  /**
-   * A separate queue for file deletions, which can take seconds and must not block segment
-   * rotation.
-   */
-  #removals: Promise<unknown> = Promise.resolve()
 
   private constructor(parts: LogParts) {
     this.#parts = parts
+    this.#files = new LogFiles({
+      ...parts,
+      standardBytes: parts.sizes.bytes,
+      onRemovalError: (error) => this.#report(error),
+    })
   }
 
   /** Creates an empty log. */
@@ -224,12 +194,9 @@ export class WriteAheadLog {
 
   /** Deletes the files kept for recycling, unless the on-disk manifest may list them. */
   async trim(): Promise<void> {
-    const unlisted = await this.#inOrder(async () => {
-      const free = this.#free
-      this.#free = free.filter((file) => this.#possiblyListed.has(file))
-      return free.filter((file) => !this.#possiblyListed.has(file))
-    })
-    await Promise.all([this.#removals, ...unlisted.map((file) => this.#remove(file))])
+    const unlisted = await this.#inOrder(async () => this.#files.takeUnlisted())
+    for (const file of unlisted) this.#assertUnlisted(file)
+    await this.#files.removeAll(unlisted)
   }
 
   /**
@@ -239,6 +206,7 @@ export class WriteAheadLog {
   async close(): Promise<void> {
     // Wait for any in-flight segment allocation.
     await this.#inOrder(async () => (this.#isClosed = true))
+    this.#files.skipRemovals()
     const { manifest } = this.#parts
     const lastRecord = this.#lastRecord
     // Report a failure instead of throwing, since the records are already durable.
@@ -353,8 +321,7 @@ export class WriteAheadLog {
    * Appends a segment to the manifest. After initialization, it must be called through `#inOrder`.
    */
   async #addSegment(bytes: number): Promise<Segment> {
-    const free = this.#free.findIndex((file) => file.bytes >= bytes)
-    const [file = await this.#createFile(bytes)] = free === -1 ? [] : this.#free.splice(free, 1)
+    const file = await this.#files.take(bytes, this.#averageRecordBytes)
     // A fresh marker invalidates a recycled file's old records without erasing them. It is random
     // so that clients cannot forge records inside entry payloads.
     const marker = randomBytes(MARKER_BYTES)
@@ -362,9 +329,8 @@ export class WriteAheadLog {
     try {
       await this.#commitSegments([...this.#segments, segment])
     } catch (error) {
-      // Keep the file for a retry. If the manifest lists it, recovery finds an empty segment.
-      this.#free.push(file)
-      this.#possiblyListed.add(file)
+      // If the manifest lists the file, recovery finds an empty segment.
+      this.#files.putBack(file)
       throw error
     }
     return segment
@@ -376,11 +342,17 @@ export class WriteAheadLog {
     // Update the manifest first (invariant 3), so that a crash leaves orphaned files rather than
     // dangling references.
     await this.#commitSegments(this.#segments.filter(({ number }) => number >= kept))
-    // Recycle only standard-size files.
-    for (const { file } of released)
-      if (file.bytes === this.#parts.sizes.bytes && this.#free.length < MAX_FREE_FILES)
-        this.#free.push(file)
-      else this.#remove(file).catch((error: StorageError) => this.#report(error))
+    for (const { file } of released) {
+      this.#assertUnlisted(file)
+      this.#files.release(file)
+    }
+  }
+
+  #assertUnlisted(file: LogFile): void {
+    assert(
+      this.#segments.every((segment) => segment.file !== file),
+      'a file leaves the manifest before it is recycled or removed',
+    )
   }
 
   /** Persists a new segment list in the manifest, then updates the in-memory copy. */
@@ -394,59 +366,12 @@ export class WriteAheadLog {
     }))
     await this.#parts.manifest.update({ lastRecord: this.#lastRecord, segments: infos })
     this.#segments = segments
-    this.#possiblyListed.clear()
-  }
-
-  async #createFile(bytes: number): Promise<LogFile> {
-    const { location, fsync } = this.#parts
-    const number = this.#nextFile++
-    const path = join(location, formatFileName({ number }))
-    const handle = await open(path, 'w+', 0o600)
-    try {
-      const isSparse =
-        this.#averageRecordBytes >= LARGE_RECORD_BYTES && (await hasAmpleSpace(location))
-      await (isSparse ? handle.truncate(bytes) : this.#parts.disk.allocate(handle.fd, bytes))
-      // Sync the file and directory before updating the manifest. Otherwise, a power loss could
-      // leave a listed file truncated or missing.
-      if (fsync) await syncFile(handle)
-      if (fsync) await syncDirectory(location)
-      return { number, bytes, handle }
-    } catch (error) {
-      // Delete the partial file to free its disk space.
-      await handle.close()
-      await rm(path, { force: true })
-      throw ioFailed(location, error, formatFileName({ number }))
-    }
-  }
-
-  /**
-   * Deletes a released file. If this fails or is skipped at shutdown, the next startup deletes it.
-   */
-  #remove(file: LogFile): Promise<void> {
-    assert(
-      this.#segments.every((segment) => segment.file !== file),
-      'a file leaves the manifest before it is removed',
-    )
-    const remove = async (): Promise<void> => {
-      await file.handle.close()
-      // Skip queued deletions during shutdown, so that closing is fast.
-      if (!this.#isClosed)
-        await rm(join(this.#parts.location, formatFileName(file)), { force: true })
-    }
-    const removed = this.#removals.then(() => attempt(this.#parts.location, remove))
-    this.#removals = removed.catch(() => {})
-    return removed
+    this.#files.manifestUpdated()
   }
 
   async #openSegment({ file: number, bytes, marker }: SegmentInfo): Promise<void> {
-    const { location } = this.#parts
-    const name = formatFileName({ number })
-    const handle = await open(join(location, name), 'r+').catch((cause: NodeJS.ErrnoException) => {
-      throw cause.code === 'ENOENT' ? corruptionError(location, `${name} is missing`, cause) : cause
-    })
-    const file = { number, bytes, handle }
+    const file = await this.#files.open(number, bytes)
     this.#segments.push({ number: this.#nextSegment++, file, marker, end: 0 })
-    this.#nextFile = Math.max(this.#nextFile, number + 1)
   }
 
   /**
@@ -515,12 +440,7 @@ export class WriteAheadLog {
   }
 
   async #closeFiles(): Promise<void> {
-    await this.#removals
+    await this.#files.close()
     for (const { file } of this.#segments) await file.handle.close()
-    for (const { handle } of this.#free) await handle.close()
   }
-}
-
-function formatFileName({ number }: { readonly number: number }): string {
-  return `log-${number}`
 }
