@@ -104,7 +104,7 @@ test.runIf(hasChromium)(
   async () => {
     const page = await open('#story=election')
     await page.goto(`${url}#moves=fly`)
-    expect(await page.getByRole('alert').innerText()).toContain('"fly" is no move')
+    expect(await page.getByRole('alert').innerText()).toContain('"fly" is not a valid action')
     await press(page, 'Step')
     await page.waitForURL(/story=election&at=1/)
     expect(await page.getByRole('alert').count()).toBe(0)

@@ -115,8 +115,8 @@ test.each(files)('restores random user actions in the tour "$title" from the URL
 
 test.each([
   ['#story=paxos', 'there is no story paxos'],
-  ['#at=1', '"1" is no number from 0 to 0'],
-  ['#moves=tick S1 999999999', 'is no move'],
+  ['#at=1', '"1" is not a number from 0 to 0'],
+  ['#moves=tick S1 999999999', 'is not a valid action'],
   ['#moves=crash S7', 'there is no node S7'],
   [`#moves=heal*${MAX_STEPS},heal`, `a run ends after ${MAX_STEPS} steps`],
 ])('rejects the invalid URL fragment %s', (address, why) => {

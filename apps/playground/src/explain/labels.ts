@@ -26,7 +26,7 @@ export function labelOfMessage(message: Message): string {
   if (type === 'heartbeat') return '♥'
   if (type === 'heartbeat-reply') return '♡'
   if (type === 'propose-reply')
-    return message.accepted > 0 ? `at #${message.first.index}` : 'refused'
+    return message.accepted > 0 ? `at #${message.first.index}` : 'rejected'
   if (type !== 'append-entries') return type
   const {
     entries: { length },

@@ -42,7 +42,7 @@ export function notesOf(frame: Frame, before: Frame): readonly Note[] {
     ...frame.events.map((event) => factOf(event, frame, before)),
     ...frame.nodes.map((node) => factOfApplying(node, nodeOf(before, node.id))),
   ].filter((fact) => fact !== null)
-  if (facts.length === 0) return [{ rule: RULES.timer, facts: ['no timer runs out'] }]
+  if (facts.length === 0) return [{ rule: RULES.timer, facts: ['no timer expired'] }]
   // List rules in the order they fired, followed by notes without a rule.
   const rules = [...new Set(facts.map(([rule]) => rule))].toSorted(
     (a, b) => Number(a === null) - Number(b === null),
@@ -105,18 +105,18 @@ function hasOutcome({ type, from, to }: Message, { events }: Frame): boolean {
 function factOfMessage(message: Message, receiver: NodeView | undefined): Fact | null {
   const { type, from, to } = message
   if (type === 'heartbeat') return [RULES.heartbeat, `${to} heard from ${from}`]
-  if (type === 'heartbeat-reply') return [RULES.heartbeatReply, `${from} answered ${to}`]
-  if (type === 'propose') return [RULES.forward, `${to} received the proposal of ${from}`]
+  if (type === 'heartbeat-reply') return [RULES.heartbeatReply, `${from} responded to ${to}`]
+  if (type === 'propose') return [RULES.forward, `${to} received a proposal from ${from}`]
   if (type === 'propose-reply')
     return [
       RULES.forward,
-      `${to} learned that its proposal ${message.accepted > 0 ? `is at index ${message.first.index}` : 'was refused'}`,
+      `${to} learned that its proposal ${message.accepted > 0 ? `is at index ${message.first.index}` : 'was rejected'}`,
     ]
-  if (type === 'timeout-now') return [RULES.transfer, `${from} asked ${to} to take over`]
+  if (type === 'timeout-now') return [RULES.transfer, `${from} is transferring leadership to ${to}`]
   if (type === 'pre-vote-reply' || type === 'request-vote-reply')
     return [
       type === 'pre-vote-reply' ? RULES.preVote : RULES.majority,
-      `${to} got a ${message.granted ? 'yes' : 'no'} from ${from}`,
+      `${from} ${message.granted ? 'granted' : 'rejected'} the request from ${to}`,
     ]
   if (type === 'append-entries')
     return [
@@ -132,7 +132,7 @@ function factOfMessage(message: Message, receiver: NodeView | undefined): Fact |
   if (entry.term < receiver.term)
     return [
       RULES.earlierTerm,
-      `${stored}, but that entry is of term ${entry.term} and ${to} leads term ${receiver.term}: ${stays}`,
+      `${stored}, but that entry is from term ${entry.term} and the current term is ${receiver.term}, so ${stays}`,
     ]
   return isJoint(receiver) ? [RULES.joint, `${stored}, but ${stays}`] : [RULES.acknowledge, stored]
 }

@@ -8,7 +8,11 @@ export interface Rule {
 const rule = (section: string, file: string, text: string): Rule => ({ section, file, text })
 
 export const RULES = {
-  timer: rule('§5.2', 'protocol/tick.ts', 'A node waits an election timeout for a leader'),
+  timer: rule(
+    '§5.2',
+    'protocol/tick.ts',
+    'A node waits for a leader until its election timeout expires',
+  ),
   preVote: rule(
     'thesis 9.6',
     'protocol/request-vote.ts',
@@ -17,19 +21,19 @@ export const RULES = {
   leaderDown: rule(
     'thesis 9.6',
     'protocol/leader-down.ts',
-    'A follower that is told that its leader is down asks for pre-votes at once',
+    'A follower that detects a leader crash requests pre-votes immediately',
   ),
   rank: rule(
     '§5.2, §5.4.1',
     'protocol/leader-down.ts',
-    'Of two such followers, the one with the worse log, or else the higher id, yields',
+    'If two followers campaign, the more up-to-date log wins, and then the lower ID',
   ),
   campaign: rule(
     '§5.2',
     'protocol/request-vote.ts',
     'A candidate starts a term and votes for itself',
   ),
-  vote: rule('§5.2', 'protocol/request-vote.ts', 'A node has one vote in a term'),
+  vote: rule('§5.2', 'protocol/request-vote.ts', 'A node votes at most once per term'),
   upToDate: rule(
     '§5.4.1',
     'protocol/request-vote.ts',
@@ -44,39 +48,43 @@ export const RULES = {
   staleCandidate: rule(
     '§5.1',
     'protocol/request-vote.ts',
-    'A candidate of an earlier term gets no vote',
+    'A candidate from an earlier term gets no vote',
   ),
   liveLeader: rule(
     'thesis 4.2.3',
     'protocol/step.ts',
     'A node that hears from a leader ignores candidates',
   ),
-  term: rule('§5.1', 'protocol/step.ts', 'The later term prevails'),
+  term: rule('§5.1', 'protocol/step.ts', 'The higher term takes precedence'),
   follow: rule('§5.2', 'protocol/step.ts', 'A node follows the leader of its term'),
   checkQuorum: rule(
     'thesis 6.2',
     'protocol/tick.ts',
-    'A leader that hears from no majority steps down',
+    'A leader that cannot reach a majority steps down',
   ),
   heartbeat: rule('§5.2', 'protocol/heartbeat.ts', 'Heartbeats reset the election timers'),
   heartbeatReply: rule(
     'thesis 6.2',
     'protocol/heartbeat.ts',
-    'Replies tell the leader who still follows it',
+    'Heartbeat responses show which followers are active',
   ),
-  noOp: rule('§8', 'protocol/roles.ts', 'A new leader appends an entry of its own term'),
+  noOp: rule('§8', 'protocol/roles.ts', 'A new leader appends an entry in its own term'),
   propose: rule('§5.3', 'protocol/propose.ts', 'The leader appends to its own log first'),
   forward: rule('thesis 6.2', 'node/forwarding.ts', 'A follower forwards proposals to the leader'),
   append: rule(
     '§5.3',
     'protocol/append-entries.ts',
-    'A follower appends if the entry before matches',
+    'A follower appends entries if the previous entry matches',
   ),
-  probe: rule('§5.3', 'protocol/append-entries.ts', 'The leader goes back until the logs match'),
+  probe: rule(
+    '§5.3',
+    'protocol/append-entries.ts',
+    'The leader retries with earlier entries until the logs match',
+  ),
   truncate: rule(
     '§5.3',
     'protocol/append-entries.ts',
-    "The leader's entries replace those in conflict",
+    "The leader's entries overwrite conflicting entries",
   ),
   acknowledge: rule(
     '§5.3',
@@ -86,12 +94,12 @@ export const RULES = {
   earlierTerm: rule(
     '§5.4.2',
     'protocol/commit.ts',
-    'Counting replicas commits no entry of an earlier term',
+    'Counting replicas never commits an entry from an earlier term',
   ),
   commit: rule(
     '§5.3, §5.4.2',
     'protocol/commit.ts',
-    "An entry of the leader's term commits on a majority, with all before it",
+    "A majority commits an entry from the leader's term, and all earlier entries",
   ),
   learnCommit: rule('§5.3', 'protocol/commit.ts', "Followers adopt the leader's commit index"),
   apply: rule('§5.3', 'node/applier.ts', 'Every node applies committed commands in order'),
@@ -103,12 +111,12 @@ export const RULES = {
   change: rule(
     '§6',
     'protocol/membership-change.ts',
-    'The leader appends a membership when the one before is committed',
+    'The leader appends a membership only after the previous one is committed',
   ),
   membership: rule(
     '§6',
     'protocol/log-changes.ts',
-    'A membership is in effect as soon as it is in the log',
+    'A membership takes effect as soon as it is in the log',
   ),
   removal: rule(
     'thesis 4.2.2',
@@ -119,7 +127,7 @@ export const RULES = {
   transfer: rule(
     'thesis 3.10',
     'protocol/transfer.ts',
-    'A leader hands over by making a follower campaign',
+    'A leader transfers leadership by making a follower campaign',
   ),
   restart: rule('Figure 2', 'protocol/restart.ts', 'Term, vote and log survive a crash'),
 }

@@ -9,7 +9,7 @@ import {
 } from '../run/moves.ts'
 import { act, frame, place, selected } from './player.ts'
 
-const NEEDS_LEADER = 'Only a leader changes the membership'
+const NEEDS_LEADER = 'Only a leader can change the membership'
 
 export function Actions() {
   const node = selected.value

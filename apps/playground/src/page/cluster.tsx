@@ -11,8 +11,8 @@ export function Cluster() {
   return (
     <>
       <p class="muted">
-        The ring around a node is its election timer. Click a node to act on it, a message to drop
-        it.
+        The ring around a node is its election timer. Click a node to select it, or a message to
+        drop it.
       </p>
       <svg viewBox={VIEW_BOX}>
         {nodes.flatMap((node, at) =>
@@ -71,5 +71,5 @@ function Node({ node }: { node: NodeView }) {
 
 function captionOf({ role, votes, log }: NodeView): string {
   if (role === 'candidate' || role === 'pre-candidate') return `${role}, ${votes.length} yes`
-  return role === 'follower' && log.length === 0 ? 'waits to join' : role
+  return role === 'follower' && log.length === 0 ? 'waiting to join' : role
 }

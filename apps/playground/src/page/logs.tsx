@@ -24,7 +24,7 @@ export function Logs() {
       <header>
         <h2>Logs</h2>
         <span class="row muted legend" style={colourOf(2)}>
-          number and colour: term
+          number and colour show the term
           <span class="row">
             <i class="entry" /> stored <i class="entry" data-committed="true" /> committed
           </span>
@@ -80,7 +80,7 @@ function Copies({ columns }: { columns: readonly number[] }) {
     frame.value.nodes.filter(({ log }) => log[at]?.term === leader.log[at]?.term)
   return Object.entries(halves).map(([name, ids]) => (
     <tr key={name}>
-      <th scope="row" title={`How many voters store the entry of ${leader.id}`}>
+      <th scope="row" title={`How many voters store ${leader.id}'s entry`}>
         {name}
       </th>
       {columns.map((at) => (

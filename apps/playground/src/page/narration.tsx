@@ -6,7 +6,7 @@ import { chapter, files, isPlaying, place, playTo } from './player.ts'
 
 const CUSTOM_RUN = {
   title: 'Your own run',
-  text: 'In each step the messages in flight arrive, and a tick passes on every node. A move in the past replaces all that followed. The address of this page holds the run: copy it to share it.',
+  text: 'Each step delivers the messages in flight, and advances every clock by one tick. An action at an earlier step discards the later steps. To share this run, copy the URL.',
 }
 
 const linkTo = (story: Story, at: number): string =>

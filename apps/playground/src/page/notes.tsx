@@ -8,11 +8,11 @@ export function Notes() {
       <header>
         <h2>Rules in this step</h2>
         <span class="muted">
-          § of the Raft paper · file in <code>raft-core/src</code>
+          section of the Raft paper · file in <code>raft-core/src</code>
         </span>
       </header>
       <ul class="scrolls" tabIndex={0}>
-        {notes.length === 0 && <li class="muted">Each step lists here the rules that fired.</li>}
+        {notes.length === 0 && <li class="muted">The rules applied in each step appear here.</li>}
         {notes.map(({ rule, facts }) => (
           <li key={rule?.text}>
             {rule !== null && (

@@ -75,7 +75,7 @@ function stepForward(): void {
 
 /** Applies a user action at the current frame and discards all later frames. */
 export function act(move: string): void {
-  attempt('That move is not possible', () => {
+  attempt('That action is not possible', () => {
     const { timeline, at } = place.value
     if (isPlaying.value && move !== 'advance') goal.value = Infinity
     place.value = { timeline: timeline.branch(at, move), at: at + 1 }

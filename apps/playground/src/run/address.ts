@@ -47,13 +47,13 @@ function pack(moves: readonly string[]): string {
 function* unpack(packed: string | null): Iterable<string> {
   for (const run of packed?.split(',') ?? []) {
     const [move = '', count = '1'] = run.split('*')
-    if (!isMove(move)) throw new RangeError(`"${move}" is no move`)
+    if (!isMove(move)) throw new RangeError(`"${move}" is not a valid action`)
     yield* Array<string>(numberUpTo(MAX_STEPS, count)).fill(move)
   }
 }
 
 function numberUpTo(max: number, text: string): number {
   if (!/^\d+$/.test(text) || Number(text) > max)
-    throw new RangeError(`"${text}" is no number from 0 to ${max}`)
+    throw new RangeError(`"${text}" is not a number from 0 to ${max}`)
   return Number(text)
 }

@@ -37,8 +37,8 @@ export interface Story {
 export const FREE_PLAY: StoryFile = {
   name: 'free',
   title: 'Free play',
-  text: `# Five nodes run the protocol of raft-core, the code of the server. Press Play and wait for a leader.
-    # Then propose, crash nodes, split the network, drop messages, or go back and try something else.
+  text: `# Five nodes run the production code of raft-core. Press Play and wait for a leader.
+    # Then propose commands, crash nodes, partition the network, drop messages, or rewind the run.
     nodes S1 S2 S3 S4 S5 electionTicks=20 heartbeatTicks=5 initialElectionTickAdvance=15`,
 }
 

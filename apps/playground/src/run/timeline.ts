@@ -43,7 +43,7 @@ export class Timeline {
   /** Returns a new timeline that applies `move` after frame `at`. */
   branch(at: number, move: string): Timeline {
     if (at >= MAX_STEPS)
-      throw new RangeError(`a run ends after ${MAX_STEPS} steps: go back, or start another`)
+      throw new RangeError(`a run ends after ${MAX_STEPS} steps: go back, or start a new run`)
     const past = this.frames.slice(0, at + 1)
     const stepper = (at === this.end ? this.#stepper : null) ?? replay(past)
     this.#stepper = null
