@@ -6,6 +6,7 @@ export default application(
     // The server's startup logic has no build of its own, so it is bundled from source.
     esbuildOptions(options) {
       options.conditions = ['@coracle/source']
+      options.alias = { 'classic-level': './src/groups/no-leveldb.ts' }
     },
     // Its CommonJS dependencies need `require`.
     banner: {

@@ -11,6 +11,7 @@ const MACHINES = [
   'core',
   'backup',
   'server',
+  'groups',
 ] as const
 export type Machine = (typeof MACHINES)[number]
 
@@ -47,6 +48,7 @@ export const USAGE = `Runs deterministic cluster simulations with fault injectio
   --machine simple                  minimal state machine (default: kv, the server's key-value store)
   --machine replica                 replicas: bootstrap, self-healing, sessions, timers and upgrades
   --machine operator                operations: rollouts, address changes, cloned disks and restores
+  --machine groups                  several Raft groups per process, on the shared transport and storage
   --machine mistakes                replicas: deploying a buggy release, followed by a fix
   --machine tables                  tables: conflicts, overload, restores and lost responses
   --machine liveness                sustained load on slow links, with one member permanently faulty

@@ -19,6 +19,7 @@ export const PATCHES: string = join(root, 'apps/sim/mutations')
 
 const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
   C: 'core',
+  G: 'groups',
   K: 'backup',
   L: 'liveness',
   R: 'replica',
@@ -95,6 +96,7 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
         ),
         join(root, 'apps/kv-server/node_modules'),
       ],
+      alias: { 'classic-level': join(directory, 'apps/sim/src/groups/no-leveldb.ts') },
       // The backup simulation never loads the AWS SDK, which is slow to bundle.
       external: ['@aws-sdk/*'],
       // Provide `require` for CommonJS dependencies.

@@ -8,6 +8,7 @@ import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { simulateBackup } from './backup/simulate.ts'
 import { simulateCore } from './core/simulate.ts'
+import { simulateGroups } from './groups/simulate.ts'
 import { kvWorkload } from './kv-workload.ts'
 import { simulateLiveness } from './liveness/simulate.ts'
 import { simulateOperator } from './operator/simulate.ts'
@@ -33,6 +34,7 @@ function run(seed: number): Promise<Report> {
   if (machine === 'liveness') return simulateLiveness({ seed, traceLines })
   if (machine === 'backup') return simulateBackup({ seed, traceLines })
   if (machine === 'core') return simulateCore({ seed, traceLines })
+  if (machine === 'groups') return simulateGroups({ seed, traceLines })
   if (machine === 'operator') return simulateOperator({ seed, traceLines })
   if (machine === 'server') return simulateServer({ seed, traceLines })
   if (machine === 'tables') return simulateTables({ seed, traceLines })
