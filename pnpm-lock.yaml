@@ -389,6 +389,9 @@ importers:
       '@coracle/coordination':
         specifier: workspace:*
         version: link:../../packages/coordination
+      '@coracle/demo-rooms':
+        specifier: workspace:*
+        version: link:../demo-rooms
       '@coracle/embedded':
         specifier: workspace:*
         version: link:../../packages/embedded
@@ -563,6 +566,25 @@ importers:
       '@coracle/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core
+    devDependencies:
+      '@coracle/tooling-processes':
+        specifier: workspace:*
+        version: link:../../tooling/processes
+      '@coracle/tooling-test-support':
+        specifier: workspace:*
+        version: link:../../tooling/test-support
+
+  apps/demo-rooms:
+    dependencies:
+      '@coracle/demo-kit':
+        specifier: workspace:*
+        version: link:../demo-kit
+      '@coracle/raft-core':
+        specifier: workspace:*
+        version: link:../../packages/raft-core
+      '@coracle/storage-level':
+        specifier: workspace:*
+        version: link:../../packages/storage-level
     devDependencies:
       '@coracle/tooling-processes':
         specifier: workspace:*
@@ -826,6 +848,9 @@ importers:
       '@coracle/simulator':
         specifier: workspace:*
         version: link:../../packages/simulator
+      '@coracle/storage-level':
+        specifier: workspace:*
+        version: link:../../packages/storage-level
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../../packages/storage-memory
@@ -1238,12 +1263,18 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
+      '@coracle/test-clock':
+        specifier: workspace:*
+        version: link:../test-clock
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
+      '@coracle/transport-memory':
+        specifier: workspace:*
+        version: link:../transport-memory
       '@coracle/transport-tcp':
         specifier: workspace:*
         version: link:../transport-tcp

@@ -7,6 +7,7 @@ export default application({
   deploy: 'src/deploy/main.ts',
   'embedded-service': 'src/embedded/service.ts',
   'store-service': 'src/store/service.ts',
+  'groups-service': 'src/groups/service.ts',
   soak: 'src/soak/main.ts',
   'soak-service': 'src/soak/service.ts',
   'soak-probe': 'src/soak/probe.ts',

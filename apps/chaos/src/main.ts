@@ -22,6 +22,8 @@ Exits with code 1 if an invariant is violated.
                         also blocks main threads, fills and hangs disks, and restores the cluster
   --store TRANSPORT     run startKvStore members on LevelDB, over tcp or grpc;
                         checks linearizability, watches, leases and locks
+  --groups TRANSPORT    like --store, with 20 more Raft groups on the same port and directory;
+                        creates and deletes groups, and checks linearizability in each
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
   --other FILE          run a different server version on the first member
   --upgrade-from FILE   start on an earlier release, then upgrade, roll back and upgrade again`
@@ -75,6 +77,7 @@ function parse(): RunOptions | null {
       priorities: { type: 'boolean', default: false },
       embedded: { type: 'string' },
       store: { type: 'string' },
+      groups: { type: 'string' },
       other: { type: 'string' },
       'upgrade-from': { type: 'string' },
       help: { type: 'boolean', default: false },
@@ -87,17 +90,22 @@ function parse(): RunOptions | null {
     throw new RangeError(
       '--embedded must be main, worker or mixed, without --other or --upgrade-from',
     )
-  const store = TRANSPORTS.find((name) => name === values.store) ?? null
+  const hasGroups = values.groups !== undefined
+  if (hasGroups && values.store !== undefined)
+    throw new RangeError('--groups cannot be combined with --store')
+  const transport = values.groups ?? values.store
+  const store = TRANSPORTS.find((name) => name === transport) ?? null
   if (
-    values.store !== undefined &&
+    transport !== undefined &&
     (store === null || embedded || values.priorities || other || earlier)
   )
     throw new RangeError(
-      '--store must be tcp or grpc, without --embedded, --priorities, --other or --upgrade-from',
+      `${hasGroups ? '--groups' : '--store'} must be tcp or grpc, without --embedded, --priorities, --other or --upgrade-from`,
     )
   return {
     embedded,
     store,
+    hasGroups,
     seconds: 60 * numberIn('minutes', values.minutes, (value) => value > 0),
     seed: numberIn('seed', values.seed, (value) => Number.isSafeInteger(value) && value >= 0),
     size: numberIn('members', values.members, (value) => value === 3 || value === 5),

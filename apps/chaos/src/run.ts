@@ -5,6 +5,7 @@ import { type ClusterOptions, startCluster } from './cluster.ts'
 import { restoreCluster } from './restore-cluster.ts'
 import {
   type Combinations,
+  combinationsWith,
   EMBEDDED_COMBINATIONS,
   type Fault,
   type FaultContext,
@@ -15,6 +16,7 @@ import {
   SERVER_COMBINATIONS,
   type ServerContext,
 } from './faults.ts'
+import { newGroupWorkload } from './groups/workload.ts'
 import { expectBurstsEverywhere } from './load/bursts.ts'
 import { catchUp, catchUpRepeatedly, plainWatch } from './load/catch-up.ts'
 import { History } from './load/history.ts'
@@ -37,6 +39,8 @@ import { finishes, until, WaitTimeout } from './until.ts'
 export interface RunOptions extends ClusterOptions {
   /** Runs `startKvStore` members on this transport instead of servers. */
   readonly store: TransportName | null
+  /** Runs many groups in each `startKvStore` member. */
+  readonly hasGroups: boolean
   readonly seconds: number
   readonly seed: number
   /** Substring filter for fault names. An empty string selects all faults. */
@@ -60,14 +64,27 @@ interface Scenario<Context> {
 
 /** Runs until the time limit or the first violation, which is recorded in `report`. */
 export async function run(options: RunOptions, report: Report): Promise<void> {
-  const { store, size, seed } = options
+  const { store, hasGroups, size, seed } = options
   const random = randomFrom(seed)
   if (store === null) {
     await using cluster = await startCluster(options, report)
     const context = { cluster, history: new History(cluster.firstRevision), report, random }
     await supervise(context, () => testServers(context, options))
+  } else if (hasGroups) {
+    await using cluster = await startStoreCluster('groups', store, size, report)
+    const context = { cluster, report, random }
+    const groups = newGroupWorkload(cluster, report)
+    await supervise(context, async () => {
+      await loadUnderFaults(context, options, {
+        combinations: combinationsWith({}),
+        finalFaults: [leaveBehind],
+        workloads: (_, signal) => [groups.run(signal)],
+        expectProgress: () => groups.compareMembers(),
+      })
+      await groups.compareMembers()
+    })
   } else {
-    await using cluster = await startStoreCluster(store, size, report)
+    await using cluster = await startStoreCluster('store', store, size, report)
     const context = { cluster, report, random }
     const locks = newLockWorkload(cluster, report)
     await supervise(context, () =>

@@ -18,6 +18,7 @@ export class LocalCluster implements AsyncDisposable {
   readonly processes: Map<string, ChildProcess> = new Map()
   readonly directory: string = mkdtempSync(join(tmpdir(), 'coracle-demo-'))
   readonly #program: string
+  readonly #started = new Set<string>()
 
   constructor(program: string, flags: Flags, signal: AbortSignal) {
     this.#program = program
@@ -41,7 +42,17 @@ export class LocalCluster implements AsyncDisposable {
     const peers = INITIAL_MEMBERS.map((peer) => ({ id: peer, address: this.raftAddress(peer) }))
     const { storage, transport } = this.flags
     const directory = join(this.directory, id)
-    const config: MemberConfig = { id, storage, transport, directory, peers, ...ports }
+    const isFirstStart = !this.#started.has(id)
+    this.#started.add(id)
+    const config: MemberConfig = {
+      id,
+      storage,
+      transport,
+      directory,
+      isFirstStart,
+      peers,
+      ...ports,
+    }
     const child = fork(this.#program, [JSON.stringify({ ...config, ...extra })], { execArgv: [] })
     this.processes.set(id, child)
     child.on('exit', () => this.processes.delete(id))

@@ -19,11 +19,15 @@ export interface Usage {
   readonly scripted: string
   /** Descriptions of additional flags, each of which takes a file. */
   readonly files?: Readonly<Record<string, string>>
+  /** Omits the `--storage` flag, for a demo that always uses LevelDB. */
+  readonly hasFixedStorage?: boolean
 }
 
 export interface MemberConfig extends Pick<Flags, 'storage' | 'transport'> {
   readonly id: string
   readonly directory: string
+  /** False after a restart, when a missing directory means that the data was lost. */
+  readonly isFirstStart: boolean
   readonly httpPort: number
   readonly raftPort: number
   /** The initial members. A member that is not listed waits to be added. */
@@ -34,10 +38,11 @@ export const HOST = '127.0.0.1'
 /** Each member has an HTTP port and a Raft port. */
 export const MAX_MEMBERS = 5
 
-export function describeUsage({ name, scripted, files = {} }: Usage): string {
+export function describeUsage({ name, scripted, files = {}, hasFixedStorage }: Usage): string {
+  const storage = ['--storage NAME', `${Object.keys(STORAGES).join(', ')} (default: level)`]
   const flags = [
     ...Object.entries(files).map(([flag, meaning]) => [`--${flag} FILE`, meaning]),
-    ['--storage NAME', `${Object.keys(STORAGES).join(', ')} (default: level)`],
+    ...(hasFixedStorage ? [] : [storage]),
     ['--transport NAME', `${Object.keys(TRANSPORTS).join(', ')} (default: tcp)`],
     ['--port NUMBER', `the first of ${2 * MAX_MEMBERS} consecutive ports (default: 7401)`],
     ['--scripted', `${scripted}, then exit`],
@@ -47,7 +52,7 @@ export function describeUsage({ name, scripted, files = {} }: Usage): string {
   return `Usage: pnpm demo:${name} [options]\n\n${lines.join('\n')}`
 }
 
-export function parseFlags({ files = {} }: Usage): Flags {
+export function parseFlags({ files = {}, hasFixedStorage }: Usage): Flags {
   const { values } = parseArgs({
     options: {
       ...Object.fromEntries(Object.keys(files).map((flag) => [flag, { type: 'string' } as const])),
@@ -62,6 +67,8 @@ export function parseFlags({ files = {} }: Usage): Flags {
   const maxPort = 65_536 - 2 * MAX_MEMBERS
   if (!Number.isInteger(port) || port < 1 || port > maxPort)
     throw new RangeError(`--port must be from 1 to ${maxPort}, not ${JSON.stringify(values.port)}`)
+  if (hasFixedStorage && values.storage !== 'level')
+    throw new RangeError('this demo always uses LevelDB, and has no --storage option')
   const storage = choose('--storage', values.storage, STORAGES)
   const transport = choose('--transport', values.transport, TRANSPORTS)
   return { ...values, storage, transport, port }

@@ -38,14 +38,15 @@ const MAX_UNKNOWN = 8
 
 /** Runs the workload until the signal aborts, then checks the remaining operation histories. */
 export async function useRegisters(
-  cluster: Target,
-  checker: WatchChecker,
+  cluster: Pick<Target, 'anyClient'>,
+  checker: Pick<WatchChecker, 'acknowledged'>,
   report: Report,
   signal: AbortSignal,
+  { prefix = REGISTERS, concurrency = CLIENTS }: { prefix?: string; concurrency?: number } = {},
 ): Promise<void> {
   let made = 0
   const create = (): Register => ({
-    key: `${REGISTERS}${made++}`,
+    key: `${prefix}${made++}`,
     history: [],
     running: 0,
     unknown: 0,
@@ -68,7 +69,7 @@ export async function useRegisters(
     // Back off if the member is unavailable.
     await setTimeout(isDone ? Math.random() * 10 : 50)
   }
-  const clients = Array.from({ length: CLIENTS }, async (_, client) => {
+  const clients = Array.from({ length: concurrency }, async (_, client) => {
     while (!signal.aborted) await useOne(client)
   })
   await Promise.all(clients)
@@ -88,7 +89,7 @@ interface Call {
   readonly member: KvClient
   readonly input: KeyValueInput
   readonly client: number
-  readonly checker: WatchChecker
+  readonly checker: Pick<WatchChecker, 'acknowledged'>
   readonly report: Report
 }
 

@@ -3,9 +3,10 @@ import { ClientError, Code } from '@coracle/etcd-client'
 import type { KvPair, KvTxn, KvTxnOutcome } from '@coracle/kv-state-machine'
 import { type KvClient, REQUEST_TIMEOUT_MS, type WatchEvent } from '../kv-client.ts'
 import { backOff } from '../load/back-off.ts'
-import type { Failure, Operations, Reply } from './operations.ts'
+import type { Failure, GroupOperations, Operations, Reply } from './operations.ts'
 
-type Result<Name extends keyof Operations> = Awaited<ReturnType<Operations[Name]>>
+type Requests = Operations & GroupOperations
+type Result<Name extends keyof Requests> = Awaited<ReturnType<Requests[Name]>>
 
 /** The documentation guarantees that a write had no effect after these errors. */
 const NOT_APPLIED: ReadonlySet<Failure['code']> = new Set([
@@ -26,9 +27,14 @@ export class StoreClient implements KvClient {
     this.#url = url
   }
 
-  async call<Name extends keyof Operations>(
+  /** Returns a client for another Raft group of the same process. */
+  inGroup(name: string): StoreClient {
+    return new StoreClient(`${this.#url}/${name}`)
+  }
+
+  async call<Name extends keyof Requests>(
     name: Name,
-    args: Parameters<Operations[Name]>,
+    args: Parameters<Requests[Name]>,
     timeoutMs: number = REQUEST_TIMEOUT_MS,
   ): Promise<Result<Name>> {
     const body = await this.#post(name, args, AbortSignal.timeout(timeoutMs))

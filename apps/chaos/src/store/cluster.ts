@@ -8,7 +8,7 @@ import { freePorts } from '@coracle/tooling-test-support'
 import type { Report } from '../report.ts'
 import { SNAPSHOT_FLAGS, type Target, teardown } from '../target.ts'
 import type { StoreClient } from './client.ts'
-import { StoreMember } from './member.ts'
+import { type Service, StoreMember } from './member.ts'
 
 export const TRANSPORTS = ['tcp', 'grpc'] as const
 export type TransportName = (typeof TRANSPORTS)[number]
@@ -20,6 +20,7 @@ export interface StoreCluster extends Target {
 const FIRST_REVISION = 1
 
 export async function startStoreCluster(
+  service: Service,
   transport: TransportName,
   size: number,
   report: Report,
@@ -33,7 +34,7 @@ export async function startStoreCluster(
     cluster.members.map(async (plan, i) => {
       const listenPort = listenPorts[i] as number
       await links.forward(plan.name, plan.peerPort, listenPort)
-      return new StoreMember({ cluster, plan, listenPort, links, report })
+      return new StoreMember({ service, cluster, plan, listenPort, links, report })
     }),
   )
   for (const member of members) member.start()
@@ -53,7 +54,7 @@ export async function startStoreCluster(
   }
 }
 
-async function hashOf(client: StoreClient, revision: number): Promise<string> {
+export async function hashOf(client: StoreClient, revision: number): Promise<string> {
   const pairs = await client.call('list', [revision], 30_000)
   const hash = pairs.reduce(
     (sum, { keyText, text, createRevision, modRevision, version, lease }) =>

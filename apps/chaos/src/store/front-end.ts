@@ -1,6 +1,6 @@
 /**
- * Serves a `KvStore` over HTTP. The path names the operation. Arguments and replies use V8's
- * serialization, because JSON has no bigint for lease IDs.
+ * Serves a `KvStore` over HTTP. The path is `/OPERATION` or `/GROUP/OPERATION`. Arguments and replies
+ * use V8's serialization, because JSON has no bigint for lease IDs.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
@@ -9,11 +9,17 @@ import { deserialize, serialize } from 'node:v8'
 import { KvError, type StartedKvStore } from '@coracle/kv-state-machine'
 import { RaftError } from '@coracle/raft-core'
 import { fail } from '../service-support.ts'
-import { type Failure, type Operations, operationsOf } from './operations.ts'
+import { type Failure, type GroupOperations, operationsOf } from './operations.ts'
+
+interface Backend extends Partial<GroupOperations> {
+  readonly open: (group?: string) => Promise<StartedKvStore>
+}
+
+type Handlers = Readonly<Record<string, (...args: unknown[]) => Promise<unknown>>>
 
 /** An error that no fault explains exits the process, which fails the run. */
 export function serve(
-  kv: StartedKvStore,
+  { open, ...groupOperations }: Backend,
   listen: { readonly host: string; readonly port: number },
   stopping: AbortSignal,
 ): { close(): void } {
@@ -21,10 +27,18 @@ export function serve(
     [prefix, startRevision]: [string, number],
     signal: AbortSignal,
   ): AsyncGenerator<string> {
+    const kv = await open()
     for await (const event of kv.watch({ prefix }, { startRevision, signal }))
       yield `${JSON.stringify(event)}\n`
     // The client reconnects, which would otherwise hide this bug.
     if (!signal.aborted && !stopping.aborted) fail(new Error('a watch ended on a running store'))
+  }
+
+  async function call(path: string, args: unknown[], signal: AbortSignal): Promise<unknown> {
+    const [name = '', group] = path.split('/').slice(1).reverse()
+    const operations =
+      name in groupOperations ? groupOperations : operationsOf(await open(group), signal)
+    return (operations as Handlers)[name]?.(...args)
   }
 
   async function respond(
@@ -32,11 +46,11 @@ export function serve(
     response: ServerResponse,
     signal: AbortSignal,
   ): Promise<void> {
-    const name = request.url?.slice(1) as keyof Operations | 'watch'
+    const { url: path = '' } = request
     const args = deserialize(await buffer(request)) as unknown[]
-    if (name === 'watch') return pipeline(watch(args as [string, number], signal), response)
-    const operation = operationsOf(kv, signal)[name] as (...args: unknown[]) => Promise<unknown>
-    response.end(serialize(await operation(...args).then((result) => ({ result }), toFailure)))
+    if (path === '/watch') return pipeline(watch(args as [string, number], signal), response)
+    const reply = await call(path, args, signal).then((result) => ({ result }), toFailure)
+    response.end(serialize(reply))
   }
 
   const server = createServer((request, response) => {

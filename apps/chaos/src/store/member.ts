@@ -5,7 +5,11 @@ import type { Report } from '../report.ts'
 import { SupervisedMember } from '../supervised-member.ts'
 import { StoreClient } from './client.ts'
 
+/** The directory of the member's `service.ts`. */
+export type Service = 'store' | 'groups'
+
 export interface StoreMemberOptions {
+  readonly service: Service
   readonly cluster: ClusterPlan
   readonly plan: MemberPlan
   /** The peer listener port behind the proxy. */
@@ -22,12 +26,16 @@ export class StoreMember extends SupervisedMember {
   /** The initial members, or the contacts of a replacement. */
   #peers: readonly Peer[]
   #replacements = 0
+  #starts = 0
 
   constructor(options: StoreMemberOptions) {
-    const { cluster, plan, report } = options
+    const { service, cluster, plan, report } = options
     // The path is relative to the build directory.
-    const command = [process.execPath, fileURLToPath(new URL('store-service.js', import.meta.url))]
-    super({ name: 'store', command, isDetached: true }, cluster, plan, report)
+    const command = [
+      process.execPath,
+      fileURLToPath(new URL(`${service}-service.js`, import.meta.url)),
+    ]
+    super({ name: service, command, isDetached: true }, cluster, plan, report)
     this.#options = options
     this.#peers = cluster.members.map(peerOf)
   }
@@ -38,9 +46,11 @@ export class StoreMember extends SupervisedMember {
 
   override start(): this {
     const { listenPort, links } = this.#options
+    this.#starts += 1
     return super.start({
       flags: [
         `--id=${this.#peer.id}`,
+        `--first-start=${this.#starts === 1}`,
         `--peers=${JSON.stringify(this.#peers)}`,
         `--listen-peer-urls=http://127.0.0.1:${listenPort}`,
       ],

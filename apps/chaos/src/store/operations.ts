@@ -25,6 +25,12 @@ export interface Operations {
   replaceMember(old: string, replacement: Peer): Promise<Membership>
 }
 
+/** The additional requests of a process with many groups. */
+export interface GroupOperations {
+  listGroups(): Promise<readonly string[]>
+  deleteGroup(name: string): Promise<void>
+}
+
 export interface Failure {
   readonly code: RaftErrorCode | 'LEASE_NOT_FOUND'
   readonly message: string

@@ -1,0 +1,35 @@
+/** Launches three processes. The chat service itself is in member.ts. */
+import { join } from 'node:path'
+import { INITIAL_MEMBERS, launch, type LocalCluster, supervise } from '@coracle/demo-kit'
+import { runScripted } from './scripted.ts'
+
+await launch({
+  name: 'rooms',
+  scripted: 'create 200 rooms, kill a process and verify every room',
+  hasFixedStorage: true,
+  member: join(import.meta.dirname, 'member.js'),
+  async run(cluster) {
+    await Promise.all(INITIAL_MEMBERS.map((id) => cluster.start(id)))
+    await (cluster.flags.scripted ? runScripted : runInteractive)(cluster)
+  },
+})
+
+async function runInteractive(cluster: LocalCluster): Promise<void> {
+  const [first, second, third] = INITIAL_MEMBERS.map((id) => cluster.url(id))
+  console.log(`
+In another terminal, write to two new rooms, and read from another process:
+  curl ${first}/rooms/lobby -d 'Hello'
+  curl ${second}/rooms/night%20owls -d 'Anyone awake?'
+  curl ${third}/rooms/lobby
+  curl ${third}/rooms
+
+Crash a process, and write again:
+  kill -9 ${cluster.processes.get('n1')?.pid}
+  curl ${second}/rooms/lobby -d 'Still here'
+
+When it has restarted, delete a room on every process:
+  curl -X DELETE ${first}/rooms/lobby ${second}/rooms/lobby ${third}/rooms/lobby
+
+Press Ctrl-C to stop the cluster and delete its data.`)
+  await Promise.all(INITIAL_MEMBERS.map((id) => supervise(cluster, id)))
+}
