@@ -13,16 +13,19 @@ import (
 	"github.com/lni/dragonboat/v3/statemachine"
 )
 
-const group = 1
-
 type dragonboatNode struct {
 	host    *dragonboat.NodeHost
+	group   uint64
 	id      uint64
 	session *client.Session
 }
 
-// dragonboat's defaults target thousands of Raft groups. The tuned variant uses one worker per pool.
 func startDragonboat(self member, isTuned bool) library {
+	return startDragonboatGroup(startDragonboatHost(self, isTuned), self, 1)
+}
+
+// dragonboat's defaults target thousands of Raft groups. The tuned variant uses one worker per pool.
+func startDragonboatHost(self member, isTuned bool) *dragonboat.NodeHost {
 	for _, name := range []string{"config", "dragonboat", "logdb", "raft", "raftpb", "rsm", "settings", "transport"} {
 		logger.GetLogger(name).SetLevel(logger.CRITICAL)
 	}
@@ -34,7 +37,10 @@ func startDragonboat(self member, isTuned bool) library {
 	}
 	host, err := dragonboat.NewNodeHost(hostConfig)
 	check(err)
+	return host
+}
 
+func startDragonboatGroup(host *dragonboat.NodeHost, self member, group uint64) dragonboatNode {
 	voters := map[uint64]string{}
 	for at, address := range self.all {
 		voters[uint64(at+1)] = address
@@ -50,16 +56,16 @@ func startDragonboat(self member, isTuned bool) library {
 		SnapshotEntries:    100_000,
 		CompactionOverhead: 5_000,
 	}))
-	return dragonboatNode{host, id, host.GetNoOPSession(group)}
+	return dragonboatNode{host, group, id, host.GetNoOPSession(group)}
 }
 
 func (node dragonboatNode) hasLeader() bool {
-	_, isKnown, _ := node.host.GetLeaderID(group)
+	_, isKnown, _ := node.host.GetLeaderID(node.group)
 	return isKnown
 }
 
 func (node dragonboatNode) isLeader() bool {
-	leader, isKnown, _ := node.host.GetLeaderID(group)
+	leader, isKnown, _ := node.host.GetLeaderID(node.group)
 	return isKnown && leader == node.id
 }
 

@@ -11,6 +11,7 @@ import {
   benchObjects,
   benchScale,
 } from './etcd/bench.ts'
+import { benchGroups } from './groups/bench.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchLibraries } from './libraries.ts'
@@ -34,6 +35,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   openraft: benchOpenraft,
   store: benchStore,
   libraries: benchLibraries,
+  groups: benchGroups,
   adapters: benchAdapters,
   sqlite: benchSqlite,
   replica: benchReplica,

@@ -1,13 +1,11 @@
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { freeAddresses } from '@coracle/tooling-test-support'
 import { interleave, roundCount } from './interleave.ts'
+import { spawnMember } from './member-process.ts'
 import type { Samples } from './statistics.ts'
 
 /** Path to the compiled replica/member.ts. */
@@ -38,24 +36,11 @@ export async function startTrio(program: string, args: readonly string[]): Promi
   const env = { ...process.env, SECRET: randomBytes(32).toString('hex') }
   const members = addresses.map((address, at) => {
     const own = [join(directory, `${at}`), address, ...addresses.toSpliced(at, 1)]
-    const child = spawn(program, [...args, ...own], { env, stdio: ['pipe', 'pipe', 'inherit'] })
-    return {
-      child,
-      exited: once(child, 'exit'),
-      lines: createInterface(child.stdout)[Symbol.asyncIterator](),
-    }
+    return spawnMember(program, [...args, ...own], env)
   })
-  const nextLines = (): Promise<string[]> =>
-    Promise.all(
-      members.map(async ({ lines }) => {
-        const line = await lines.next()
-        if (line.done === true) throw new Error(`a process of ${args.join(' ')} has ended`)
-        return line.value
-      }),
-    )
+  const nextLines = (): Promise<string[]> => Promise.all(members.map((member) => member.readLine()))
   const dispose = async (): Promise<void> => {
-    for (const { child } of members) child.kill()
-    await Promise.all(members.map(({ exited }) => exited))
+    await Promise.all(members.map((member) => member.kill()))
     await rm(directory, { recursive: true, maxRetries: 5 })
   }
   await nextLines().catch(async (error: unknown) => {
@@ -65,7 +50,7 @@ export async function startTrio(program: string, args: readonly string[]): Promi
   return {
     async rate({ inFlight, pace, valueBytes, seconds = 1 }) {
       const request = [inFlight, seconds, pace, valueBytes ?? []].flat().join(' ')
-      for (const { child } of members) child.stdin.write(`${request}\n`)
+      for (const member of members) member.writeLine(request)
       const rate = Math.max(...(await nextLines()).map(Number))
       if (rate === 0) throw new Error(`${args.join(' ')} has lost its leader: is the machine busy?`)
       return rate
