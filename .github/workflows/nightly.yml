@@ -10,6 +10,20 @@ permissions:
   contents: read
 
 jobs:
+  # This needs the registry's advisory service, so it is not a job of .ci/nightly.
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+          package-manager-cache: false
+      - run: npx -y pnpm@12 audit --audit-level moderate --reporter=default
+
   list:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
