@@ -5,8 +5,13 @@ import { Application, Converter } from 'typedoc'
 import { libraries, publicExports } from '../../../tooling/tasks/libraries.js'
 import { ROOT, SITE } from './routes.js'
 
-/** Omitted entry points: generated code that the .proto files already document. */
-const GENERATED = new Set(['etcd-api/protocol', 'etcd-protocol/wire'])
+const OMITTED = new Set([
+  // Generated code that the .proto files already document.
+  'etcd-api/protocol',
+  'etcd-protocol/wire',
+  // Released, but meant for the upper layers, and `cluster` documents the same exports.
+  'raft-core/log',
+])
 
 /** The packages in each section of the manual. Unlisted packages appear under Internals. */
 const SECTIONS = {
@@ -30,7 +35,7 @@ const ENTRY_POINTS = libraries(ROOT)
       file: join(ROOT, folder, conditions['@coracle/source']),
     })),
   )
-  .filter(({ name }) => !GENERATED.has(name))
+  .filter(({ name }) => !OMITTED.has(name))
 
 export async function writeApi() {
   const typedoc = await Application.bootstrapWithPlugins({
