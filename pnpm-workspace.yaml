@@ -5,11 +5,12 @@ packages:
   # The site is installed separately, because few contributors need its tools.
   - '!apps/docs'
 
-# One version of each external dependency for the whole workspace.
+# One version of each external dependency for the whole workspace. A comment explains each version that is not the newest.
 catalog:
   '@arethetypeswrong/core': 0.18.5
   # Its versions from 2027 on need Node 22.
   '@aws-sdk/client-s3': 3.1194.0
+  # The next major version needs Node 22.
   '@changesets/cli': ^2.29.0
   # Later versions depend on a `cookie` release that needs Node 22.
   '@fastify/cookie': ~11.0.2
@@ -19,8 +20,8 @@ catalog:
   '@microsoft/api-extractor': ^7.61.0
   '@opentelemetry/api': ^1.9.0
   '@opentelemetry/sdk-trace-node': ^2.12.0
-  '@peculiar/asn1-schema': ^3.1.0
-  '@peculiar/asn1-x509': ^3.1.0
+  '@peculiar/asn1-schema': ^3.1.1
+  '@peculiar/asn1-x509': ^3.1.1
   # The next major version needs Node 22.
   '@photostructure/sqlite': ^1.2.1
   '@preact/signals': ^2.12.0
@@ -28,18 +29,20 @@ catalog:
   '@types/damerau-levenshtein': ^1.0.2
   '@types/express': ^5.0.0
   '@types/express-session': ^1.18.0
+  # Matches the oldest supported Node version, so that newer APIs do not type-check.
   '@types/node': ^20.19.0
   '@types/pg': ^8.23.1
   '@types/ws': ^8.18.1
-  '@types/yauzl': ^2.10.3
+  '@types/yauzl': ^3.4.0
   # TypeScript 7 is the compiler; tools that need the compiler's API (tsup) still want TypeScript 6.
-  '@typescript/native': npm:typescript@7.0.2
+  '@typescript/native': npm:typescript@7.1.2
   '@vercel/nft': ^1.11.23
   asn1js: ^4.0.0
   axe-core: ^4.14.1
   bcryptjs: ^3.0.3
-  cborg: ^6.2.1
+  cborg: ^7.0.0
   classic-level: ^3.0.0
+  # The next major version needs Node 22.
   commander: ^14.0.3
   croner: ^11.2.0
   d3-hierarchy: ^3.1.3
@@ -49,20 +52,22 @@ catalog:
   diff: ^10.0.1
   dataloader: ^2.2.3
   dockerfile-ast: ^0.7.1
-  esbuild: ^0.27.7
+  esbuild: ^0.28.2
   etcd3: ^1.1.2
   express: ^5.1.0
   express-session: ^1.19.0
+  # The next major version needs Node 22.
   fast-check: ^4.10.2
   fastify: ^5.6.0
-  jose: ^6.2.17
+  jose: ^6.3.1
   # The next major version needs Node 22.
   keyv: ^5.6.0
-  knip: ^6.44.2
-  koffi: ^3.3.4
-  oxfmt: ^0.78.0
-  oxlint: ^1.94.0
-  oxlint-tsgolint: 7.0.2007
+  # Later versions depend on a `strip-json-comments` release that needs Node 22.
+  knip: ~6.55.0
+  koffi: ^3.3.6
+  oxfmt: ^0.83.0
+  oxlint: ^1.100.0
+  oxlint-tsgolint: 7.1.2000
   p-map: ^7.0.3
   pg: ^8.23.1
   picocolors: ^1.1.1
@@ -73,19 +78,23 @@ catalog:
   protobufjs: ^8.8.1
   protobufjs-cli: ^2.7.1
   publint: ^0.3.25
+  # The next major version needs Node 22.
   tsup: ^8.5.1
-  turbo: ^2.11.11
+  turbo: ^2.11.14
   typescript: npm:@typescript/typescript6@6.0.2
   uplot: ^1.6.32
+  # The next major version needs Node 22.
   vitest: ^4.1.12
-  ws: ^8.23.0
+  ws: ^8.23.4
   yaml: ^2.9.1
   yauzl: ^3.2.0
   zod: ^4.6.7
 
-# Used by Fastify in demo-shop. Later versions depend on a `cookie` release that needs Node 22.
 overrides:
+  # Used by Fastify in demo-shop. Later versions depend on a `cookie` release that needs Node 22.
   light-my-request: ~6.6.0
+  # Avoids installing a second copy.
+  tsup>esbuild: 'catalog:'
 
 # The root lists only the server's dependencies, because npm installs it from a git URL. Shared
 # development tools are dependencies of tooling/tasks, hoisted here for all packages.

@@ -57,8 +57,10 @@ test('a restore fails with AMBIGUOUS if an idle cluster and its clone share an a
   await saved(staging)
   // The restore blocks until the next heartbeat. Close the agent to make it write a heartbeat
   // immediately.
-  const progress = () => () => void agent.close()
+  let closing: Promise<void> | undefined
+  const progress = () => () => void (closing = agent.close())
   await expect(openBackup({ from, progress })).rejects.toMatchObject({ code: 'AMBIGUOUS' })
+  await closing
 })
 
 test('a restored cluster reuses the archive after the original cluster crashes', async () => {

@@ -129,8 +129,10 @@ test('unlocks the database if the restore fails before changing a row', async ()
 test('the database stays locked when a second restore interrupts the first', async () => {
   const { client, plan } = await withSaved({ ...manyRows(), 'db/.catalog': CATALOG })
   await client.delete({ prefix: 'db/users/' })
-  const count = () => void client.put('db/.catalog', CLOSED)
+  const puts: Promise<unknown>[] = []
+  const count = () => void puts.push(client.put('db/.catalog', CLOSED))
   await expect((await plan('db/')).apply({ count })).rejects.toMatchObject({ code: 'UNFINISHED' })
+  await Promise.all(puts)
   expect((await plan('db/')).changes).toHaveLength(300 - 127 + 1)
   const again = await plan('db/')
   vi.spyOn(client, 'pages').mockImplementationOnce(() => {

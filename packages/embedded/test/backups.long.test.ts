@@ -132,9 +132,10 @@ test('recovery bumps the revision, including on members that join later', async 
   await survivor.close()
   await recoverEmbedded({ location, bumpRevision: 10 })
   await recoverEmbedded({ location })
+  const empty = await newDirectory()
   const [a, b] = await Promise.all([
     start({ ...first, location }),
-    start({ ...second, location: await newDirectory() }),
+    start({ ...second, location: empty }),
   ])
   const [atA, atB] = [await observe(a), await observe(b)]
   expect(atA.revision).toBeGreaterThan(revision + 1e9)

@@ -125,12 +125,13 @@ test('the last member to close saves its writes without a backup warning', async
   const [founders, from] = [await freeAddresses(2), await newDirectory()]
   const warnings: string[] = []
   const shared = { ...REAL_TICKS, founders, insecure: true }
+  const locations = [await newDirectory(), await newDirectory()] as const
   const [first, last] = await Promise.all([
-    start({ ...shared, address: founders[0]!, location: await newDirectory() }),
+    start({ ...shared, address: founders[0]!, location: locations[0] }),
     start({
       ...shared,
       address: founders[1]!,
-      location: await newDirectory(),
+      location: locations[1],
       backup: { to: from, intervalMs: 3_600_000 },
       log({ level, type, message }) {
         if (level !== 'info' && type.startsWith('backup-')) warnings.push(message)

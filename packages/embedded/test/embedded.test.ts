@@ -209,12 +209,13 @@ test('rejects invalid options and a standalone server data directory', async () 
 test('reports the lowest limits across all members, including stopped members', async () => {
   const founders = await freeAddresses(2)
   const common = { founders, ...REAL_TICKS, secret: 's'.repeat(32) }
+  const locations = [await newDirectory(), await newDirectory()] as const
   const [a, b] = await Promise.all([
-    start({ ...common, address: founders[0]!, location: await newDirectory() }),
+    start({ ...common, address: founders[0]!, location: locations[0] }),
     start({
       ...common,
       address: founders[1]!,
-      location: await newDirectory(),
+      location: locations[1],
       limits: { maxTxnOps: 200 },
     }),
   ])

@@ -153,6 +153,7 @@ describe('a mirror', () => {
     const { kv } = await startCluster()
     const error = new Error('bug')
     const mirror: KvMirror = await kv.mirror('key', {
+      // oxlint-disable-next-line typescript/no-misused-promises
       async onChange({ revision }) {
         await mirror.reached(revision + 1)
         throw error

@@ -20,8 +20,9 @@ export const EVENTS: Readonly<Record<string, Event>> = {
   },
 
   async 'a compaction'({ cluster }) {
+    const revision = (await cluster.readHistory()).length
     // Ignore the error if this revision is already compacted.
-    await Promise.allSettled([cluster.admin.client.compact((await cluster.readHistory()).length)])
+    await Promise.allSettled([cluster.admin.client.compact(revision)])
   },
 
   async 'the database is full'({ cluster, world }) {

@@ -200,7 +200,7 @@ export function withEntries(error: unknown, commands: readonly Command[]): Error
   const note = `(while applying log ${from === to ? `entry ${from}` : `entries ${from} to ${to}`})`
   if (error instanceof Error) {
     const { message, stack } = error
-    if (String(message).endsWith(note)) return error
+    if (typeof message === 'string' && message.endsWith(note)) return error
     if (Reflect.set(error, 'message', `${message} ${note}`)) {
       // An uncaught error is printed by its stack, which has its own copy of the message.
       Reflect.set(error, 'stack', stack?.replace(/(?=\n\s+at )|$/, ` ${note}`))
