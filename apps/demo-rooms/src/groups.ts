@@ -9,7 +9,6 @@ import {
   type SharedTransport,
   sharedTransport,
   type StartOptions,
-  type StoppedGroup,
   type Transport,
 } from '@coracle/raft-core'
 import type { SharedLevelStorage } from '@coracle/storage-level'
@@ -44,13 +43,15 @@ export class Groups<Kind extends Group> implements AsyncDisposable {
   readonly #running = new Map<string, Promise<Running<Kind>>>()
   /** Prevents a restart between stopping a group and deleting its data. */
   readonly #deleted = new Set<string>()
+  /** Only a client restarts these, or the members would keep restarting each other. */
+  readonly #failed = new Set<string>()
   #isClosed = false
 
   constructor(options: GroupsOptions<Kind>) {
     this.#options = options
     this.#network = sharedTransport(options.transport, {
       peers: options.peers,
-      onStoppedGroup: (stopped) => this.#openForPeer(stopped),
+      onStoppedGroup: ({ name }) => this.#openForPeer(name),
     })
   }
 
@@ -61,7 +62,7 @@ export class Groups<Kind extends Group> implements AsyncDisposable {
   /** Starts the stored groups, and listens for the other processes. */
   async start(): Promise<void> {
     const names = await this.list()
-    await Promise.all(names.map((name) => this.open(name, { createIfMissing: false })))
+    await Promise.all(names.map((name) => this.open(name)))
     await this.#network.start()
   }
 
@@ -71,14 +72,11 @@ export class Groups<Kind extends Group> implements AsyncDisposable {
   }
 
   /** Returns a group, and starts it if necessary. Rejects with `REMOVED` if it was deleted. */
-  async open(
-    name: string,
-    { createIfMissing = true }: { createIfMissing?: boolean } = {},
-  ): Promise<Kind> {
+  async open(name: string): Promise<Kind> {
     checkGroupName(name)
     if (this.#isClosed) throw new RaftError('STOPPED', 'the process is shutting down')
     if (this.#deleted.has(name)) throw new RaftError('REMOVED', 'the group was deleted')
-    const running = this.#running.get(name) ?? this.#run(name, createIfMissing)
+    const running = this.#running.get(name) ?? this.#run(name)
     this.#running.set(name, running)
     return (await running).group
   }
@@ -98,19 +96,20 @@ export class Groups<Kind extends Group> implements AsyncDisposable {
     await this.#network.close()
   }
 
-  async #openForPeer({ name, mayCreate }: StoppedGroup): Promise<void> {
+  /** The directory is intact, so this process has never taken part in a group that it lacks. */
+  async #openForPeer(name: string): Promise<void> {
     try {
-      await this.open(name, { createIfMissing: mayCreate })
+      if (!this.#failed.has(name)) await this.open(name)
     } catch (error) {
-      const expected = ['REMOVED', 'STATE_MISSING', 'STOPPED']
+      const expected = ['REMOVED', 'STOPPED']
       if (!(error instanceof RaftError && expected.includes(error.code))) throw error
     }
   }
 
-  async #run(name: string, createIfMissing: boolean): Promise<Running<Kind>> {
+  async #run(name: string): Promise<Running<Kind>> {
     const { peers, disk, startGroup } = this.#options
     const { nodeOptions } = this.#network
-    const storage = disk.group(name, { createIfMissing })
+    const storage = disk.group(name)
     const transport = this.#network.group(name)
     const release = async (): Promise<void> => {
       await transport.close()
@@ -124,9 +123,12 @@ export class Groups<Kind extends Group> implements AsyncDisposable {
     const parts = { ...nodeOptions, storage, transport, membership, leaderPriority }
     try {
       const group = await startGroup(parts, name)
-      // A failed group does not affect the others, and restarts at its next use.
+      this.#failed.delete(name)
       const released = group.node.stopped.then(async (error) => {
-        if (error !== null) console.error(`the group ${JSON.stringify(name)} failed:`, error)
+        if (error !== null) {
+          this.#failed.add(name)
+          console.error(`the group ${JSON.stringify(name)} failed:`, error)
+        }
         await group.close()
         return release()
       })

@@ -58,12 +58,14 @@ async function startCluster(size: number) {
   return { start, stop, send, expectBody, post }
 }
 
-test('a process starts a room that was created while it was down', async () => {
+test('a process starts a room that was created while it was down, and restores its quorum', async () => {
   const { start, stop, post, expectBody } = await startCluster(3)
   const name = 'café / ☕?'
   const path = `/rooms/${encodeURIComponent(name)}`
   await stop(2)
   await post(0, path, 'héllo')
+  for (const i of [0, 1]) await stop(i)
+  await start(1)
   await start(2)
   await expectBody(2, 'GET /rooms', [name])
   await expectBody(2, `GET ${path}`, {

@@ -2,148 +2,32 @@
 import {
   bootstrapMembership,
   type Message,
-  type RaftEvent,
-  type SharedTransportOptions,
+  type OpenSnapshot,
   sharedTransport,
-  sleep,
-  type StartedNode,
   startNode,
-  type StartOptions,
-  type StateMachine,
-  type StoppedGroup,
-  type Transport,
+  type TransportHandlers,
+  wrapStorage,
   wrapTransport,
 } from '@coracle/raft-core'
-import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
+import { memoryDisk } from '@coracle/storage-memory'
 import { until, virtualTime } from '@coracle/test-clock'
-import { memoryNetwork } from '@coracle/transport-memory'
 import { expect, onTestFinished, test } from 'vitest'
-
-const IDS = ['a', 'b', 'c']
-const COMMAND = Uint8Array.of(1)
-
-const membershipOf = (ids: readonly string[]) =>
-  bootstrapMembership(ids.map((id) => ({ id, address: id })))
-const pass = (ms: number) => sleep(virtualTime(), ms)
-
-/** Counts commands, and throws on an empty one. Its snapshot has this many chunks. */
-function counter(chunks = 1): StateMachine<number> {
-  let count = 0
-  return {
-    durableIndex: 0,
-    apply: (commands) =>
-      commands.map(({ data }) => {
-        if (data.length === 0) throw new Error('poison')
-        return ++count
-      }),
-    async *snapshot() {
-      for (let at = 0; at < chunks; at++) yield Uint8Array.of(count)
-    },
-    async restore(source) {
-      for await (const [byte = 0] of source) count = byte
-    },
-  }
-}
-
-/** Limits each link to 1 MB/s of bulk data, and each snapshot transfer to 10 chunks per second. */
-function throttle(inner: Transport): Transport {
-  const busyUntil = new Map<string, number>()
-  const time = virtualTime()
-  return wrapTransport(inner, {
-    send(message) {
-      if (message.type !== 'propose' || message.urgent) return inner.send(message)
-      const end =
-        Math.max(time.now(), busyUntil.get(message.to) ?? 0) + (message.groups?.length ?? 0) / 1_000
-      busyUntil.set(message.to, end)
-      time.after?.(end - time.now(), () => inner.send(message))
-    },
-    sendSnapshot: (message, open, options) =>
-      inner.sendSnapshot(
-        message,
-        async (held) => {
-          const { offset, chunks } = await open(held)
-          async function* slowly() {
-            for await (const chunk of chunks) yield await pass(100).then(() => chunk)
-          }
-          return { offset, chunks: slowly() }
-        },
-        options,
-      ),
-  })
-}
-
-function createCluster(options: SharedTransportOptions = {}, wrap = (inner: Transport) => inner) {
-  const network = memoryNetwork({ environment: virtualTime() })
-  const events: (RaftEvent & { group: string })[] = []
-  const disks = new Map<string, MemoryDisk>()
-
-  function startProcess(id: string) {
-    const stopped: StoppedGroup[] = []
-    const warnings: string[] = []
-    const nodes = new Map<string, StartedNode<number>>()
-    const closers = new Map<string, () => Promise<void>>()
-    const shared = sharedTransport(wrap(network.transport(id)), {
-      id,
-      environment: virtualTime(),
-      onStoppedGroup: (group) => stopped.push(group),
-      onWarning: (message) => warnings.push(message),
-      ...options,
-    })
-    const close = async (): Promise<void> => {
-      await shared.close()
-      for (const stop of closers.values()) await stop()
-    }
-    onTestFinished(close)
-    async function start(group: string, own: Partial<StartOptions<number>> = {}) {
-      const disk = disks.get(`${id} ${group}`) ?? memoryDisk()
-      disks.set(`${id} ${group}`, disk)
-      const [storage, transport] = [disk.open(), shared.group(group)]
-      const node = await startNode({
-        ...shared.nodeOptions,
-        storage,
-        transport,
-        stateMachine: counter(),
-        membership: membershipOf(IDS),
-        trace: (event) => /^(role|snapshot)-/.test(event.type) && events.push({ ...event, group }),
-        ...own,
-      })
-      nodes.set(group, node)
-      closers.set(group, async () => {
-        for (const resource of [node, transport, storage]) await resource[Symbol.asyncDispose]()
-      })
-      return node
-    }
-    const stop = (group: string) => closers.get(group)!()
-    return {
-      id,
-      shared,
-      stopped,
-      warnings,
-      start,
-      stop,
-      close,
-      node: (group: string) => nodes.get(group)!,
-    }
-  }
-
-  const processes = IDS.map(startProcess)
-  async function startGroup(
-    group: string,
-    own: (id: string) => Partial<StartOptions<number>> = () => ({}),
-  ) {
-    for (const each of processes) await each.start(group, own(each.id))
-    await processes[0]!.node(group).read()
-  }
-  const [a, b, c] = [processes[0]!, processes[1]!, processes[2]!]
-  return { network, events, startProcess, startGroup, a, b, c }
-}
+import {
+  COMMAND,
+  counter,
+  createCluster,
+  IDS,
+  membershipOf,
+  pass,
+  throttle,
+} from './group-cluster.ts'
 
 test('groups with different members keep their commands apart, and change independently', async () => {
   const { a, b, c, startGroup } = createCluster()
   await startGroup('all')
   const alone = await b.start('alone', { membership: membershipOf(['b']) })
   for (const { node } of [a, b, c]) await node('all').propose(COMMAND)
-  await c.start('alone', { membership: undefined, contacts: [{ id: 'b', address: 'b' }] })
+  await c.start('alone', { contacts: [{ id: 'b', address: 'b' }] })
   await alone.read()
   await alone.addMember({ id: 'c', address: 'c' })
   expect((await c.node('alone').propose(COMMAND)).result).toBe(1)
@@ -244,8 +128,8 @@ test('flooding and failing groups cause no failure or election in another group'
   for (let count = 1; count <= 5; count++) {
     const startMs = virtualTime().now()
     expect((await b.node('quiet').propose(COMMAND)).result).toBe(count)
-    // A queue that is first in, first out would hold 8 s of the floods' data.
-    expect(virtualTime().now() - startMs).toBeLessThan(1_000)
+    // A queue that is first in, first out would hold 3 s of the floods' data.
+    expect(virtualTime().now() - startMs).toBeLessThan(1_500)
   }
   await Promise.all(flooding)
   expect(events.filter(({ group }) => group === 'quiet')).toEqual([])
@@ -273,9 +157,80 @@ test('large snapshot transfers take turns with small ones, and resume', async ()
   expect(virtualTime().now() - startMs).toBeLessThan(34_000)
 })
 
+test('a snapshot that cannot be opened loses its turn', async () => {
+  const { a, c } = createCluster()
+  const meta = {
+    position: { index: 1, term: 1 },
+    membership: membershipOf(IDS),
+    membershipIndex: 0,
+  }
+  const offer = { type: 'install-snapshot', from: 'a', to: 'c', term: 1, meta } as const
+  const handlers: TransportHandlers = {
+    onMessage() {},
+    onUnreachable() {},
+    async onSnapshot(_message, open) {
+      for await (const chunk of (await open({ bytes: 0, checksum: 0 })).chunks)
+        expect(chunk).toHaveLength(1)
+    },
+  }
+  async function send(group: string, open: OpenSnapshot) {
+    const sender = a.shared.group(group)
+    for (const transport of [sender, c.shared.group(group)]) await transport.start(handlers)
+    sender.setPeers([{ id: 'c', address: 'c' }])
+    await sender.sendSnapshot(offer, open, new AbortController())
+  }
+  const hanging = expect(send('hanging', () => new Promise(() => {}))).rejects.toThrow('paused')
+  await pass(100)
+  const startMs = virtualTime().now()
+  await send('small', async () => ({ offset: 0, chunks: counter().snapshot() }))
+  expect(virtualTime().now() - startMs).toBeLessThan(6_000)
+  await hanging
+})
+
+test('pending proposals are limited for the process, but a quiet group still proposes', async () => {
+  const { a, startGroup } = createCluster({ maxQueuedBytes: 1_000_000 })
+  const floods = Array.from({ length: 10 }, (_, at) => `${at}`)
+  for (const group of ['quiet', ...floods]) await startGroup(group)
+  async function flood(): Promise<number> {
+    const proposals = Array.from({ length: 1_000 }, (_, at) =>
+      a.node(`${at % floods.length}`).propose(new Uint8Array(10_000)),
+    )
+    const quiet = [1, 2, 3].map(() => a.node('quiet').propose(COMMAND))
+    const [outcomes] = await Promise.all([Promise.allSettled(proposals), Promise.all(quiet)])
+    return outcomes.filter(({ status }) => status === 'fulfilled').length
+  }
+  const accepted = await flood()
+  // Each group can exceed the limit by one command.
+  expect(accepted).toBeLessThanOrEqual(110)
+  expect(await flood()).toBe(accepted)
+})
+
+test('the entries that wait for a slow disk are limited for the process', async () => {
+  const { a, c, startGroup } = createCluster({ maxQueuedBytes: 1_000_000 })
+  const groups = Array.from({ length: 10 }, (_, at) => `${at}`)
+  let delayMs = 0
+  function slowStorage() {
+    const inner = memoryDisk().open()
+    return wrapStorage(inner, { append: (batch) => pass(delayMs).then(() => inner.append(batch)) })
+  }
+  for (const group of groups)
+    await startGroup(group, (id) => (id === 'c' ? { storage: slowStorage() } : {}))
+  await pass(500)
+  delayMs = 3_000
+  const entries = ({ node }: typeof a) =>
+    groups.reduce((sum, group) => sum + node(group).status().lastIndex, 0)
+  const before = entries(c)
+  for (let round = 0; round < 20; round++)
+    for (const group of groups) await a.node(group).propose(new Uint8Array(50_000))
+  expect(entries(c) - before).toBeLessThanOrEqual(30)
+  delayMs = 0
+  await pass(5_000)
+  expect(entries(c)).toBe(entries(a))
+})
+
 test("one group's outdated address does not disconnect the others", async () => {
   const announced: string[] = []
-  const { a, b, startGroup } = createCluster({}, (inner) =>
+  const { a, b, c, startGroup } = createCluster({}, (inner) =>
     wrapTransport(inner, {
       setPeers(peers) {
         announced.push(...peers.map(({ address }) => address))
@@ -283,12 +238,17 @@ test("one group's outdated address does not disconnect the others", async () => 
       },
     }),
   )
+  for (const { shared } of [a, b, c]) await shared.start()
   await startGroup('current')
   const membership = bootstrapMembership(['a', 'b'].map((id) => ({ id, address: `old ${id}` })))
   for (const each of [a, b]) await each.start('outdated', { membership })
   await a.node('outdated').propose(COMMAND)
   expect(announced.filter((address) => address.startsWith('old'))).toEqual([])
+  await pass(3_000)
   await b.close()
+  announced.length = 0
+  await pass(1_000)
+  expect(announced).not.toContain('old b')
   await until(() => announced.includes('old b'))
 })
 

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import type { Storage } from '@coracle/raft-core'
 import { ClassicLevel } from 'classic-level'
 import { beforeEach, expect, test } from 'vitest'
@@ -101,6 +102,33 @@ test('a group is opened and deleted only if it is not in use', async () => {
   await expect(disk.group('a').load()).rejects.toMatchObject({ code: 'LOCKED' })
   await expect(disk.delete('a')).rejects.toMatchObject({ code: 'LOCKED' })
   await append(storage, 1, Uint8Array.of(1))
+})
+
+test('a group can be opened again only after its last write', async () => {
+  await using disk = await openIntercepted((commit) => setTimeout(5).then(commit))
+  const storage = disk.group('a')
+  await storage.load()
+  const appending = append(storage, 1, Buffer.from('last'))
+  await storage.close()
+  expect(await read(disk, 'a')).toEqual(['last'])
+  await appending
+})
+
+test('concurrent deletions run one compaction at a time', async () => {
+  const engine = openEngine()
+  await engine.open()
+  const compactRange = engine.compactRange.bind(engine)
+  const compactions = { running: 0, most: 0 }
+  engine.compactRange = async (start: Uint8Array, end: Uint8Array) => {
+    compactions.most = Math.max(compactions.most, ++compactions.running)
+    await compactRange(start, end)
+    compactions.running -= 1
+  }
+  await using disk = sharedStorageOn(engine as unknown as Engine)
+  const names = ['a', 'b', 'c']
+  for (const name of names) await write(disk, name)
+  await Promise.all(names.map((name) => disk.delete(name)))
+  expect(compactions.most).toBe(1)
 })
 
 test('a missing group or directory is not created without createIfMissing', async () => {

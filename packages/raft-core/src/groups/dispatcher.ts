@@ -15,8 +15,8 @@ export interface StoppedGroup {
   readonly from: NodeId
   /**
    * True if the sender is creating the group, or leads it and has nothing on record from this process.
-   * Otherwise, this process may have voted or stored entries before, and must not start with an empty
-   * storage. Pass this value as `createIfMissing`.
+   * Otherwise, this process may have voted or stored entries before. Unless its directory is known to
+   * be intact, pass this value as the group's `createIfMissing`.
    */
   readonly mayCreate: boolean
 }
@@ -42,7 +42,10 @@ export class Dispatcher implements TransportHandlers {
 
   readonly onMessage = (message: Message): void => {
     if (message.type !== 'propose' || message.groups === undefined)
-      return this.#warnOnce(message.from, 'it runs a node without groups. Check its address')
+      return this.#warnOnce(
+        message.from,
+        'it runs a node without groups. Check its address, or give it a shared transport',
+      )
     const link = this.#host.links.get(message.from)
     if (link !== undefined) link.isDown = false
     try {
@@ -86,6 +89,7 @@ export class Dispatcher implements TransportHandlers {
     const link = this.#host.links.get(peer)
     if (link === undefined) return
     link.isDown = false
+    link.failingSinceMs = null
     link.outbox.acknowledge()
     for (const { group } of link.routes) link.outbox.sendControl(encodeRecord(Kind.hello, group))
   }

@@ -6,7 +6,7 @@ import { type Backlog, BacklogBudget, Outbox } from './outbox.ts'
 import { envelope } from './records.ts'
 import { SnapshotTurns, type TurnHistory } from './snapshot-turns.ts'
 
-/** How long an address is tried before the next one, if groups disagree about it. */
+/** How long an address must fail before the next one is tried, if groups disagree about it. */
 const ADDRESS_MS = 2_000
 
 /** A claim on a peer process: by a group, or by the application's `peers`. */
@@ -34,7 +34,8 @@ export interface Link {
   /** The listings by address. */
   readonly listings: Map<string, { count: number; trusted: number }>
   address: string
-  switchedAtMs: number
+  /** When `address` first failed since it was chosen or last connected. */
+  failingSinceMs: number | null
   /** True from `onDown` until the peer is connected or heard again. */
   isDown: boolean
 }
@@ -95,8 +96,9 @@ export class Links {
 
   /** Tries the next address of a peer that cannot be reached. */
   switchAddress(link: Link): void {
-    if (link.listings.size < 2 || this.#parts.environment.now() - link.switchedAtMs < ADDRESS_MS)
-      return
+    const nowMs = this.#parts.environment.now()
+    link.failingSinceMs ??= nowMs
+    if (link.listings.size < 2 || nowMs - link.failingSinceMs < ADDRESS_MS) return
     const addresses = [...link.listings.keys()]
     this.#use(link, addresses[(addresses.indexOf(link.address) + 1) % addresses.length] as string)
     this.announce()
@@ -117,7 +119,7 @@ export class Links {
 
   #use(link: Link, address: string): void {
     link.address = address
-    link.switchedAtMs = this.#parts.environment.now()
+    link.failingSinceMs = null
     link.isDown = false
     this.#isChanged = true
   }
@@ -138,7 +140,7 @@ export class Links {
       routes: new Set(),
       listings: new Map(),
       address,
-      switchedAtMs: environment.now(),
+      failingSinceMs: null,
       isDown: false,
     }
     this.#links.set(id, link)

@@ -7,6 +7,7 @@ import { type Environment, systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import { idFrom, peersFrom } from '../node/arguments.ts'
 import type { StartOptions } from '../node/node.ts'
+import { SharedBudget } from '../node/shared-budget.ts'
 import type { NodeOptions } from '../options.ts'
 import { resolveNumbers } from '../transport/options.ts'
 import type { NodeId, Peer } from '../types.ts'
@@ -21,7 +22,8 @@ export interface SharedTransportOptions {
   readonly id?: NodeId | undefined
   /**
    * The processes to stay connected to, whether or not a running group includes them. With mutual TLS,
-   * only a listed process can introduce a new group. To change the list, call `setPeers`.
+   * list all processes: a caller is accepted only at an address from this list or from a running group.
+   * To change the list, call `setPeers`.
    */
   readonly peers?: readonly Peer[] | undefined
   /**
@@ -30,8 +32,9 @@ export interface SharedTransportOptions {
    */
   readonly onStoppedGroup?: ((group: StoppedGroup) => unknown) | undefined
   /**
-   * The total size of the log entries that wait to be sent, for all groups and peers, in bytes. At the
-   * limit, the group with the longest queue loses its messages. Default 64 MiB.
+   * The limit on each of three queues, for all groups together, in bytes: entries that wait to be sent,
+   * and, with `nodeOptions`, pending proposals and entries that wait to be written. At the limit, the
+   * groups with the longest queues lose messages or reject proposals. Default 64 MiB.
    */
   readonly maxQueuedBytes?: number
   /**
@@ -47,8 +50,8 @@ export interface SharedTransportOptions {
 
 export interface SharedTransport extends AsyncDisposable, Closable {
   /**
-   * Options to spread into `startNode` or `startKvStore`. They make the nodes share their timers, and
-   * lower the limits that apply to each node.
+   * Options to spread into `startNode` or `startKvStore`. They make the nodes share their timers and
+   * `maxQueuedBytes`, and lower the limits that apply to each node.
    */
   readonly nodeOptions: Partial<NodeOptions> &
     Pick<StartOptions<unknown>, 'id' | 'environment' | 'handOver'>
@@ -88,6 +91,8 @@ const NODE_LIMITS: Partial<NodeOptions> = {
   snapshotBytes: 1 << 20,
   keepEntries: 1_000,
   keepBytes: 4 << 20,
+  // A paused snapshot transfer may wait for the turns of hundreds of others.
+  partialSnapshotTicks: 36_000,
   // Lets a new group elect its leader as soon as a second member has started.
   initialElectionTickAdvance: 1,
 }
@@ -112,7 +117,8 @@ export function sharedTransport(
   warnUnknownOptions('sharedTransport', options, OPTIONS, warn)
   const id = resolveId(transport, options)
   const { environment = systemEnvironment(), onStoppedGroup = (): void => {} } = options
-  const links = new Links({ ...resolveNumbers(options, LIMITS), transport, environment, ownId: id })
+  const limits = resolveNumbers(options, LIMITS)
+  const links = new Links({ ...limits, transport, environment, ownId: id })
   const running = new Map<string, GroupTransport>()
   let listed: readonly Peer[] = []
   let starting: Promise<void> | null = null
@@ -144,9 +150,18 @@ export function sharedTransport(
   const host: GroupHost = { id, transport, environment, links, running, start }
   const close = (): Promise<void> => (closing ??= dispose())
   setPeers(options.peers ?? [])
-  const handOver = options.environment === undefined
+  const nodeOptions = {
+    ...NODE_LIMITS,
+    id,
+    environment: shareEnvironment(environment),
+    handOver: options.environment === undefined,
+    budgets: {
+      proposals: new SharedBudget(limits.maxQueuedBytes),
+      entries: new SharedBudget(limits.maxQueuedBytes),
+    },
+  }
   return {
-    nodeOptions: { ...NODE_LIMITS, id, environment: shareEnvironment(environment), handOver },
+    nodeOptions,
     group: (name) => new GroupTransport(name, host),
     start,
     setPeers,

@@ -60,24 +60,29 @@ export class SnapshotTurns {
     signal: AbortSignal,
   ): Promise<void> {
     using scope = new AbortScope(signal)
+    let isOpening = false
     let stopTimer = (): void => {}
     const startTimer = (): void => {
       if (scope.signal.aborted) return
       stopTimer = runAfter(this.#environment, TURN_MS * 2 ** history.wastedTurns, () => {
         if (this.#waiting === 0) return startTimer()
-        history.wasInterrupted = true
+        if (isOpening) history.wastedTurns += 1
+        else history.wasInterrupted = true
         scope.abort(
           new RaftError('UNAVAILABLE', "the transfer was paused for another group's turn"),
         )
       })
     }
-    // Resuming reads all earlier data again. That time must not count, or a large transfer would never
-    // advance. A transfer that cannot resume gets longer turns instead.
+    // Resuming reads all earlier data again, so the turn starts anew afterwards. A transfer that cannot
+    // resume, or not within one turn, gets longer turns. Otherwise, it would never advance.
     const openInTurn: OpenSnapshot = async (held) => {
-      stopTimer()
+      isOpening = true
       const rest = await open(held)
+      scope.signal.throwIfAborted()
+      isOpening = false
       if (history.wasInterrupted && rest.offset === 0) history.wastedTurns += 1
       history.wasInterrupted = false
+      stopTimer()
       startTimer()
       return rest
     }

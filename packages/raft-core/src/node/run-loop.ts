@@ -5,6 +5,7 @@ import type { AppendBatch, Storage } from '../contracts/storage.ts'
 import type { Transport } from '../contracts/transport.ts'
 import type { Environment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
+import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import type { Effects, FetchWork, Raft } from '../protocol/raft.ts'
@@ -28,6 +29,7 @@ import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
 import { type NodeStatus, statusOf } from './status.ts'
 import { Ticker } from './ticker.ts'
 import { Scheduler } from './scheduler.ts'
+import type { SharedBudgets } from './shared-budget.ts'
 import { Watchers } from './watchers.ts'
 import { WriteQueue } from './write-queue.ts'
 
@@ -51,6 +53,7 @@ export interface RunLoopDependencies<Result> {
   readonly warn: Warn
   readonly onSnapshotFailure: Warn
   readonly maySendProposals: ((term: Term) => boolean) | undefined
+  readonly budgets: SharedBudgets | undefined
 }
 
 /**
@@ -67,6 +70,7 @@ export class RunLoop<Result> {
   readonly #options: NodeOptions
   readonly #trace: Trace | null
   readonly #maySendProposals: ((term: Term) => boolean) | undefined
+  readonly #budgets: SharedBudgets | undefined
 
   readonly lifetime: Lifetime
   readonly #scheduler: Scheduler
@@ -101,6 +105,7 @@ export class RunLoop<Result> {
     this.#options = options
     this.#trace = trace
     this.#maySendProposals = parts.maySendProposals
+    this.#budgets = parts.budgets
     this.#known = { term: raft.term, leader: raft.leader }
     const lifetime = new Lifetime({
       end: (refusal) => this.#end(refusal),
@@ -114,7 +119,7 @@ export class RunLoop<Result> {
     this.#inbox = new Inbox(scheduler, options)
     this.#addresses = new Addresses(transport, parts.contacts)
     const firstId = randomFirstId(environment)
-    this.#proposals = new Proposals(options)
+    this.#proposals = new Proposals(options, parts.budgets?.proposals)
     this.#forwarding = new Forwarding({ ...parts, proposals: this.#proposals, firstId })
     this.#reads = new Reads(options, firstId)
     this.operations = new Operations({ raft, scheduler, ticker, options, transport })
@@ -217,6 +222,8 @@ export class RunLoop<Result> {
     this.#proposals.stop(refusal)
     this.#reads.stop(refusal)
     this.#watchers.stop()
+    this.#budgets?.proposals.hold(this.#proposals, 0)
+    this.#budgets?.entries.hold(this, 0)
   }
 
   #iterateSafely(): void {
@@ -240,6 +247,7 @@ export class RunLoop<Result> {
     this.#applyCommitted()
     this.#watchers.notifyIfChanged(this.#raft)
     this.#scheduler.runAttempts()
+    this.#updateBudgets()
     if (this.#raft.isRemoved) this.#stopIfRemoved()
   }
 
@@ -249,7 +257,7 @@ export class RunLoop<Result> {
       else if (message.type === 'propose-reply') this.#forwarding.handleReply(message)
       // Ignore install-snapshot messages here. Valid ones arrive through `onSnapshot`, together
       // with the snapshot data.
-      else if (message.type !== 'install-snapshot') {
+      else if (message.type !== 'install-snapshot' && this.#hasRoomFor(message)) {
         this.#raft.step(message)
         const isForeign = this.#raft.foreignNodes.has(message.from)
         if (!isForeign && (message.type === 'append-entries' || message.type === 'heartbeat'))
@@ -259,6 +267,18 @@ export class RunLoop<Result> {
         if (hasAddress(message)) this.#addresses.learn(message, this.#raft)
       }
     }
+  }
+
+  /** A follower drops entries if the process has too many to write. The leader sends them again. */
+  #hasRoomFor(message: Message): boolean {
+    if (this.#budgets === undefined || message.type !== 'append-entries') return true
+    return this.#budgets.entries.hasRoom(this, this.#raft.unwrittenBytes)
+  }
+
+  #updateBudgets(): void {
+    if (this.#budgets === undefined || this.lifetime.isOver) return
+    this.#budgets.proposals.hold(this.#proposals, this.#proposals.bytes)
+    this.#budgets.entries.hold(this, this.#raft.unwrittenBytes)
   }
 
   /**

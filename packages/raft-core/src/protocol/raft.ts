@@ -415,6 +415,16 @@ export class Raft {
   }
 
   /**
+   * The size of the entries after `durableIndex`.
+   *
+   * @internal
+   */
+  get unwrittenBytes(): number {
+    const { log } = this.#raft
+    return log.bytesBetween(log.stableIndex + 1, log.lastIndex + 1)
+  }
+
+  /**
    * Whether every change so far is durable.
    *
    * @internal

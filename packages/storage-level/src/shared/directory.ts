@@ -27,7 +27,8 @@ export class SharedDirectory {
   /** The whole database, with writes that go through the commits. */
   readonly #root: Keyspace
   readonly #collector: GarbageCollector
-  readonly #purges = new Set<Promise<unknown>>()
+  /** The latest pass that removes the data of deleted groups. It never rejects. */
+  #purging: Promise<unknown> = Promise.resolve()
   #isClosed = false
 
   private constructor(database: Keyspace, writes: WriteSequence, groups: readonly Group[]) {
@@ -49,9 +50,7 @@ export class SharedDirectory {
       if (groups.length !== count)
         throw database.corruption(`it lists ${groups.length} groups instead of ${count}`)
       const directory = new SharedDirectory(database, writes, groups)
-      for (const group of groups)
-        if (group.state === 'deleting')
-          directory.#purge(group).catch((error: unknown) => database.fail(error))
+      directory.#purge().catch((error: unknown) => database.fail(error))
       return directory
     } catch (error) {
       await database.close()
@@ -70,13 +69,13 @@ export class SharedDirectory {
     if (known === undefined && !createIfMissing)
       throw new RaftError(
         'STATE_MISSING',
-        `${location} has no data of ${label}, which was not created. If the directory was lost, replace this process with one that has a new id`,
+        `${location} has no data of ${label}, which was not created. If the directory is intact, the group can be created. If it was lost, replace this process with one that has a new id`,
       )
     const group = known ?? this.#add(name, 'live')
     if (group.state !== 'live')
       throw new RaftError('REMOVED', `${label} was deleted, and its name cannot be reused`)
     if (group.isOpen)
-      throw new StorageError('LOCKED', `is already in use by ${label}; close its storage first`, {
+      throw new StorageError('LOCKED', `already has ${label} open; close its storage first`, {
         location,
       })
     group.isOpen = true
@@ -93,7 +92,7 @@ export class SharedDirectory {
     }
     if (group.state === 'live') this.#save(group, 'deleting')
     await group.saved
-    if (group.state === 'deleting') await this.#purge(group)
+    if (group.state === 'deleting') await this.#purge()
   }
 
   defragment(): Promise<void> {
@@ -103,7 +102,7 @@ export class SharedDirectory {
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#collector.stop()
-    await Promise.allSettled(this.#purges)
+    await this.#purging
     await this.#commits.settled()
     await this.#database.close()
   }
@@ -127,25 +126,31 @@ export class SharedDirectory {
     group.saved = this.#commits.write(0, (batch) => putGroup(batch, { ...group, state }))
   }
 
-  #purge(group: Group): Promise<void> {
-    const purging = this.#removeData(group).finally(() => this.#purges.delete(purging))
-    this.#purges.add(purging)
-    return purging
+  /** Runs one pass at a time, because concurrent compactions would occupy the threads that write. */
+  #purge(): Promise<void> {
+    const pass = this.#purging.then(() => this.#removeData())
+    this.#purging = Promise.allSettled([pass]).then(() => null)
+    return pass
   }
 
-  async #removeData(group: Group): Promise<void> {
-    const range = dataKeys(group.number)
+  async #removeData(): Promise<void> {
+    const groups = [...this.#groups.values()].filter(({ state }) => state === 'deleting')
+    const ranges = groups.map(({ number }) => dataKeys(number))
+    if (ranges[0] === undefined) return
+    // A group must be durably deleted before it loses any record.
+    await Promise.all(groups.map(({ saved }) => saved))
     // Flush the memtable first. LevelDB would otherwise write the data and its tombstones to one table in
     // the lowest level, which a manual compaction skips.
-    await this.#database.rewrite({ gte: range.gte, lt: range.gte })
-    this.#collector.add(range)
+    await this.#database.rewrite({ gte: ranges[0].gte, lt: ranges[0].gte })
+    for (const range of ranges) this.#collector.add(range)
     await this.#collector.done()
     // The collector stops early if the directory is closed, or after an error that the next write throws.
     if (this.#isClosed) return
     await this.#root.write(() => {})
-    await this.#database.rewrite(range)
-    this.#save(group, 'deleted')
-    await group.saved
+    for (const range of ranges) if (!this.#isClosed) await this.#database.rewrite(range)
+    if (this.#isClosed) return
+    for (const group of groups) this.#save(group, 'deleted')
+    await Promise.all(groups.map(({ saved }) => saved))
   }
 
   #keyspace(name: string, prefix: Uint8Array, onClose: () => void): Keyspace {

@@ -1,4 +1,4 @@
-import { StorageError } from '@coracle/raft-core'
+import { RaftError, StorageError } from '@coracle/raft-core'
 import type { Reader } from '@coracle/raft-core/codec'
 import type { Batch, Fill, Keyspace } from '../database.ts'
 import type { KeyRange } from '../keys.ts'
@@ -16,7 +16,8 @@ interface Dependencies {
 export class GroupKeyspace implements Keyspace {
   readonly location: string
   readonly #parts: Dependencies
-  #failure: StorageError | null = null
+  readonly #writing = new Set<Promise<void>>()
+  #failure: Error | null = null
 
   constructor(parts: Dependencies) {
     this.#parts = parts
@@ -46,11 +47,17 @@ export class GroupKeyspace implements Keyspace {
       },
       delete: (key) => changes.push({ key: this.#prefixed(key) }),
     })
-    await this.#parts.commits.write(bytes, (batch) => {
+    const writing = this.#parts.commits.write(bytes, (batch) => {
       for (const { key, value, capacityBytes } of changes)
         if (value === undefined) batch.delete(key)
         else batch.put(key, value, capacityBytes)
     })
+    this.#writing.add(writing)
+    try {
+      await writing
+    } finally {
+      this.#writing.delete(writing)
+    }
   }
 
   /** Fails only this group. A failed commit fails the database, and therefore every group. */
@@ -62,7 +69,10 @@ export class GroupKeyspace implements Keyspace {
     return this.#parts.database.rewrite()
   }
 
+  /** The next run of the group must see every write of this one. */
   async close(): Promise<void> {
+    this.#failure = new RaftError('STOPPED', 'the storage was disposed')
+    await Promise.allSettled(this.#writing)
     this.#parts.onClose()
   }
 

@@ -1,0 +1,160 @@
+/** Runs three processes with shared transports, in virtual time. */
+import {
+  bootstrapMembership,
+  type Membership,
+  type RaftEvent,
+  type SharedTransport,
+  type SharedTransportOptions,
+  sharedTransport,
+  sleep,
+  type StartedNode,
+  startNode,
+  type StartOptions,
+  type StateMachine,
+  type StoppedGroup,
+  type Transport,
+  wrapTransport,
+} from '@coracle/raft-core'
+import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
+import { virtualTime } from '@coracle/test-clock'
+import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
+import { onTestFinished } from 'vitest'
+
+interface Process {
+  readonly id: string
+  readonly shared: SharedTransport
+  readonly stopped: StoppedGroup[]
+  readonly warnings: string[]
+  readonly start: (group: string, own?: Options) => Promise<StartedNode<number>>
+  readonly stop: (group: string) => Promise<void>
+  readonly close: () => Promise<void>
+  readonly node: (group: string) => StartedNode<number>
+}
+
+interface Cluster extends Readonly<Record<'a' | 'b' | 'c', Process>> {
+  readonly network: MemoryNetwork
+  readonly events: (RaftEvent & { group: string })[]
+  readonly startProcess: (id: string) => Process
+  readonly startGroup: (group: string, own?: (id: string) => Options) => Promise<void>
+}
+
+type Options = Partial<StartOptions<number>>
+
+export const IDS: readonly string[] = ['a', 'b', 'c']
+export const COMMAND: Uint8Array = Uint8Array.of(1)
+
+export const membershipOf = (ids: readonly string[]): Membership =>
+  bootstrapMembership(ids.map((id) => ({ id, address: id })))
+export const pass = (ms: number): Promise<boolean> => sleep(virtualTime(), ms)
+
+/** Counts commands, and throws on an empty one. Its snapshot has this many chunks. */
+export function counter(chunks = 1): StateMachine<number> {
+  let count = 0
+  return {
+    durableIndex: 0,
+    apply: (commands) =>
+      commands.map(({ data }) => {
+        if (data.length === 0) throw new Error('poison')
+        return ++count
+      }),
+    async *snapshot() {
+      for (let at = 0; at < chunks; at++) yield Uint8Array.of(count)
+    },
+    async restore(source) {
+      for await (const [byte = 0] of source) count = byte
+    },
+  }
+}
+
+/** Limits each link to 1 MB/s of bulk data, and each snapshot transfer to 10 chunks per second. */
+export function throttle(inner: Transport): Transport {
+  const busyUntil = new Map<string, number>()
+  const time = virtualTime()
+  return wrapTransport(inner, {
+    send(message) {
+      if (message.type !== 'propose' || message.urgent) return inner.send(message)
+      const end =
+        Math.max(time.now(), busyUntil.get(message.to) ?? 0) + (message.groups?.length ?? 0) / 1_000
+      busyUntil.set(message.to, end)
+      time.after?.(end - time.now(), () => inner.send(message))
+    },
+    sendSnapshot: (message, open, options) =>
+      inner.sendSnapshot(
+        message,
+        async (held) => {
+          const { offset, chunks } = await open(held)
+          async function* slowly() {
+            for await (const chunk of chunks) yield await pass(100).then(() => chunk)
+          }
+          return { offset, chunks: slowly() }
+        },
+        options,
+      ),
+  })
+}
+
+export function createCluster(
+  options: SharedTransportOptions = {},
+  wrap: (inner: Transport) => Transport = (inner) => inner,
+): Cluster {
+  const network = memoryNetwork({ environment: virtualTime() })
+  const events: (RaftEvent & { group: string })[] = []
+  const disks = new Map<string, MemoryDisk>()
+
+  function startProcess(id: string): Process {
+    const stopped: StoppedGroup[] = []
+    const warnings: string[] = []
+    const nodes = new Map<string, StartedNode<number>>()
+    const closers = new Map<string, () => Promise<void>>()
+    const shared = sharedTransport(wrap(network.transport(id)), {
+      id,
+      environment: virtualTime(),
+      onStoppedGroup: (group) => stopped.push(group),
+      onWarning: (message) => warnings.push(message),
+      ...options,
+    })
+    const close = async (): Promise<void> => {
+      await shared.close()
+      for (const stop of closers.values()) await stop()
+    }
+    onTestFinished(close)
+    async function start(group: string, own: Options = {}) {
+      const disk = disks.get(`${id} ${group}`) ?? memoryDisk()
+      disks.set(`${id} ${group}`, disk)
+      const [storage, transport] = [disk.open(), shared.group(group)]
+      const node = await startNode({
+        ...shared.nodeOptions,
+        storage,
+        transport,
+        stateMachine: counter(),
+        ...(own.contacts === undefined && { membership: membershipOf(IDS) }),
+        trace: (event) => /^(role|snapshot)-/.test(event.type) && events.push({ ...event, group }),
+        ...own,
+      })
+      nodes.set(group, node)
+      closers.set(group, async () => {
+        for (const resource of [node, transport, storage]) await resource[Symbol.asyncDispose]()
+      })
+      return node
+    }
+    const stop = (group: string) => closers.get(group)!()
+    return {
+      id,
+      shared,
+      stopped,
+      warnings,
+      start,
+      stop,
+      close,
+      node: (group: string) => nodes.get(group)!,
+    }
+  }
+
+  const processes = IDS.map(startProcess)
+  async function startGroup(group: string, own: (id: string) => Options = () => ({})) {
+    for (const each of processes) await each.start(group, own(each.id))
+    await processes[0]!.node(group).read()
+  }
+  const [a, b, c] = [processes[0]!, processes[1]!, processes[2]!]
+  return { network, events, startProcess, startGroup, a, b, c }
+}
