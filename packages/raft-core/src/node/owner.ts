@@ -20,7 +20,7 @@ export function checkComplete({ hardState }: Stored, name: string): void {
   throw new RaftError(
     'WRONG_STORAGE',
     `${name} is an incomplete copy, and was not changed: delete it, and run copyStorage again ` +
-      'from the original storage, or retry the restore or the import',
+      'from the original storage, or repeat the restore or the import',
   )
 }
 
