@@ -64,7 +64,10 @@ class Group {
         (host) => host.running?.members.get(this.name)?.node,
       )
       for (const host of this.members) host.use(this.name)
-      return succeeds(nodes.find((node) => node?.status().role === 'leader')?.replaceMember(change))
+      const leader = nodes.find((node) => node?.status().role === 'leader')
+      // A request never settles if its process crashes.
+      const timeout = this.#world.sleepTimeouts(10).then(() => false)
+      return Promise.race([succeeds(leader?.replaceMember(change)), timeout])
     })
     this.members = [...this.members, to]
     await this.#delete(old)
