@@ -124,7 +124,7 @@ test('concurrent deletions run one compaction at a time', async () => {
     await compactRange(start, end)
     compactions.running -= 1
   }
-  await using disk = sharedStorageOn(engine as unknown as Engine)
+  await using disk = sharedStorageOn(engine)
   const names = ['a', 'b', 'c']
   for (const name of names) await write(disk, name)
   await Promise.all(names.map((name) => disk.delete(name)))
