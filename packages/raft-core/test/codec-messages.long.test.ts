@@ -347,9 +347,7 @@ describe('a message from an older version', () => {
         fc.pre(message.type === 'install-snapshot')
         const offer = { ...message, incremental: true } as const
         expect(decodeMessage(encodeMessage(offer), message)).toEqual(offer)
-        expect(decodeMessage(encodeMessage(offer).slice(0, -1).with(0, 4), message)).toEqual(
-          message,
-        )
+        expect(decodeMessage(asVersion9(offer).slice(0, -1).with(0, 4), message)).toEqual(message)
       }),
       { numRuns: 10, seed: 5 },
     )
