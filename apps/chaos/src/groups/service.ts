@@ -29,6 +29,11 @@ const groups = new Groups({
       // Low enough that several groups need a snapshot after most faults.
       snapshotEntries: 50,
       keepEntries: 10,
+      onWarning(message) {
+        // This is correct if a member joins a group late, and a partition hides the leader.
+        if (message.includes('does not bootstrap a new cluster')) log(message, { group })
+        else fail(new Error(message))
+      },
       trace(event) {
         if (event.type === 'role-changed') log(describeEvent(event), { group })
         logSnapshots(event)
