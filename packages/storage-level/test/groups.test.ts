@@ -67,7 +67,7 @@ test('a stopped group is reported, and may be created only if this process canno
 })
 
 test.each(['group', 'process'])(
-  "followers elect a leader at once if the leader's %s stops",
+  "followers elect a leader immediately if the leader's %s stops",
   async (what) => {
     const { a, b, startGroup } = createCluster()
     await startGroup('room')
@@ -122,7 +122,7 @@ test('flooding and failing groups cause no failure or election in another group'
         .catch(() => {}),
     ),
   )
-  await expect(a.node('poisoned').propose(new Uint8Array())).rejects.toMatchObject({
+  const poisoning = expect(a.node('poisoned').propose(new Uint8Array())).rejects.toMatchObject({
     code: 'STOPPED',
   })
   for (let count = 1; count <= 5; count++) {
@@ -131,11 +131,11 @@ test('flooding and failing groups cause no failure or election in another group'
     // A queue that is first in, first out would hold 3 s of the floods' data.
     expect(virtualTime().now() - startMs).toBeLessThan(1_500)
   }
-  await Promise.all(flooding)
+  await Promise.all([poisoning, ...flooding])
   expect(events.filter(({ group }) => group === 'quiet')).toEqual([])
 })
 
-test('large snapshot transfers take turns with small ones, and resume', async () => {
+test('large snapshot transfers pause for small ones, and resume', async () => {
   const { a, c, events, startGroup } = createCluster({}, throttle)
   const sizes = { 'large 1': 150, 'large 2': 150, small: 1 }
   const options = (chunks: number) => ({ stateMachine: counter(chunks), keepEntries: 0 })
@@ -157,7 +157,7 @@ test('large snapshot transfers take turns with small ones, and resume', async ()
   expect(virtualTime().now() - startMs).toBeLessThan(34_000)
 })
 
-test('a snapshot that cannot be opened loses its turn', async () => {
+test('a snapshot that cannot be opened does not block other transfers', async () => {
   const { a, c } = createCluster()
   const meta = {
     position: { index: 1, term: 1 },
