@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { COMMAND, counter, createCluster, pass, throttle } from './group-cluster.ts'
 
-test('a transfer resumes after it has waited for the turns of many others', async () => {
+test('a transfer resumes after it has waited for many others', async () => {
   const { a, c, events, startGroup } = createCluster({}, throttle)
   const groups = Array.from({ length: 16 }, (_, at) => `${at}`)
   const options = () => ({ stateMachine: counter(70), keepEntries: 0 })

@@ -137,7 +137,7 @@ export class GroupTransport implements Transport, Closable {
     this.#closed.abort(new RaftError('STOPPED', 'the transport was disposed'))
     if (this.#handlers === null) return
     for (const route of this.#routes.values()) {
-      // The process stays connected, so only this record lets the peers fail over at once.
+      // The process stays connected, so only this record lets the peers fail over immediately.
       if (route.link.id !== this.#host.id)
         this.#send(route, encodeRecord(Kind.absent, this.#name), false)
       this.#remove(route)
@@ -177,7 +177,7 @@ export class GroupTransport implements Transport, Closable {
       onLost: () => later(() => handlers.onUnreachable(id)),
       hasSent: false,
       isSendingSnapshot: false,
-      wastedTurns: 0,
+      wastedSlices: 0,
       wasInterrupted: false,
     }
     this.#routes.set(id, route)

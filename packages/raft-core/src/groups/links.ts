@@ -4,7 +4,7 @@ import type { Environment } from '../environment.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { type Backlog, BacklogBudget, Outbox } from './outbox.ts'
 import { envelope } from './records.ts'
-import { SnapshotTurns, type TurnHistory } from './snapshot-turns.ts'
+import { SnapshotScheduler, type TransferHistory } from './snapshot-scheduler.ts'
 
 /** How long an address must fail before the next one is tried, if groups disagree about it. */
 const ADDRESS_MS = 2_000
@@ -16,7 +16,7 @@ export interface Listing {
 }
 
 /** The path from a running group to one of its peers. */
-export interface Route extends Backlog, TurnHistory {
+export interface Route extends Backlog, TransferHistory {
   readonly group: string
   readonly link: Link
   readonly handlers: TransportHandlers
@@ -29,7 +29,7 @@ export interface Route extends Backlog, TurnHistory {
 export interface Link {
   readonly id: NodeId
   readonly outbox: Outbox
-  readonly snapshots: SnapshotTurns
+  readonly snapshots: SnapshotScheduler
   readonly routes: Set<Route>
   /** The listings by address. */
   readonly listings: Map<string, { count: number; trusted: number }>
@@ -136,7 +136,7 @@ export class Links {
     const link: Link = {
       id,
       outbox,
-      snapshots: new SnapshotTurns(environment),
+      snapshots: new SnapshotScheduler(environment),
       routes: new Set(),
       listings: new Map(),
       address,

@@ -4,8 +4,8 @@ import { encodeRecord, Kind, OVERHEAD_BYTES } from './records.ts'
 
 /** The target size of an envelope. A larger record is sent by itself. */
 const ENVELOPE_BYTES = 128 << 10
-/** How much a group may send before the next waiting group has its turn. */
-const TURN_BYTES = 64 << 10
+/** How much a group may send in one round while other groups are waiting. */
+const QUANTUM_BYTES = 64 << 10
 /** How often a blocked outbox asks for an acknowledgement, in case an earlier one was lost. */
 const PROBE_MS = 200
 
@@ -69,13 +69,13 @@ interface Dependencies {
  * Collects the records for one peer, and sends those of an event-loop iteration together.
  *
  * The transport's own queue is first in, first out, so a flooding group could delay all others. At most
- * `windowBytes` of bulk records are therefore unacknowledged. The rest wait here, and the groups take turns.
+ * `windowBytes` of bulk records are therefore unacknowledged. The rest wait here, and are sent round-robin.
  */
 export class Outbox {
   readonly #parts: Dependencies
   readonly #envelopeBytes: number
   readonly #pending = { control: new Writer(), bulk: new Writer() }
-  /** The backlogs that may have records, in the order of their turns. */
+  /** The backlogs that may have records, in round-robin order. */
   readonly #waiting = new Set<Backlog>()
   #sentBytes = 0
   #markedBytes = 0
@@ -93,7 +93,7 @@ export class Outbox {
     this.#append('control', record)
   }
 
-  /** Copies the record, and sends it on the bulk connection when it is the backlog's turn. */
+  /** Copies the record, and sends it on the bulk connection when the window allows. */
   sendBulk(backlog: Backlog, record: Uint8Array): void {
     if (this.#waiting.size === 0 && this.#isWindowOpen) return this.#appendBulk(record)
     this.#parts.budget.push(backlog, record.slice())
@@ -109,7 +109,7 @@ export class Outbox {
     for (const backlog of this.#waiting) {
       if (!this.#isWindowOpen) return
       this.#waiting.delete(backlog)
-      for (const end = this.#sentBytes + TURN_BYTES; backlog.bytes > 0 && this.#sentBytes < end;)
+      for (const end = this.#sentBytes + QUANTUM_BYTES; backlog.bytes > 0 && this.#sentBytes < end;)
         this.#appendBulk(this.#parts.budget.shift(backlog) as Uint8Array)
       if (backlog.bytes > 0) this.#waiting.add(backlog)
     }

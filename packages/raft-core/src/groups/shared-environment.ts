@@ -7,7 +7,7 @@ import { type Environment, runAfter } from '../environment.ts'
  */
 export function shareEnvironment(base: Environment): Environment {
   const timers = new Map<number, { readonly beats: Set<() => void>; readonly stop: () => void }>()
-  let turns: (() => void)[] = []
+  let scheduled: (() => void)[] = []
 
   function startTimer(intervalMs: number): NonNullable<ReturnType<typeof timers.get>> {
     const beats = new Set<() => void>()
@@ -18,18 +18,18 @@ export function shareEnvironment(base: Environment): Environment {
     return { beats, stop }
   }
 
-  function runTurns(): void {
-    const due = turns
-    turns = []
-    for (const turn of due) turn()
+  function runScheduled(): void {
+    const due = scheduled
+    scheduled = []
+    for (const callback of due) callback()
   }
 
   return {
     now: () => base.now(),
     random: () => base.random(),
     ...(base.timeOfDay && { timeOfDay: base.timeOfDay.bind(base) }),
-    schedule(turn) {
-      if (turns.push(turn) === 1) base.schedule(runTurns)
+    schedule(callback) {
+      if (scheduled.push(callback) === 1) base.schedule(runScheduled)
     },
     every(intervalMs, callback) {
       const { beats, stop } = timers.get(intervalMs) ?? startTimer(intervalMs)

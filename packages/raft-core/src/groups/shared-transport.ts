@@ -91,7 +91,7 @@ const NODE_LIMITS: Partial<NodeOptions> = {
   snapshotBytes: 1 << 20,
   keepEntries: 1_000,
   keepBytes: 4 << 20,
-  // A paused snapshot transfer may wait for the turns of hundreds of others.
+  // A paused snapshot transfer may wait for the time slices of hundreds of others.
   partialSnapshotTicks: 36_000,
   // Lets a new group elect its leader as soon as a second member has started.
   initialElectionTickAdvance: 1,

@@ -2,7 +2,7 @@ import type { NodeOptions } from '../options.ts'
 import type { ForwardedBatches } from './forwarded-batches.ts'
 
 /**
- * Maximum size of a forwarded batch. The leader appends a batch all at once, and later entries wait
+ * Maximum size of a forwarded batch. The leader appends a batch in one step, and later entries wait
  * while it is replicated.
  */
 export const MAX_BATCH_BYTES: number = 256 << 10
@@ -15,7 +15,7 @@ type Pending = Pick<ForwardedBatches<unknown>, 'bytes' | 'lastOrdered'>
 
 /**
  * Limits the size of the batches that await the leader's reply. A batch that is lost or rejected
- * invalidates all later ones, so sending too much at once wastes the link. As in TCP, the window
+ * invalidates all later ones, so having too much in flight wastes the link. As in TCP, the window
  * halves after a rejection, and then grows again.
  */
 export class ForwardingWindow {

@@ -257,7 +257,7 @@ export class RunLoop<Result> {
       else if (message.type === 'propose-reply') this.#forwarding.handleReply(message)
       // Ignore install-snapshot messages here. Valid ones arrive through `onSnapshot`, together
       // with the snapshot data.
-      else if (message.type !== 'install-snapshot' && this.#hasRoomFor(message)) {
+      else if (message.type !== 'install-snapshot' && this.#hasCapacityFor(message)) {
         this.#raft.step(message)
         const isForeign = this.#raft.foreignNodes.has(message.from)
         if (!isForeign && (message.type === 'append-entries' || message.type === 'heartbeat'))
@@ -270,9 +270,9 @@ export class RunLoop<Result> {
   }
 
   /** A follower drops entries if the process has too many to write. The leader sends them again. */
-  #hasRoomFor(message: Message): boolean {
+  #hasCapacityFor(message: Message): boolean {
     if (this.#budgets === undefined || message.type !== 'append-entries') return true
-    return this.#budgets.entries.hasRoom(this, this.#raft.unwrittenBytes)
+    return this.#budgets.entries.hasCapacity(this, this.#raft.unwrittenBytes)
   }
 
   #updateBudgets(): void {

@@ -33,7 +33,7 @@ export class SharedBudget {
   }
 
   /** Records the bytes like `hold`, and returns whether `holder` may take more. */
-  hasRoom(holder: object, bytes: number): boolean {
+  hasCapacity(holder: object, bytes: number): boolean {
     this.hold(holder, bytes)
     return this.#totalBytes < this.#maxBytes || bytes * this.#held.size < this.#maxBytes
   }

@@ -4,15 +4,15 @@ import { RaftError } from '../errors.ts'
 import { AbortScope, unlessAborted } from '../waiting.ts'
 
 /** How long a transfer may continue while others are waiting. */
-const TURN_MS = 5_000
+const SLICE_MS = 5_000
 
 /** Starts a transfer on the underlying transport. */
 type Send = (open: OpenSnapshot, signal: AbortSignal) => Promise<void>
 
 /** What one group remembers about its transfers to one peer. */
-export interface TurnHistory {
-  /** The number of consecutive turns that ended early, and whose progress was lost. */
-  wastedTurns: number
+export interface TransferHistory {
+  /** The number of consecutive time slices whose progress was lost. */
+  wastedSlices: number
   wasInterrupted: boolean
 }
 
@@ -20,7 +20,7 @@ export interface TurnHistory {
  * Runs the snapshot transfers to one peer, one at a time. A long transfer is interrupted if others are
  * waiting. Its node retries, and resumes it at the same offset.
  */
-export class SnapshotTurns {
+export class SnapshotScheduler {
   readonly #environment: Environment
   #last: Promise<unknown> = Promise.resolve()
   #waiting = 0
@@ -30,21 +30,21 @@ export class SnapshotTurns {
   }
 
   async run(
-    history: TurnHistory,
+    history: TransferHistory,
     send: Send,
     open: OpenSnapshot,
     signal: AbortSignal,
   ): Promise<void> {
     const previous = this.#last
-    const transfer = this.#awaitTurn(previous, signal).then(() =>
-      this.#takeTurn(history, send, open, signal),
+    const transfer = this.#waitFor(previous, signal).then(() =>
+      this.#runSlice(history, send, open, signal),
     )
     // Discard the results, or each link of this chain would retain the previous one.
     this.#last = Promise.allSettled([previous, transfer]).then(() => null)
     await transfer
   }
 
-  async #awaitTurn(previous: Promise<unknown>, signal: AbortSignal): Promise<void> {
+  async #waitFor(previous: Promise<unknown>, signal: AbortSignal): Promise<void> {
     this.#waiting += 1
     try {
       await unlessAborted(previous, signal)
@@ -53,8 +53,8 @@ export class SnapshotTurns {
     }
   }
 
-  async #takeTurn(
-    history: TurnHistory,
+  async #runSlice(
+    history: TransferHistory,
     send: Send,
     open: OpenSnapshot,
     signal: AbortSignal,
@@ -64,23 +64,24 @@ export class SnapshotTurns {
     let stopTimer = (): void => {}
     const startTimer = (): void => {
       if (scope.signal.aborted) return
-      stopTimer = runAfter(this.#environment, TURN_MS * 2 ** history.wastedTurns, () => {
+      stopTimer = runAfter(this.#environment, SLICE_MS * 2 ** history.wastedSlices, () => {
         if (this.#waiting === 0) return startTimer()
-        if (isOpening) history.wastedTurns += 1
+        if (isOpening) history.wastedSlices += 1
         else history.wasInterrupted = true
         scope.abort(
-          new RaftError('UNAVAILABLE', "the transfer was paused for another group's turn"),
+          new RaftError('UNAVAILABLE', "the transfer was paused for another group's transfer"),
         )
       })
     }
-    // Resuming reads all earlier data again, so the turn starts anew afterwards. A transfer that cannot
-    // resume, or not within one turn, gets longer turns. Otherwise, it would never advance.
-    const openInTurn: OpenSnapshot = async (held) => {
+    // Resuming reads all earlier data again, so the time slice restarts afterwards. A transfer that
+    // cannot resume, or not within one slice, gets longer slices. Otherwise, it would never advance.
+    // The node's stall timeout ends a transfer whose snapshot never opens.
+    const openInSlice: OpenSnapshot = async (held) => {
       isOpening = true
       const rest = await open(held)
       scope.signal.throwIfAborted()
       isOpening = false
-      if (history.wasInterrupted && rest.offset === 0) history.wastedTurns += 1
+      if (history.wasInterrupted && rest.offset === 0) history.wastedSlices += 1
       history.wasInterrupted = false
       stopTimer()
       startTimer()
@@ -88,8 +89,8 @@ export class SnapshotTurns {
     }
     startTimer()
     try {
-      await send(openInTurn, scope.signal)
-      history.wastedTurns = 0
+      await send(openInSlice, scope.signal)
+      history.wastedSlices = 0
     } finally {
       stopTimer()
     }
