@@ -190,22 +190,21 @@ function commandsAmong(entries: readonly Entry[]): readonly Command[] {
 }
 
 /**
- * Names the failed entries in an error from `apply`. The error object is kept if possible, because
- * programs recognize it by its identity, class or code.
+ * Names the failed entries in an error from `apply`. The error object is kept, because programs
+ * recognize it by its identity, class or code. A frozen error therefore stays unchanged.
  *
  * @internal
  */
 export function withEntries(error: unknown, commands: readonly Command[]): Error {
   const [from, to] = [commands[0]?.index, commands.at(-1)?.index]
   const note = `(while applying log ${from === to ? `entry ${from}` : `entries ${from} to ${to}`})`
-  if (error instanceof Error) {
-    const { message, stack } = error
-    if (typeof message === 'string' && message.endsWith(note)) return error
-    if (Reflect.set(error, 'message', `${message} ${note}`)) {
-      // An uncaught error is printed by its stack, which has its own copy of the message.
-      Reflect.set(error, 'stack', stack?.replace(/(?=\n\s+at )|$/, ` ${note}`))
-      return error
-    }
-  }
-  return new Error(`${String(error)} ${note}`, { cause: error })
+  if (!(error instanceof Error)) return new Error(`${String(error)} ${note}`, { cause: error })
+  const { message, stack } = error
+  if (typeof message === 'string' && message.endsWith(note)) return error
+  // The message of a DOMException has no setter.
+  const value = `${message} ${note}`
+  Reflect.defineProperty(error, 'message', { value, writable: true, configurable: true })
+  // An uncaught error is printed by its stack, which has its own copy of the message.
+  Reflect.set(error, 'stack', stack?.replace(/(?=\n\s+at )|$/, ` ${note}`))
+  return error
 }

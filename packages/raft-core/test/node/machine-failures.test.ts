@@ -94,7 +94,7 @@ test.each<[string, () => unknown]>([
   ['throws', () => JSON.parse('poison')],
   ['rejects', () => Promise.reject(new Error('poison'))],
   ['rejects with a string', () => Promise.reject('poison')],
-  ['rejects with a frozen error', () => Promise.reject(Object.freeze(new Error('poison')))],
+  ['rejects with a DOMException', () => Promise.reject(new DOMException('poison'))],
 ])('the error names the entries if apply %s', async (_, apply) => {
   await using world = await World.of(['a'], {
     stateMachine: Object.assign(new ListMachine(), { apply }),
@@ -104,4 +104,18 @@ test.each<[string, () => unknown]>([
   await world.settle()
   const expected = expect.stringMatching(/poison.*while applying log entries 3 to 4/)
   expect(await node.stopped).toMatchObject({ message: expected, stack: expected })
+})
+
+test.each([
+  ['an error', new RangeError('poison')],
+  ['a frozen error', Object.freeze(new Error('poison'))],
+  ['a DOMException', new DOMException('poison')],
+])('the node stops with the same object if apply rejects with %s', async (_, error) => {
+  await using world = await World.of(['a'], {
+    stateMachine: Object.assign(new ListMachine(), { apply: () => Promise.reject(error) }),
+  })
+  const { node } = world.at('a')
+  watchOutcome(node.propose(text('x')))
+  await world.settle()
+  expect(await node.stopped).toBe(error)
 })
