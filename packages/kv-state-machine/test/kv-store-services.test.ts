@@ -152,6 +152,7 @@ describe('a mirror', () => {
   test('ends with the rejection of an async callback, which may wait for the mirror', async () => {
     const { kv } = await startCluster()
     const error = new Error('bug')
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     const mirror: KvMirror = await kv.mirror('key', {
       // oxlint-disable-next-line typescript/no-misused-promises
       async onChange({ revision }) {
@@ -163,6 +164,7 @@ describe('a mirror', () => {
     await kv.put('other', '')
     await until('the mirror has ended', () => mirror.ended.aborted)
     expect(mirror.ended.reason).toBe(error)
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/onChange.*bug/)])
   })
 
   test('never shows part of a transaction', async () => {

@@ -133,8 +133,9 @@ class Mirror implements KvMirror {
   async #follow(onChange: KvMirrorOptions['onChange']): Promise<void> {
     const warn = warnOfFailure('onChange')
     const fail = (error: unknown): void => {
-      if (!this.ended.aborted) this.#end.abort(error)
-      else if (error !== this.ended.reason) warn(error)
+      // Nothing else would show why the data is stale, if the program does not watch `ended`.
+      if (!this.ended.aborted || error !== this.ended.reason) warn(error)
+      this.#end.abort(error)
     }
     for await (const batch of this.#changes()) {
       const events = await this.#apply(batch, onChange !== undefined)
