@@ -10,7 +10,8 @@ permissions:
   contents: read
 
 jobs:
-  # This needs the registry's advisory service, so it is not a job of .ci/nightly.
+  # This needs the registry's advisory service, so it is not a job of .ci/nightly. It omits
+  # apps/docs, a separate project whose dependencies only build the manual.
   audit:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
