@@ -80,7 +80,7 @@ test.runIf(hasChromium)(
       [[/^S2,/, 'Propose', /^Drop propose: S2/], 0, 'propose S2 → S1 was lost'],
       [['Propose'], 3, 'S1 committed up to 3'],
       [['Crash', 'Restart'], 0, 'S2 restarted'],
-      [['Partition', /^S3,/, 'Change sides'], 0, 'S2 S3 | S1 S4 S5'],
+      [['Partition', /^S3,/, 'Switch side'], 0, 'S2 S3 | S1 S4 S5'],
       [['Heal', 'Add member'], 0, 'S1 uses the membership S1 S2 S3 S4 S5 S6'],
       [['Remove'], 0, 'S1 refused the change'],
     ] as const) {

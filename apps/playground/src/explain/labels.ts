@@ -10,8 +10,8 @@ export function colourOf(term: Term): Record<string, string> {
 export function labelOfEntry({ type, data, index }: Entry): string {
   if (type === 'command') return new TextDecoder().decode(data)
   if (type === 'no-op') return type
-  if (index === ORIGIN.index + 1) return 'start'
-  return decodeMembership(data).outgoing.length > 0 ? 'joint' : 'new'
+  if (index === ORIGIN.index + 1) return 'config'
+  return decodeMembership(data).outgoing.length > 0 ? 'joint' : 'config'
 }
 
 export function labelOfMessage(message: Message): string {
@@ -21,7 +21,7 @@ export function labelOfMessage(message: Message): string {
   if (type === 'pre-vote-reply' || type === 'request-vote-reply')
     return message.granted ? 'yes' : 'no'
   if (type === 'append-entries-reply')
-    return `${message.accepted ? 'has' : 'lacks'} #${message.index}`
+    return `${message.accepted ? 'ack' : 'reject'} #${message.index}`
   if (type === 'commit') return `commit #${message.commitIndex}`
   if (type === 'heartbeat') return '♥'
   if (type === 'heartbeat-reply') return '♡'
@@ -32,6 +32,6 @@ export function labelOfMessage(message: Message): string {
     entries: { length },
     prevLog: { index },
   } = message
-  if (length === 0) return `has #${index}?`
+  if (length === 0) return `probe #${index}`
   return length === 1 ? `entry #${index + 1}` : `#${index + 1}–${index + length}`
 }

@@ -33,6 +33,16 @@ const REFUSED_BY: Readonly<Record<string, Rule>> = {
   'a better candidate campaigns': RULES.rank,
 }
 
+/** Replaces the terse reasons in trace events. */
+const REASONS: Readonly<Record<string, string>> = {
+  'its term is over': 'stale term',
+  'the term is over': 'stale term',
+  'its log is behind': "the candidate's log is behind",
+  'its sender may yet learn that the leader is down':
+    'the sender may not have detected the crash yet',
+  'a better candidate campaigns': 'it is a better candidate',
+}
+
 /** Maps each entry type to the rule under which a leader appends it. */
 const APPENDED_BY = { command: RULES.propose, 'no-op': RULES.noOp, membership: RULES.change }
 
@@ -59,11 +69,11 @@ function factOfMove({ move, events }: Frame): Fact | null {
   if (name === 'crash') return [RULES.restart, `${id} crashed`]
   if (name === 'restart') return [RULES.restart, `${id} restarted from its disk`]
   if (name === 'down')
-    return [RULES.leaderDown, `${words.slice(1).join(' and ')} found no connection to ${id}`]
+    return [RULES.leaderDown, `${words.slice(1).join(' and ')} suspected that ${id} is down`]
   if (name === 'forward') return [RULES.forward, `a client proposed ${command} to ${id}`]
   if (name === 'partition') return [null, `the network split into ${words.join(' ')}`]
   if (name === 'heal') return [null, 'the network healed']
-  if (name === 'campaign' && events.length === 0) return [null, `${id} may not campaign`]
+  if (name === 'campaign' && events.length === 0) return [null, `${id} cannot campaign`]
   return null
 }
 
@@ -81,15 +91,38 @@ function factOf(event: ScenarioEvent, frame: Frame, before: Frame): Fact | null 
   }
   if (event.type === 'message-sent')
     return event.message === 'heartbeat' ? [RULES.heartbeat, `${event.node} sent heartbeats`] : null
-  if (event.type === 'message-ignored')
-    return [IGNORED_BY[event.why] ?? null, `${event.node} ignored ${event.message}: ${event.why}`]
+  if (event.type === 'message-ignored') {
+    const rule = IGNORED_BY[event.why] ?? null
+    // A node may respond to a stale message, so that the sender learns the new term.
+    const verb = rule === RULES.term ? 'rejected' : 'ignored'
+    return [rule, `${event.node} ${verb} ${event.message}: ${describeReason(event.why)}`]
+  }
   const rule = ruleOf(event, nodeOf(frame, event.node), nodeOf(before, event.node))
   if (rule === null) return null
-  if (event.type !== 'entries-appended') return [rule, describeEvent(event)]
+  if (event.type !== 'entries-appended') return [rule, describeChange(event)]
   const { node, from, last } = event
   const entries =
     from === last.index ? `index ${from} of term ${last.term}` : `indexes ${from} to ${last.index}`
   return [rule, `${node} appended ${entries}`]
+}
+
+function describeReason(why: string): string {
+  return REASONS[why] ?? why
+}
+
+function describeChange(event: RaftEvent): string {
+  const { node, term } = event
+  if (event.type === 'election-started')
+    return event.preVote
+      ? `${node} requested pre-votes for term ${term + 1}`
+      : `${node} started an election in term ${term}`
+  if (event.type === 'entries-truncated')
+    return `${node} truncated its log from index ${event.from}`
+  if (event.type !== 'vote-granted' && event.type !== 'vote-refused') return describeEvent(event)
+  const request = `${event.candidate}'s ${event.preVote ? 'pre-vote' : 'vote'} request`
+  return event.type === 'vote-granted'
+    ? `${node} granted ${request}`
+    : `${node} rejected ${request}: ${describeReason(event.why)}`
 }
 
 /** Whether the step has an event that already describes how the receiver handled this message. */
@@ -116,12 +149,12 @@ function factOfMessage(message: Message, receiver: NodeView | undefined): Fact |
   if (type === 'pre-vote-reply' || type === 'request-vote-reply')
     return [
       type === 'pre-vote-reply' ? RULES.preVote : RULES.majority,
-      `${from} ${message.granted ? 'granted' : 'rejected'} the request from ${to}`,
+      `${to} learned that ${from} ${message.granted ? 'granted' : 'rejected'} its request`,
     ]
   if (type === 'append-entries')
     return [
       RULES.append,
-      `${to} looked for index ${message.prevLog.index} of term ${message.prevLog.term}`,
+      `${to} checked its log for index ${message.prevLog.index} of term ${message.prevLog.term}`,
     ]
   if (type !== 'append-entries-reply' || receiver?.role !== 'leader') return null
   if (!message.accepted) return [RULES.probe, `${from} has no match at index ${message.index}`]

@@ -1,4 +1,4 @@
-/** A Raft rule, with its paper or thesis section and its source file in packages/raft-core/src. */
+/** A Raft rule, with its paper or thesis section (or `extension`) and its source file in packages/raft-core/src. */
 export interface Rule {
   readonly text: string
   readonly section: string
@@ -16,15 +16,15 @@ export const RULES = {
   preVote: rule(
     'thesis 9.6',
     'protocol/request-vote.ts',
-    'A node raises its term only if a majority would vote for it',
+    'A node starts an election only if a majority would vote for it',
   ),
   leaderDown: rule(
-    'thesis 9.6',
+    'extension',
     'protocol/leader-down.ts',
     'A follower that detects a leader crash requests pre-votes immediately',
   ),
   rank: rule(
-    '§5.2, §5.4.1',
+    'extension',
     'protocol/leader-down.ts',
     'If two followers campaign, the more up-to-date log wins, and then the lower ID',
   ),
@@ -99,19 +99,19 @@ export const RULES = {
   commit: rule(
     '§5.3, §5.4.2',
     'protocol/commit.ts',
-    "A majority commits an entry from the leader's term, and all earlier entries",
+    'The leader commits up to the last entry from its term that a majority stores',
   ),
   learnCommit: rule('§5.3', 'protocol/commit.ts', "Followers adopt the leader's commit index"),
   apply: rule('§5.3', 'node/applier.ts', 'Every node applies committed commands in order'),
   joint: rule(
     '§6',
     'protocol/quorum.ts',
-    'A joint membership needs a majority of the old and of the new voters',
+    'Joint consensus requires majorities of both the old and the new voters',
   ),
   change: rule(
     '§6',
     'protocol/membership-change.ts',
-    'The leader appends a membership only after the previous one is committed',
+    'The leader appends a membership change only after the previous one is committed',
   ),
   membership: rule(
     '§6',

@@ -23,7 +23,7 @@ export function Actions() {
         <Action label={node.role === 'down' ? 'Restart' : 'Crash'} move={crashOrRestart(node)} />
         <Action label="Campaign" move={campaign(node)} />
         <Action
-          label={node.cutFrom.length > 0 ? 'Change sides' : 'Partition'}
+          label={node.cutFrom.length > 0 ? 'Switch side' : 'Partition'}
           move={changeSides(node, frame.value)}
         />
         <Action label="Remove" hint={NEEDS_LEADER} move={removeMember(node, frame.value)} />

@@ -70,6 +70,7 @@ function Node({ node }: { node: NodeView }) {
 }
 
 function captionOf({ role, votes, log }: NodeView): string {
-  if (role === 'candidate' || role === 'pre-candidate') return `${role}, ${votes.length} yes`
+  if (role === 'candidate' || role === 'pre-candidate')
+    return `${role}, ${votes.length} ${votes.length === 1 ? 'vote' : 'votes'}`
   return role === 'follower' && log.length === 0 ? 'waiting to join' : role
 }

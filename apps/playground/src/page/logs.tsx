@@ -26,7 +26,7 @@ export function Logs() {
         <span class="row muted legend" style={colourOf(2)}>
           number and colour show the term
           <span class="row">
-            <i class="entry" /> stored <i class="entry" data-committed="true" /> committed
+            <i class="entry" /> uncommitted <i class="entry" data-committed="true" /> committed
           </span>
         </span>
       </header>

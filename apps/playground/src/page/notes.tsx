@@ -3,12 +3,14 @@ import { frame, frameBefore, place } from './player.ts'
 
 export function Notes() {
   const notes = place.value.at === 0 ? [] : notesOf(frame.value, frameBefore.value)
+  // The count shows that the list continues, where scrollbars are hidden.
+  const count = notes.filter(({ rule }) => rule !== null).length
   return (
     <section class="card notes" aria-label="Rules">
       <header>
-        <h2>Rules in this step</h2>
+        <h2>Rules in this step ({count})</h2>
         <span class="muted">
-          section of the Raft paper · file in <code>raft-core/src</code>
+          section of the paper or thesis · file in <code>raft-core/src</code>
         </span>
       </header>
       <ul class="scrolls" tabIndex={0}>
