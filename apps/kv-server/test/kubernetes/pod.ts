@@ -1,5 +1,5 @@
 /** Translates a pod into a local process: volumes become directories, and DNS names become loopback addresses. */
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ControlPlane } from './control-plane.ts'
 
@@ -19,7 +19,10 @@ export interface Container extends Named {
   readonly env?: readonly (Named & { readonly value?: string })[]
   readonly envFrom?: readonly { readonly configMapRef?: Named; readonly secretRef?: Named }[]
   readonly ports?: readonly (Named & { readonly containerPort: number })[]
-  readonly volumeMounts?: readonly (Named & { readonly mountPath: string })[]
+  readonly volumeMounts?: readonly (Named & {
+    readonly mountPath: string
+    readonly readOnly?: boolean
+  })[]
   readonly readinessProbe?: {
     readonly httpGet: { readonly path: string; readonly port: string }
     readonly timeoutSeconds: number
@@ -106,7 +109,7 @@ async function mountVolumes(
   for (const { persistentVolumeClaim: claim } of spec.volumes)
     if (claim) await api.call(`persistentvolumeclaims/${claim.claimName}`)
   const mounts = new Map<string, string>()
-  for (const { name, mountPath } of container.volumeMounts ?? []) {
+  for (const { name, mountPath, readOnly } of container.volumeMounts ?? []) {
     const { persistentVolumeClaim: claim, secret } = spec.volumes.find(
       (each) => each.name === name,
     )!
@@ -120,7 +123,13 @@ async function mountVolumes(
     const files = secret ? await readSecret(api, secret.secretName) : {}
     const items = secret?.items ?? Object.keys(files).map((key) => ({ key, path: key }))
     for (const item of items) await writeFile(join(path, item.path), files[item.key]!)
-    mounts.set(mountPath, path)
+    // As in a container, the snapshot's path must stay the same if its claim is created again.
+    const alias = claim && readOnly ? join(directory, `claim-${claim.claimName}`) : null
+    if (alias !== null) {
+      await symlink(path, `${alias}-${metadata.uid}`)
+      await rename(`${alias}-${metadata.uid}`, alias)
+    }
+    mounts.set(mountPath, alias ?? path)
   }
   return mounts
 }
