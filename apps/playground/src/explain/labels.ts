@@ -1,5 +1,5 @@
 /** Short display labels for messages and log entries. */
-import { type Entry, type Message, ORIGIN, type Term } from '@coracle/raft-core'
+import type { Entry, Message, Term } from '@coracle/raft-core'
 import { decodeMembership } from '@coracle/raft-core/codec'
 
 /** Returns a style that sets `--term` to the term's colour. The initial term is grey. */
@@ -7,10 +7,9 @@ export function colourOf(term: Term): Record<string, string> {
   return { '--term': term <= 1 ? 'var(--line-strong)' : `var(--series-${(term % 6) + 1})` }
 }
 
-export function labelOfEntry({ type, data, index }: Entry): string {
+export function labelOfEntry({ type, data }: Entry): string {
   if (type === 'command') return new TextDecoder().decode(data)
   if (type === 'no-op') return type
-  if (index === ORIGIN.index + 1) return 'config'
   return decodeMembership(data).outgoing.length > 0 ? 'joint' : 'config'
 }
 
