@@ -12,7 +12,7 @@ function start(args: string, stubs = '') {
   const copy = mkdtempSync(join(tmpdir(), 'coracle-nightly-'))
   onTestFinished(() => rmSync(copy, { recursive: true }))
   cpSync(join(ROOT, '.ci'), join(copy, '.ci'), { recursive: true })
-  const defaults = 'prepare() { :; }; pnpm() { :; }; simulate() { :; }'
+  const defaults = 'prepare() { :; }; pnpm() { :; }; simulate() { :; }; on_node() { "${@:2}"; }'
   appendFileSync(join(copy, '.ci/steps.sh'), `${defaults}\n${stubs}\n`)
   const child = spawn(join(copy, '.ci/nightly'), args.split(' ').filter(Boolean), {
     env: { ...process.env, TMPDIR: copy },
