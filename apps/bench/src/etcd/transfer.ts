@@ -19,6 +19,9 @@ const SECONDS_PER_PAUSE = 4
  */
 const STATUS_TIMEOUT_MS = 1_000
 
+/** The new member is running, but has not caught up in the time allowed. */
+export class StalledTransferError extends Error {}
+
 /**
  * Adds a member and returns the number of seconds it takes to replicate the existing data. If the
  * member exits or stalls, rejects with an error that includes its output.
@@ -31,11 +34,11 @@ export async function transfer(
   const leader = await statusOf(cluster.leader)
   if (leader === null) throw new Error('the leader does not respond')
   await using learner = await cluster.join()
-  const failure = (why: string): Error =>
-    new Error(
-      `the new member of ${cluster.name} did not catch up: ${why}\n${learner.process.output}`,
-    )
-  const exited = learner.process.exited.then((exit) => failure(describeExit(exit)))
+  const describeFailure = (why: string): string =>
+    `the new member of ${cluster.name} did not catch up: ${why}\n${learner.process.output}`
+  const exited = learner.process.exited.then(
+    (exit) => new Error(describeFailure(describeExit(exit))),
+  )
   const began = performance.now()
   for (;;) {
     await meanwhile(learner)
@@ -45,7 +48,9 @@ export async function transfer(
     const seconds = (performance.now() - began) / 1_000
     if (status !== null && status.revision >= leader.revision) return seconds
     if (seconds > megabytes / MIN_MEGABYTES_PER_SECOND)
-      throw failure(`it is at revision ${status?.revision ?? 'unknown'} of ${leader.revision}`)
+      throw new StalledTransferError(
+        describeFailure(`it is at revision ${status?.revision ?? 'unknown'} of ${leader.revision}`),
+      )
   }
 }
 
