@@ -9,7 +9,7 @@ import type { DataSet, DataSetLoad, Generator, Measured } from './load.ts'
 import { measureOutage } from './restarts.ts'
 import { compare, inTurn, type Round } from './rounds.ts'
 import { type Cluster, CORACLE, type Product, startCluster, startClusters } from './servers.ts'
-import { StalledTransferError, transfer, transferUnderLoad } from './transfer.ts'
+import { type BusyTransfer, StalledTransferError, transfer, transferUnderLoad } from './transfer.ts'
 
 export const KEY_BYTES = 27
 const FEW_KEYS = 1_000
@@ -63,12 +63,10 @@ export async function* measureScale(
     yield row(['transfer to a new member', 'MB/s'], idle, (seconds) => megabytes / seconds)
   }
   if (megabytes >= 100 && megabytes <= MAX_MEGABYTES_UNDER_LOAD) {
-    const { busy, ...note } = await compareUnderLoad(all, run, megabytes)
-    yield {
-      ...row(['transfer under full load', 'MB/s'], busy, ({ seconds }) => megabytes / seconds),
-      ...note,
-    }
-    yield row(['rate of puts during the transfer', '%'], busy, ({ share }) => 100 * share)
+    const { round, note = '' } = await compareUnderLoad(all, run, megabytes)
+    const speed = ({ seconds }: BusyTransfer): number => megabytes / seconds
+    yield { ...row(['transfer under full load', 'MB/s'], [round], speed), note }
+    yield row(['rate of puts during the transfer', '%'], [round], ({ share }) => 100 * share)
   }
   yield row(['graceful shutdown', 's'], await inTurn(all, 1, stop), (seconds) => seconds)
 }
@@ -122,16 +120,20 @@ async function compareWithFewKeys(large: Cluster, run: Run, keys: number): Promi
  * Measures snapshot transfer under load. On a slow machine, etcd's new member may not catch up. This
  * is reported in a note, so that the other results are kept.
  */
-async function compareUnderLoad([ours, theirs]: Round<Cluster>, run: Run, megabytes: number) {
+async function compareUnderLoad(
+  [ours, theirs]: Round<Cluster>,
+  run: Run,
+  megabytes: number,
+): Promise<{ round: Round<BusyTransfer>; note?: string }> {
   const measure = (cluster: Cluster) =>
     transferUnderLoad(cluster, megabytes, (seconds) => run(cluster, { seconds }))
   const own = await measure(ours)
-  if (theirs === undefined) return { busy: [[own]] as const }
+  if (theirs === undefined) return { round: [own] }
   try {
-    return { busy: [[own, await measure(theirs)]] as const }
+    return { round: [own, await measure(theirs)] }
   } catch (error) {
     if (!(error instanceof StalledTransferError)) throw error
-    return { busy: [[own]] as const, note: error.message.trim() }
+    return { round: [own], note: error.message.trim() }
   }
 }
 

@@ -62,16 +62,22 @@ async function trickle({ leader }: Cluster): Promise<void> {
   await Promise.all([writes(leader), setTimeout(100)])
 }
 
+export interface BusyTransfer {
+  /** The transfer time, without the pauses. */
+  readonly seconds: number
+  /** Client throughput as a fraction of the baseline. */
+  readonly share: number
+}
+
 /**
  * Measures a snapshot transfer under load. The receiver is paused periodically to measure baseline
- * client throughput, which varies over time on a shared machine. Returns the transfer time without
- * the pauses (`seconds`) and client throughput as a fraction of the baseline (`share`).
+ * client throughput, which varies over time on a shared machine.
  */
 export async function transferUnderLoad(
   cluster: Cluster,
   megabytes: number,
   load: (seconds: number) => Promise<Measured>,
-): Promise<{ readonly seconds: number; readonly share: number }> {
+): Promise<BusyTransfer> {
   const [during, paused]: [Measured[], Measured[]] = [[], []]
   const seconds = await transfer(cluster, megabytes, async ({ process }) => {
     process.kill('SIGSTOP')
