@@ -201,10 +201,12 @@ export function withEntries(error: unknown, commands: readonly Command[]): Error
   if (!(error instanceof Error)) return new Error(`${String(error)} ${note}`, { cause: error })
   const { message, stack } = error
   if (typeof message === 'string' && message.endsWith(note)) return error
-  // The message of a DOMException has no setter.
   const value = `${message} ${note}`
-  Reflect.defineProperty(error, 'message', { value, writable: true, configurable: true })
+  // The message of a DOMException has no setter.
+  if (!Reflect.set(error, 'message', value))
+    Reflect.defineProperty(error, 'message', { value, writable: true, configurable: true })
   // An uncaught error is printed by its stack, which has its own copy of the message.
-  Reflect.set(error, 'stack', stack?.replace(/(?=\n\s+at )|$/, ` ${note}`))
+  if (typeof stack === 'string')
+    Reflect.set(error, 'stack', stack.replace(/(?=\n\s+at )|$/, ` ${note}`))
   return error
 }

@@ -94,6 +94,7 @@ test.each<[string, () => unknown]>([
   ['throws', () => JSON.parse('poison')],
   ['rejects', () => Promise.reject(new Error('poison'))],
   ['rejects with a string', () => Promise.reject('poison')],
+  ['rejects with a sealed error', () => Promise.reject(Object.seal(new Error('poison')))],
   ['rejects with a DOMException', () => Promise.reject(new DOMException('poison'))],
 ])('the error names the entries if apply %s', async (_, apply) => {
   await using world = await World.of(['a'], {
@@ -109,6 +110,7 @@ test.each<[string, () => unknown]>([
 test.each([
   ['an error', new RangeError('poison')],
   ['a frozen error', Object.freeze(new Error('poison'))],
+  ['an error whose stack is not a string', Object.assign(new Error('poison'), { stack: [] })],
   ['a DOMException', new DOMException('poison')],
 ])('the node stops with the same object if apply rejects with %s', async (_, error) => {
   await using world = await World.of(['a'], {
