@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { inspect } from 'node:util'
 import { until, virtualWorld } from '@coracle/test-clock'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -165,6 +166,29 @@ describe('a mirror', () => {
     await until('the mirror has ended', () => mirror.ended.aborted)
     expect(mirror.ended.reason).toBe(error)
     expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/onChange.*bug/)])
+  })
+
+  test('warns if its callback throws', async () => {
+    const { kv } = await startCluster()
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const mirror = await kv.mirror('key', { onChange: () => JSON.parse('{') })
+    await kv.put('key', '')
+    await until('the mirror has ended', () => mirror.ended.aborted)
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/SyntaxError/)])
+  })
+
+  test('does not warn if closing it aborts a callback', async () => {
+    const { kv } = await startCluster()
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const onChange = vi.fn((): unknown =>
+      once(new EventTarget(), 'never', { signal: mirror.ended }),
+    )
+    const mirror = await kv.mirror('key', { onChange })
+    await kv.put('key', '')
+    await until('the callback has started', () => onChange.mock.calls.length > 0)
+    await mirror.close()
+    await expect(onChange.mock.results[0]?.value).rejects.toMatchObject({ name: 'AbortError' })
+    expect(warn).not.toHaveBeenCalled()
   })
 
   test('never shows part of a transaction', async () => {

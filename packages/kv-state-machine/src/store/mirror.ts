@@ -1,9 +1,9 @@
 /** Keeps a Map in sync with a key range. Lists the range again if the history was compacted. */
 import { type Environment, nextTurn, RaftError, type Waiting } from '@coracle/raft-core'
 import {
-  catchRejection,
   checkInteger,
   checkOptional,
+  guardCallback,
   warnOfFailure,
 } from '@coracle/raft-core/checks'
 import type { KvStateMachine } from '../machine/contract.ts'
@@ -133,15 +133,17 @@ class Mirror implements KvMirror {
   async #follow(onChange: KvMirrorOptions['onChange']): Promise<void> {
     const warn = warnOfFailure('onChange')
     const fail = (error: unknown): void => {
-      // Nothing else would show why the data is stale, if the program does not watch `ended`.
-      if (!this.ended.aborted || error !== this.ended.reason) warn(error)
+      if (isAbortOf(this.ended, error)) return
       this.#end.abort(error)
+      // Nothing else would show why the data is stale, if the program does not watch `ended`.
+      warn(error)
     }
+    const notify = onChange && guardCallback(onChange, fail)
     for await (const batch of this.#changes()) {
       const events = await this.#apply(batch, onChange !== undefined)
       if (events.length === 0 || this.ended.aborted) continue
       // Do not await the callback, which may itself wait for `reached` or `close`.
-      catchRejection(onChange?.({ events, revision: batch.revision }), fail)
+      notify?.({ events, revision: batch.revision })
     }
   }
 
@@ -200,4 +202,9 @@ class Mirror implements KvMirror {
     for (const check of this.#waiting) check()
     return changes
   }
+}
+
+/** Whether the signal caused this error. Node's functions wrap its reason in an AbortError. */
+function isAbortOf({ aborted, reason }: AbortSignal, error: unknown): boolean {
+  return aborted && (error === reason || (error instanceof Error && error.cause === reason))
 }
