@@ -168,15 +168,6 @@ describe('a mirror', () => {
     expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/onChange.*bug/)])
   })
 
-  test('warns if its callback throws', async () => {
-    const { kv } = await startCluster()
-    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    const mirror = await kv.mirror('key', { onChange: () => JSON.parse('{') })
-    await kv.put('key', '')
-    await until('the mirror has ended', () => mirror.ended.aborted)
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/SyntaxError/)])
-  })
-
   test('does not warn if closing it aborts a callback', async () => {
     const { kv } = await startCluster()
     using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
@@ -240,7 +231,8 @@ describe('a mirror', () => {
     expect([mirror.pairs.size, mirror.ended.reason]).toMatchObject([2, { code: 'STOPPED' }])
   })
 
-  test('ends with the error of its callback', async () => {
+  test('ends with the error of its callback, and warns', async () => {
+    using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     const { kv } = await startCluster()
     const error = new Error('bug')
     const mirror = await kv.mirror('key', {
@@ -251,6 +243,7 @@ describe('a mirror', () => {
     await kv.put('key', '')
     await until('the mirror has ended', () => mirror.ended.aborted)
     expect(mirror.ended.reason).toBe(error)
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/onChange.*bug/)])
   })
 })
 
