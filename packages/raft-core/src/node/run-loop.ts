@@ -10,7 +10,7 @@ import type { NodeOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import type { Effects, FetchWork, Raft } from '../protocol/raft.ts'
 import type { Trace } from '../trace.ts'
-import type { LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
+import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
 import type { Warn } from '../warnings.ts'
 import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
@@ -35,6 +35,7 @@ import { WriteQueue } from './write-queue.ts'
 
 /** The id of read index requests that serve no read. The ids of reads are higher. */
 const COMMIT_QUERY_ID = 0
+const LOG_READ_BYTES = 1 << 20
 
 export interface RunLoopDependencies<Result> {
   readonly raft: Raft
@@ -69,6 +70,7 @@ export class RunLoop<Result> {
   /** Shared by all node components, and modified only by `reconfigure`. */
   readonly #options: NodeOptions
   readonly #trace: Trace | null
+  readonly #warn: Warn
   readonly #maySendProposals: ((term: Term) => boolean) | undefined
   readonly #budgets: SharedBudgets | undefined
 
@@ -104,6 +106,7 @@ export class RunLoop<Result> {
     this.#environment = environment
     this.#options = options
     this.#trace = trace
+    this.#warn = parts.warn
     this.#maySendProposals = parts.maySendProposals
     this.#budgets = parts.budgets
     this.#known = { term: raft.term, leader: raft.leader }
@@ -176,6 +179,15 @@ export class RunLoop<Result> {
     return this.operations.count(() => this.#snapshots.takeSoon(waiting))
   }
 
+  async readLog(from: LogIndex): Promise<readonly Entry[]> {
+    const end = this.#raft.durableIndex + 1
+    if (from >= end) return []
+    const reading = this.#storage.entries(from, end, { maxBytes: LOG_READ_BYTES })
+    // Closing waits for the read. Its failure concerns only the caller.
+    this.lifetime.spawn(Promise.allSettled([reading]))
+    return await reading
+  }
+
   status(): NodeStatus {
     return statusOf(this.#raft, this.#snapshots, this.#applier.appliedTerm)
   }
@@ -207,13 +219,28 @@ export class RunLoop<Result> {
     }
     if (mayHandOver && this.#raft.successors.length > 0)
       await handOver(access).catch((error: unknown) => this.lifetime.fail(error))
-    // Save the commit index, so that the next start replays every entry that was applied.
-    if (mayHandOver)
-      await this.#scheduler
-        .submit(() => this.#raft.saveCommitIndex(this.#raft.commitIndex))
-        .catch((error: unknown) => this.lifetime.fail(error))
+    const isCleanStop = !this.lifetime.isOver
     this.lifetime.end(null)
     await this.lifetime.settled()
+    if (!isCleanStop) return
+    // The queue never starts this write if an earlier one failed.
+    this.#writes.add(() => this.#saveCommitIndex())
+    await this.lifetime.settled()
+  }
+
+  /**
+   * Lets the next start replay every entry that was applied. Bypasses the scheduler, because a
+   * custom environment may no longer run it.
+   */
+  async #saveCommitIndex(): Promise<void> {
+    const batch = this.#raft.finalWrite()
+    try {
+      if (batch !== null) await this.#storage.append(batch)
+    } catch (error) {
+      this.#warn(
+        `node ${this.#raft.id} could not save its commit index while closing (${String(error)}). No write is lost, but after a restart its local reads may be older until it reaches a leader`,
+      )
+    }
   }
 
   #end(refusal: RaftError): void {

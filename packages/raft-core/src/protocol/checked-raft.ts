@@ -1,3 +1,4 @@
+import type { AppendBatch } from '../contracts/storage.ts'
 import type { InstallSnapshot } from '../messages.ts'
 import type { ProtocolOptions } from '../options.ts'
 import type { Entry, LogIndex, MembershipChange, NodeId, Position, SnapshotMeta } from '../types.ts'
@@ -100,6 +101,10 @@ export class CheckedRaft extends Raft {
 
   override saveCommitIndex(atLeast: LogIndex): void {
     this.#checked(super.saveCommitIndex(atLeast))
+  }
+
+  override finalWrite(): AppendBatch | null {
+    return this.#checked(super.finalWrite())
   }
 
   override campaign(): void {

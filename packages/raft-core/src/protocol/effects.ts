@@ -133,6 +133,16 @@ function takeWrite(raft: RaftState): AppendBatch {
 }
 
 /**
+ * Returns the write that saves the commit index of a stopped node, or null if it is already saved.
+ * The batch follows the write in progress, whose completion a stopped node no longer processes.
+ */
+export function takeFinalWrite(raft: RaftState): AppendBatch | null {
+  if (raft.effects.savedCommitIndex >= raft.commitIndex) return null
+  raft.effects.hardStateChanged = true
+  return takeWrite(raft)
+}
+
+/**
  * Completes the current write and releases the messages that were waiting for it. Returns the
  * persisted term and vote.
  */

@@ -1,3 +1,4 @@
+import type { AppendBatch } from '../contracts/storage.ts'
 import { assert } from '../errors.ts'
 import type { InstallSnapshot } from '../messages.ts'
 import type { ProtocolOptions } from '../options.ts'
@@ -17,7 +18,7 @@ import { noteLoss } from './blocked-replication.ts'
 import { awaitInitialMember, isBootstrapBlocked, silentInitialMembers } from './bootstrap.ts'
 import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
-import { type Effects, finishWrite, isUnsaved, takeEffects } from './effects.ts'
+import { type Effects, finishWrite, isUnsaved, takeEffects, takeFinalWrite } from './effects.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
 import {
   announceSnapshot,
@@ -250,6 +251,15 @@ export class Raft {
     const { effects, commitIndex } = this.#raft
     if (effects.savedCommitIndex < atLeast && atLeast <= commitIndex)
       effects.hardStateChanged = true
+  }
+
+  /**
+   * Returns the write that saves the commit index, if one is needed. No input may follow this call.
+   *
+   * @internal
+   */
+  finalWrite(): AppendBatch | null {
+    return takeFinalWrite(this.#raft)
   }
 
   /** Replaces the options, which must come from `resolveOptions` or `changeOptions`. */

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { awaitReplay } from '../../src/node/await-replay.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine, watchOutcome, World } from '../support/world.ts'
@@ -29,6 +29,63 @@ test.each([{ maxLagMs: Infinity }, { atLeast: 0 }])(
     expect(read.value()).toEqual(['x'])
   },
 )
+
+/** Returns a cluster whose isolated follower b has applied `x`, but not saved that commit index. */
+async function withUnsavedCommit(): Promise<World> {
+  const world = await World.of(['a', 'b', 'c'], { handOver: false })
+  watchOutcome(world.at('a').node.propose(text('x')))
+  await world.tick(1)
+  world.isolate('b')
+  const { node, storage } = world.at('b')
+  expect(storage.disk.load().hardState.commitIndex).toBeLessThan(node.status().appliedIndex)
+  return world
+}
+
+test('closing saves the commit index without handOver, although the environment is idle', async () => {
+  await using world = await withUnsavedCommit()
+  const { machine } = await world.restart('b')
+  expect(machine.state).toEqual(['x'])
+})
+
+test.each([
+  ['saves the commit index after the write in progress', null, ['x']],
+  ['writes nothing after a failed write', new Error('I/O error'), []],
+])('closing %s', async (_, failure, replayed) => {
+  await using world = await World.of(['a', 'b', 'c'], { handOver: false })
+  const { node, storage } = world.at('a')
+  // The followers commit the entry while the leader's own write is blocked.
+  storage.appends.isShut = true
+  watchOutcome(node.propose(text('x')))
+  await world.tick(1)
+  world.isolate('a')
+  const append = vi.spyOn(storage, 'append')
+  const closed = node.close()
+  await world.settle()
+  expect(append).not.toHaveBeenCalled()
+  storage.appends.failure = failure
+  storage.appends.open()
+  await closed
+  expect(append).toHaveBeenCalledTimes(failure === null ? 1 : 0)
+  expect((await world.restart('a')).machine.state).toEqual(replayed)
+})
+
+test('closing warns if the commit index cannot be saved', async () => {
+  await using world = await withUnsavedCommit()
+  const { node, storage, warnings } = world.at('b')
+  storage.appends.failure = new Error('no space')
+  await node.close()
+  expect(warnings).toEqual([expect.stringMatching(/could not save its commit index.*no space/)])
+})
+
+test('readLog returns the entries that a crash left unapplied', async () => {
+  await using world = await withUnsavedCommit()
+  world.at('b').storage.appends.failure = new Error('power failure')
+  const { node, machine } = await world.restart('b')
+  const { appliedIndex, lastIndex } = node.status()
+  expect(machine.state).toEqual([])
+  expect(await node.readLog?.(appliedIndex + 1)).toMatchObject([{ data: text('x') }])
+  expect(await node.readLog?.(lastIndex + 1)).toEqual([])
+})
 
 test('awaitReplay outlasts the request timeout', async () => {
   await using world = await replaying()
