@@ -14,6 +14,7 @@ import {
   systemEnvironment,
 } from '@coracle/raft-core'
 import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
+import { hasUnappliedAuthChange } from '../services/access/unapplied-auth.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'
 import { memberIdOf } from '../protocol/ids.ts'
 import { embeddedAccess } from '../server/http/access-control.ts'
@@ -139,8 +140,11 @@ export async function startClusteredServer<Started extends StartedMember>(
     })
     const member = { node, stateMachine, server, close }
     const name = parts?.name ?? node.id
-    if (parts?.waitForMajority === false) published = publishEventually(member, name, environment)
-    else await publishUntilKnown(member, name)
+    if (parts?.waitForMajority === false) {
+      // The member has replayed its log, and the caller accepts stale reads, but not an open store.
+      if (!(await hasUnappliedAuthChange(node, stateMachine))) server.endInitialSync()
+      published = publishEventually(member, name, environment)
+    } else await publishUntilKnown(member, name)
     const connect: Controls['connect'] = (how) =>
       clients.connect([{ name: 'in-process', member }], how)
     return {

@@ -125,8 +125,8 @@ export interface RunningEtcdServer extends EtcdServer {
    */
   readonly carrier: Carrier
   /**
-   * Marks this member as caught up with the leader. Call it after the member has applied one of its
-   * own proposals.
+   * Stops holding requests until the member has caught up with a leader. Call it after the member
+   * has applied one of its own proposals.
    *
    * @internal
    */

@@ -24,7 +24,7 @@ export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<
   // Verify one password at a time, because bcrypt is expensive and runs on the event loop.
   let isHashing = false
   return async ({ socket, headers }, auth) => {
-    if (!auth.enabled || isMember(socket)) return 'allowed'
+    if (isMember(socket)) return 'allowed'
     const credentials = parseCredentials(headers.authorization)
     if (credentials === null) return 'denied'
     const user = auth.user(credentials.user)

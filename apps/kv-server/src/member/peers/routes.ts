@@ -5,6 +5,7 @@ import {
   ETCD_STORAGE_VERSION,
   ETCD_VERSION,
   type ForwardedAnswer,
+  hasUnappliedAuthChange,
   isBrowserRequest,
 } from '@coracle/etcd-api'
 import { requestTooLarge } from '@coracle/etcd-protocol/errors'
@@ -32,7 +33,7 @@ export interface PeerRouteContext extends PublishedSources {
   readonly clusterId: string
   readonly origin?: string | undefined
   readonly tokenHash?: string | undefined
-  readonly node: Pick<RaftNode, 'status' | 'snapshot'>
+  readonly node: Pick<RaftNode, 'status' | 'snapshot' | 'read' | 'readLog'>
   readonly stateMachine: KvStateMachine
   /** Provides access to on-disk snapshots. Undefined if the state machine is in memory. */
   readonly durable?: KvOnDisk | undefined
@@ -82,13 +83,35 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
     }
   }
 
-  const serveState: PeerRoutes = async (request, response) => {
-    const decision = await guard(request, context.stateMachine.auth)
+  /** Sends an error response if the caller may not download the state. */
+  const admit = async (request: IncomingMessage, response: ServerResponse): Promise<boolean> => {
+    const { node, stateMachine } = context
+    const mayBeEnabled =
+      stateMachine.auth.enabled || (await hasUnappliedAuthChange(node, stateMachine))
+    const decision = mayBeEnabled ? await guard(request, stateMachine.auth) : 'allowed'
     if (decision !== 'allowed')
-      return sendError(response, ACCESS_ERRORS[decision].status, ACCESS_ERRORS[decision].text)
+      sendError(response, ACCESS_ERRORS[decision].status, ACCESS_ERRORS[decision].text)
+    return decision === 'allowed'
+  }
+
+  /**
+   * Takes a new snapshot and sends it to a member that is being repaired. An older snapshot may be
+   * unusable, because that member may already have compacted the log entries that follow it.
+   */
+  const serveState: PeerRoutes = async (request, response) => {
+    const { node, stateMachine, durable } = context
+    // Wait for the replay of the log, which needs no quorum.
+    await node.read({ consistency: { atLeast: 0 } })
+    const { enabled, revision } = stateMachine.auth
+    if (!(await admit(request, response))) return
     const base = await readBody(request, MAX_BODY_BYTES)
     if (base === null) return sendError(response, 413, 'the request is too large')
-    await sendNewSnapshot(context, base, response)
+    await node.snapshot()
+    const snapshot = (await durable?.readSnapshot(base)) ?? null
+    if (snapshot === null) return sendError(response, 404, 'not found')
+    const hasChanged =
+      enabled !== stateMachine.auth.enabled || revision !== stateMachine.auth.revision
+    if (!hasChanged || (await admit(request, response))) await sendState(response, snapshot)
   }
 
   const serveForwarded: PeerRoutes = async (request, response) => {
@@ -130,21 +153,6 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
     serve(request, response).catch((error: unknown) =>
       sendError(response, 500, error instanceof Error ? error.message : 'unknown error'),
     )
-}
-
-/**
- * Takes a new snapshot and sends it to a member that is being repaired. An older snapshot may be
- * unusable, because that member may already have compacted the log entries that follow it.
- */
-async function sendNewSnapshot(
-  { node, durable }: PeerRouteContext,
-  base: Uint8Array,
-  response: ServerResponse,
-): Promise<void> {
-  await node.snapshot()
-  const snapshot = (await durable?.readSnapshot(base)) ?? null
-  if (snapshot === null) sendError(response, 404, 'not found')
-  else await sendState(response, snapshot)
 }
 
 /** Builds the response to {@link MEMBERS_PATH}. */

@@ -1,8 +1,10 @@
-/** Tests request limits on the peer port. */
+/** Tests request limits and access control on the peer port. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
+import { encodeCommand } from '@coracle/kv-state-machine'
+import { bootstrapMembership } from '@coracle/raft-core'
 import { until } from '@coracle/tooling-test-support'
-import { expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { type PeerServer, peerServer } from '../../../src/member/peers/peer-server.ts'
 import { CLUSTER_HEADER, STATE_PATH } from '../../../src/member/peers/protocol.ts'
 import type { PeerRouteContext } from '../../../src/member/peers/routes.ts'
@@ -48,6 +50,49 @@ test('limits the number of concurrent hash requests', async () => {
   expect(running.map(({ cancelled }) => cancelled)).toEqual(Array(8).fill(false))
   gone.abort()
   await until(() => running.every(({ cancelled }) => cancelled))
+})
+
+describe('an anonymous state download', () => {
+  const enable = encodeCommand({ type: 'auth', request: { type: 'enable' } })
+  const membership = bootstrapMembership([{ id: 'a', address: '' }])
+  const meta = { position: { index: 5, term: 1 }, membership, membershipIndex: 1 }
+  const snapshot = { meta, bytes: 0, chunks: [] }
+
+  /** Resolves with the status of the response. */
+  async function download(node: object, auth: object): Promise<number> {
+    const peers = peerServer()
+    peers.serve({
+      clusterId: 'c',
+      stateMachine: { auth },
+      node: {
+        status: () => ({ appliedIndex: 5, durableIndex: 5 }),
+        read: async () => 5,
+        snapshot: async () => {},
+        ...node,
+      },
+      durable: { readSnapshot: async () => snapshot },
+    } as unknown as PeerRouteContext)
+    const url = `http://127.0.0.1:${await listen(peers)}${STATE_PATH}`
+    return (await fetch(url, { method: 'POST', headers: { [CLUSTER_HEADER]: 'c' } })).status
+  }
+
+  test('succeeds while authentication is disabled', async () => {
+    expect(await download({}, { enabled: false })).toBe(200)
+  })
+
+  test('is denied if an unapplied log entry enables authentication', async () => {
+    const status = () => ({ appliedIndex: 5, durableIndex: 6 })
+    const readLog = async () => [{ type: 'command', data: enable }]
+    expect(await download({ status, readLog }, { enabled: false })).toBe(401)
+  })
+
+  test.each(['read', 'snapshot'])(
+    'is denied if authentication is enabled while it waits for node.%s',
+    async (method) => {
+      const auth = { enabled: false }
+      expect(await download({ [method]: async () => (auth.enabled = true) }, auth)).toBe(401)
+    },
+  )
 })
 
 test('the peer port rejects browser requests without revealing the cluster ID', async () => {

@@ -83,6 +83,7 @@ export function remoteNode<Result>(parts: Parts<Result>): StartedNode<Result> {
         const { consistency = 'linearizable' } = options
         return worker.call('read', clone('consistency', consistency), signal)
       }),
+    readLog: (from) => requests.run('operations', {}, () => worker.call('readLog', from)),
     snapshot: (waiting = {}) =>
       requests.run('operations', waiting, (signal) =>
         worker.call('snapshot', machine.appliedIndex, signal),

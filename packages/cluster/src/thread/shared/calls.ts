@@ -2,6 +2,7 @@
 import type {
   Command,
   Consistency,
+  Entry,
   LiveOptions,
   LogIndex,
   NodeOptions,
@@ -90,6 +91,7 @@ interface WorkerCalls extends StreamCalls {
   start(setup: WorkerSetup): void
   propose(proposal: SentProposal): Position
   read(consistency: Consistency): LogIndex
+  readLog(from: LogIndex): readonly Entry[]
   snapshot(atLeast: LogIndex): SnapshotMeta
   reconfigure(changes: Partial<LiveOptions>): NodeOptions
   operate(

@@ -102,6 +102,7 @@ export class MemberHost {
     main.serve({
       propose: (proposal, waiting) => gate.propose(proposal, waiting),
       read: (consistency, waiting) => node.read({ consistency, ...waiting }),
+      readLog: (from) => node.readLog?.(from) ?? [],
       async snapshot(atLeast, waiting) {
         // The node's applied index can lag behind the main thread's. Wait until it catches up, so
         // that the snapshot includes every applied command.

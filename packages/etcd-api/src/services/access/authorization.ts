@@ -8,12 +8,12 @@
  */
 import type { Identity } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
-import type { Leadership } from '../call/leadership.ts'
+import { isIdleLeader, type Leadership } from '../call/leadership.ts'
 import type { ResolvedOptions } from '../options/options.ts'
 import * as errors from '../../protocol/errors.ts'
 import { EtcdError, kvError } from '../../protocol/errors.ts'
 import type { Check, Rule } from './method-permissions.ts'
-import type { Caller } from './stream-permissions.ts'
+import { type Caller, toAuthVersion } from './stream-permissions.ts'
 import type { Tokens } from './tokens.ts'
 
 /**
@@ -120,7 +120,9 @@ class CallAuthorizer implements Authorizer {
       case 'delegated':
         return after(this.#authenticateIfEnabled(call), execute)
       case 'before':
-        return this.#authorize(rule.check, request, call).then(execute)
+        return after(this.#catchUp(rule, call), () =>
+          this.isDisabled ? execute() : this.#authorize(rule.check, request, call).then(execute),
+        )
       case 'reading':
         return this.#read(rule, request, call, execute)
       case 'each-message':
@@ -130,10 +132,12 @@ class CallAuthorizer implements Authorizer {
 
   createPermit(rule: Rule, call: Call): Permit<never> {
     if (rule.when !== 'each-message') throw new TypeError('a stream needs a rule for each message')
-    const { check } = rule
     return (request) => {
-      if (this.isDisabled) return null
-      return this.#confirmDenial(check, request, call).catch((error: unknown) => {
+      const decision = after(this.#catchUp(rule, call), () =>
+        this.isDisabled ? null : this.#confirmDenial(rule.check, request, call),
+      )
+      if (!(decision instanceof Promise)) return null
+      return decision.catch((error: unknown) => {
         throw errors.retryable(error)
       })
     }
@@ -156,24 +160,40 @@ class CallAuthorizer implements Authorizer {
   }
 
   /**
-   * Authorizes and executes a read. If users or roles change during the read, both steps are
-   * repeated.
+   * A leader that has applied its log skips the quorum check, which the change itself will make. It
+   * can then still remove a member whose vote it lacks.
    */
-  async #read<Answer>(
-    { check, writes }: Extract<Rule, { when: 'reading' }>,
+  #catchUp(rule: { readonly catchesUp?: true }, call: Call): Promise<unknown> | null {
+    if (!rule.catchesUp || isIdleLeader(this.#context.options.node.status())) return null
+    return this.#context.readBarrier(call)
+  }
+
+  /**
+   * Authorizes and executes a read. The state can advance while the read waits, so it may have to be
+   * authorized again. Errors are held back too, because they can reveal revisions and names.
+   */
+  #read<Answer>(
+    { check, writes, dependsOnData }: Extract<Rule, { when: 'reading' }>,
     request: object,
     call: Call,
     execute: () => Answer | Promise<Answer>,
-  ): Promise<Answer> {
-    for (;;) {
-      const revision = await this.#authorize(check, request, call)
-      const answer = await execute()
-      if (revision === this.#revision || writes?.(request as never, this.#context.options))
-        return answer
+  ): Answer | Promise<Answer> {
+    let version = 0
+    const recheck = (): Promise<number> | null => {
+      if (this.isDisabled || (version === this.#version && !dependsOnData)) return null
+      if (writes?.(request as never, this.#context.options)) return null
+      return this.#authorize(check, request, call)
     }
+    const answer = this.isDisabled
+      ? execute()
+      : this.#authorize(check, request, call).then((authorized) => {
+          version = authorized
+          return execute()
+        })
+    return answer instanceof Promise ? answer.finally(recheck) : answer
   }
 
-  /** Returns the auth revision at which the call was authorized. Rejects if it is denied. */
+  /** Returns the auth version at which the call was authorized. Rejects if it is denied. */
   async #authorize(check: Check, request: object, call: Call): Promise<number> {
     const { leadership } = this.#context
     const refusal = await this.#decide(check, request, call)
@@ -186,7 +206,7 @@ class CallAuthorizer implements Authorizer {
   }
 
   /**
-   * Returns the auth revision if allowed, or the error if denied. Rejects on a transient
+   * Returns the auth version if allowed, or the error if denied. Rejects on a transient
    * authentication failure.
    */
   async #decide(check: Check, request: object, call: Call): Promise<EtcdError | number> {
@@ -194,11 +214,15 @@ class CallAuthorizer implements Authorizer {
     try {
       const access = stateMachine.accessOf(await this.#authenticateIfEnabled(call))
       const code = check(access, request as never, { stateMachine, limits })
-      return code === null ? this.#revision : kvError(code)
+      return code === null ? this.#version : kvError(code)
     } catch (error) {
       if (error instanceof EtcdError && !errors.isTemporary(error)) return error
       throw error
     }
+  }
+
+  get #version(): number {
+    return toAuthVersion(this.#context.options.stateMachine.auth)
   }
 
   get #revision(): number {

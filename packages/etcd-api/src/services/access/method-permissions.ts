@@ -38,25 +38,36 @@ export type Rule =
   | { readonly when: 'applied'; readonly check: Check }
   /** The method delegates to other methods, which perform their own checks. */
   | { readonly when: 'delegated' }
-  /** Checked before the method runs. */
-  | { readonly when: 'before'; readonly check: Check }
+  /** Checked before the method runs. Its response must not depend on a later state. */
+  | ({ readonly when: 'before'; readonly check: Check } & Freshness)
   /**
-   * Permissions are checked before the read. If users or roles change during the read, the request
-   * is checked and executed again. A request that writes is never repeated, because the state
-   * machine checks its permissions.
+   * Checked before the read, and again afterwards if authentication, users or roles have changed.
    */
   | {
       readonly when: 'reading'
       readonly check: Check
+      /** A request that writes is not checked again, because it has taken effect. */
       readonly writes?: (request: never, context: CheckContext) => boolean
+      /** Whether the check depends on the data too, so that it must always be repeated. */
+      readonly dependsOnData?: true
     }
   /** Checked for each request of the stream. */
-  | { readonly when: 'each-message'; readonly check: Check }
+  | ({ readonly when: 'each-message'; readonly check: Check } & Freshness)
+
+interface Freshness {
+  /**
+   * Whether the member must catch up with the leader before the check. Required if the request acts
+   * on other members and they do not check it, because a lagging member has outdated permissions.
+   */
+  readonly catchesUp?: true
+}
 
 const unauthenticated: Rule = { when: 'never' }
 const delegated: Rule = { when: 'delegated' }
-const user = before((access) => access.user())
 const root = before((access) => access.root())
+const currentRoot: Rule = { when: 'before', check: (access) => access.root(), catchesUp: true }
+const readAsUser = reading((access) => access.user())
+const readAsRoot = reading((access) => access.root())
 const readRange: Rule = reading((access, { key, range_end }: wire.RangeRequest) =>
   // Skip the permission check for an empty key. The handler rejects that request as invalid.
   key.length === 0 ? null : access.read({ key, rangeEnd: range_end }),
@@ -82,29 +93,29 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     LeaseKeepAlive: eachMessage((access, { ID }: wire.LeaseKeepAliveRequest) =>
       access.keysOfLease(toBigInt(ID), 'write'),
     ),
-    LeaseTimeToLive: reading((access, { ID, keys }: wire.LeaseTimeToLiveRequest) =>
-      keys ? access.keysOfLease(toBigInt(ID), 'read') : access.user(),
-    ),
+    LeaseTimeToLive: { when: 'reading', check: readLease, dependsOnData: true },
     LeaseLeases: reading(allLeases),
   },
   'etcdserverpb.Cluster': {
-    MemberAdd: root,
-    MemberRemove: root,
-    MemberUpdate: root,
-    MemberList: user,
-    MemberPromote: root,
+    MemberAdd: currentRoot,
+    MemberRemove: currentRoot,
+    MemberUpdate: currentRoot,
+    MemberList: readAsUser,
+    MemberPromote: currentRoot,
   },
   'etcdserverpb.Maintenance': {
-    Alarm: before((access, { action }: wire.AlarmRequest) =>
-      action === wire.AlarmRequest_AlarmAction.GET ? access.user() : access.root(),
-    ),
-    Status: user,
+    Alarm: {
+      when: 'reading',
+      check: (access, request) => (changesAlarm(request) ? access.root() : access.user()),
+      writes: changesAlarm,
+    },
+    Status: readAsUser,
     Defragment: root,
-    Hash: root,
-    HashKV: root,
-    Snapshot: root,
+    Hash: readAsRoot,
+    HashKV: readAsRoot,
+    Snapshot: readAsRoot,
     MoveLeader: root,
-    Downgrade: root,
+    Downgrade: currentRoot,
   },
   'etcdserverpb.Auth': {
     AuthEnable: root,
@@ -113,24 +124,24 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     Authenticate: unauthenticated,
     UserAdd: root,
     UserGet: reading((access, { name }: wire.AuthUserGetRequest) => access.seeUser(name)),
-    UserList: reading((access) => access.root()),
+    UserList: readAsRoot,
     UserDelete: root,
     UserChangePassword: root,
     UserGrantRole: root,
     UserRevokeRole: root,
     RoleAdd: root,
     RoleGet: reading((access, { role }: wire.AuthRoleGetRequest) => access.seeRole(role)),
-    RoleList: reading((access) => access.root()),
+    RoleList: readAsRoot,
     RoleDelete: root,
     RoleGrantPermission: root,
     RoleRevokePermission: root,
   },
-  'coracle.Cluster': { MemberAddWithPromotion: root },
+  'coracle.Cluster': { MemberAddWithPromotion: currentRoot },
   'coracle.Migration': {
-    Follow: root,
-    State: root,
-    Transition: root,
-    Replay: eachMessage((access) => access.root()),
+    Follow: currentRoot,
+    State: readAsRoot,
+    Transition: currentRoot,
+    Replay: { when: 'each-message', check: (access) => access.root(), catchesUp: true },
   },
   'coracle.Inspection': {
     Usage: readPrefix,
@@ -138,11 +149,11 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     Versions: reading((access, { key }: wire.VersionsRequest) =>
       access.read({ key, rangeEnd: new Uint8Array(0) }),
     ),
-    Report: user,
-    Limits: user,
+    Report: readAsUser,
+    Limits: readAsUser,
     // Requires root, because the response reveals the keys and client addresses of all users.
-    Activity: root,
-    MoveLeader: root,
+    Activity: readAsRoot,
+    MoveLeader: currentRoot,
   },
   'v3lockpb.Lock': { Lock: delegated, Unlock: delegated },
   'v3electionpb.Election': {
@@ -196,6 +207,17 @@ function watch(access: Access, { create_request }: wire.WatchRequest): AuthError
 }
 
 const ZERO = Uint8Array.of(0)
+
+function readLease(
+  access: Access,
+  { ID, keys }: wire.LeaseTimeToLiveRequest,
+): AuthErrorCode | null {
+  return keys ? access.keysOfLease(toBigInt(ID), 'read') : access.user()
+}
+
+function changesAlarm({ action }: wire.AlarmRequest): boolean {
+  return action !== wire.AlarmRequest_AlarmAction.GET
+}
 
 /** As in etcd, listing leases requires read permission for every key attached to any lease. */
 function allLeases(

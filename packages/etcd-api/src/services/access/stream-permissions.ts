@@ -68,7 +68,7 @@ export function streamPermissions(context: PermissionsContext): StreamPermission
 }
 
 /** Returns the auth revision, or 0 if authentication is disabled. */
-function toAuthVersion({ enabled, revision }: Auth): number {
+export function toAuthVersion({ enabled, revision }: Auth): number {
   return enabled ? revision : 0
 }
 

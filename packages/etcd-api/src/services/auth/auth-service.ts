@@ -49,10 +49,10 @@ function toggles(context: ServiceContext, passwordHashes: Passwords): Record<str
         return { header, enabled, authRevision: revision }
       }),
     ),
-    // Skip the usual wait for a new member to catch up with the leader. This handler does its own
+    // Skip the usual wait for a starting member to catch up with the leader. This handler does its own
     // wait, so that a timeout is reported as a retryable error.
     Authenticate: unary(retryable(authenticate(context, passwordHashes)), {
-      beforeInitialSync: true,
+      duringStartup: () => null,
     }),
   }
 }

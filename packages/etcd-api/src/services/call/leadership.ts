@@ -45,6 +45,14 @@ export function followLeadership(
   return new LeadershipCache(node, clock, electionTimeoutMs)
 }
 
+/**
+ * Whether this member leads and has applied its entire log, which includes every entry that was
+ * committed before or during its term.
+ */
+export function isIdleLeader({ role, appliedIndex, lastIndex }: NodeStatus): boolean {
+  return role === 'leader' && appliedIndex === lastIndex
+}
+
 class LeadershipCache implements Leadership {
   leader: NodeId | null = null
   learner = false

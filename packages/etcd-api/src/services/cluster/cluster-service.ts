@@ -44,7 +44,10 @@ export function clusterService(
     promotions.count(changesFor(() => true).promote(id)),
   )
   const methods = {
-    MemberList: unary(memberList(context)),
+    MemberList: unary(memberList(context), {
+      // Diagnostic tools begin with the member list.
+      duringStartup: (sync, call) => (sync.hasData ? sync.waitBriefly() : sync.wait(call)),
+    }),
     MemberAdd: calls.method('etcdserverpb.Cluster/MemberAdd', ({ peerURLs, isLearner }, isWanted) =>
       add(peerURLs, isLearner ? 'learner' : 'voter', isWanted),
     ),

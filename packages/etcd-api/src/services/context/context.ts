@@ -62,9 +62,9 @@ export interface ServiceContext extends AsyncDisposable {
   proposeOwn(command: Uint8Array): Promise<KvResult>
   /**
    * Waits until this member has caught up with the leader, so that local reads are linearizable.
-   * Rejects with an EtcdError.
+   * Rejects with an EtcdError. `bytes` is the memory that the request holds in the meantime.
    */
-  readBarrier(call: Cancellable): Promise<unknown>
+  readBarrier(call: Cancellable, bytes?: number): Promise<unknown>
   /**
    * Runs an operation that depends on other members, subject to the request timeout. Rejects with
    * an EtcdError. `send` receives a function that returns false once the request is cancelled, and
@@ -104,7 +104,7 @@ class Context implements ServiceContext {
     this.#node = options.node
     const { environment, electionTimeoutMs } = options
     this.leadership = followLeadership(options.node, environment, electionTimeoutMs)
-    this.initialSync = trackInitialSync(options.node, (call) => this.readBarrier(call))
+    this.initialSync = trackInitialSync(this)
     this.#pending = pendingRequests(this.leadership, options.limits, environment)
     this.streams = openStreams(this.leadership, environment, electionTimeoutMs)
     this.#clusterId = fromBigInt(options.clusterId)
@@ -155,10 +155,10 @@ class Context implements ServiceContext {
     })
   }
 
-  readBarrier(call: Cancellable): Promise<unknown> {
+  readBarrier(call: Cancellable, bytes = 0): Promise<unknown> {
     const send = (): Promise<number> => this.#node.read()
     const toError = errors.readError
-    return this.#pending.run({ call, bytes: 0, send, toError, counts: this.reads })
+    return this.#pending.run({ call, bytes, send, toError, counts: this.reads })
   }
 
   #createTokens(): Tokens {

@@ -39,42 +39,48 @@ export type Method =
       readonly kind: 'unary'
       readonly handle: UnaryHandler<never, object>
       readonly onLearner: LearnerRule
-      readonly beforeInitialSync: boolean
+      readonly duringStartup: StartupRule<never>
     }
   | {
       readonly kind: 'server-stream'
       readonly handle: StreamHandler<never, object>
       readonly onLearner: LearnerRule
-      readonly beforeInitialSync: boolean
+      readonly duringStartup: StartupRule<never>
     }
   | { readonly kind: 'duplex'; readonly handle: DuplexHandler<never, never> }
 
 /** Returns whether a learner may serve the request. As in etcd, learners reject most requests. */
 type LearnerRule = (request: never) => boolean
 
+/** Returns the promise that a request must wait for before the initial sync, or null if none. */
+type StartupRule<Request> = (
+  sync: InitialSync,
+  call: Call,
+  request: Request,
+) => Promise<void> | null
+
+const awaitSync: StartupRule<unknown> = (sync, call) => sync.wait(call)
+
 interface MethodOptions<Request> {
   /** Whether a learner can serve the request. Default: false. */
   readonly onLearner?: (request: Request) => boolean
-  /**
-   * Whether a new member serves this method before it has caught up with the leader. Default:
-   * false.
-   */
-  readonly beforeInitialSync?: boolean
+  /** Applies until the member has caught up with a leader. Default: the request waits for that. */
+  readonly duringStartup?: StartupRule<Request>
 }
 
 export function unary<Request, Response extends object>(
   handle: UnaryHandler<Request, Response>,
-  { onLearner = () => false, beforeInitialSync = false }: MethodOptions<Request> = {},
+  { onLearner = () => false, duringStartup = awaitSync }: MethodOptions<Request> = {},
 ): Method {
-  return { kind: 'unary', handle, onLearner, beforeInitialSync }
+  return { kind: 'unary', handle, onLearner, duringStartup }
 }
 
 export function serverStream<Request, Response extends object>(
   handle: StreamHandler<Request, Response>,
-  { onLearner = () => false, beforeInitialSync = false }: MethodOptions<Request> = {},
+  { onLearner = () => false, duringStartup = awaitSync }: MethodOptions<Request> = {},
 ): Method {
   const untyped = handle as StreamHandler<never, object>
-  return { kind: 'server-stream', handle: untyped, onLearner, beforeInitialSync }
+  return { kind: 'server-stream', handle: untyped, onLearner, duringStartup }
 }
 
 /**
@@ -133,7 +139,7 @@ export function toRpc(schema: MethodSchema, method: Method | undefined, context:
 }
 
 function unaryCall(
-  { handle, onLearner, beforeInitialSync }: Extract<Method, { kind: 'unary' }>,
+  { handle, onLearner, duringStartup }: Extract<Method, { kind: 'unary' }>,
   rule: Rule,
   context: RpcContext,
 ): Extract<Rpc, { kind: 'unary' }>['call'] {
@@ -142,18 +148,17 @@ function unaryCall(
     const refused = findRejection(request, call, onLearner, context)
     if (refused !== null) throw refused
     try {
-      const answer = authorizer.isDisabled
-        ? handle(request as never, call)
-        : authorizer.run(rule, request, call, () => handle(request as never, call))
+      const answer = authorizer.run(rule, request, call, () => handle(request as never, call))
       return answer instanceof Promise ? answer.catch(rethrow) : answer
     } catch (error) {
       throw errors.unexpected(error)
     }
   }
-  return (request, call) =>
-    beforeInitialSync || initialSync.isDone
-      ? execute(request, call)
-      : initialSync.wait(call).then(() => execute(request, call))
+  return (request, call) => {
+    const isImmediate = initialSync.isDone || request instanceof errors.EtcdError
+    const waiting = isImmediate ? null : duringStartup(initialSync, call, request as never)
+    return waiting === null ? execute(request, call) : waiting.then(() => execute(request, call))
+  }
 }
 
 function rethrow(error: unknown): never {
@@ -161,41 +166,28 @@ function rethrow(error: unknown): never {
 }
 
 function streamCall(
-  { handle, onLearner, beforeInitialSync }: Extract<Method, { kind: 'server-stream' }>,
+  { handle, onLearner, duringStartup }: Extract<Method, { kind: 'server-stream' }>,
   rule: Rule,
   context: RpcContext,
 ): Extract<Rpc, { kind: 'server-stream' }>['call'] {
   const { initialSync, authorizer } = context
   return async function* messages(request, call) {
-    if (!beforeInitialSync && !initialSync.isDone) await initialSync.wait(call)
+    if (request instanceof errors.EtcdError) throw request
+    if (!initialSync.isDone) await duringStartup(initialSync, call, request as never)
     const refused = findRejection(request, call, onLearner, context)
     if (refused !== null) throw refused
+    // Generators are lazy. A handler chooses the state that it reads when it produces its first
+    // message, so that step is the one to authorize.
+    const responses = handle(request as never, call)[Symbol.asyncIterator]()
     try {
-      yield* authorizer.isDisabled
-        ? handle(request as never, call)
-        : await authorizer.run(rule, request, call, () =>
-            withFirstRead(handle(request as never, call)),
-          )
+      const first = await authorizer.run(rule, request, call, () => responses.next())
+      for (let next = first; !next.done; next = await responses.next()) yield next.value
     } catch (error) {
       throw errors.unexpected(error)
+    } finally {
+      await responses.return?.()
     }
   }
-}
-
-/**
- * Reads a stream's first message immediately. Generators are lazy, so otherwise the store would be
- * read after the permission check had finished, when permissions might have changed.
- */
-async function withFirstRead(messages: AsyncIterable<object>): Promise<AsyncIterable<object>> {
-  const iterator = messages[Symbol.asyncIterator]()
-  const first = await iterator.next()
-  return (async function* rest() {
-    try {
-      for (let next = first; !next.done; next = await iterator.next()) yield next.value
-    } finally {
-      await iterator.return?.()
-    }
-  })()
 }
 
 function duplexCall(

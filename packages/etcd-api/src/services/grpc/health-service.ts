@@ -12,7 +12,7 @@ import { EtcdError } from '../../protocol/errors.ts'
 
 export function healthService(): Record<string, Method> {
   const onLearner = (): boolean => true
-  const always = { onLearner, beforeInitialSync: true }
+  const always = { onLearner, duringStartup: () => null }
   return {
     Check: unary(check, always),
     Watch: serverStream(watch, always),

@@ -9,7 +9,7 @@ import type { ServiceContext } from '../context/context.ts'
 import type { LeaderCalls } from '../context/leader-calls.ts'
 import { type Method, type Rpc, unary } from '../context/method.ts'
 import { listMembers } from '../cluster/cluster-service.ts'
-import { moveLeader, readStatus } from '../maintenance/maintenance-service.ts'
+import { delayStatus, moveLeader, readStatus } from '../maintenance/maintenance-service.ts'
 import * as errors from '../../protocol/errors.ts'
 import { memberIdOf } from '../../protocol/ids.ts'
 import type { WatchSession } from '../watch/watch-session.ts'
@@ -95,7 +95,7 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
   path: Path,
   execute: () => Promise<ResponseOf<Path>>,
 ): Method {
-  const { node, memberId, forward, expectsAuth } = context.options
+  const { node, memberId, forward } = context.options
   calls.accept(path, execute)
   const handle = async ({ member_id }: wire.InspectMemberRequest): Promise<object> => {
     const id = toUnsigned(member_id)
@@ -114,10 +114,13 @@ function memberMethod<Path extends `coracle.Inspection/${'Report' | 'Activity'}`
       throw errors.unimplemented('coracle.Inspection', path)
     throw new errors.EtcdError(answer.code, answer.message)
   }
-  // A joining member does not know yet whether authentication is enabled, so it must not relay
-  // activity, which contains keys.
-  const beforeInitialSync = !expectsAuth && path !== 'coracle.Inspection/Activity'
-  return unary(handle, { onLearner: () => true, beforeInitialSync })
+  return unary(handle, {
+    onLearner: () => true,
+    // A starting member does not know yet whether authentication is enabled, so it must not relay
+    // activity, which contains keys.
+    duringStartup: (sync, call) =>
+      path === 'coracle.Inspection/Activity' ? sync.wait(call) : delayStatus(context, call),
+  })
 }
 
 function silences({ options: { node } }: ServiceContext, tickMs: number): wire.Silence[] {

@@ -37,9 +37,13 @@ export function kvService(context: ServiceContext): Record<string, Method> {
   return {
     Range: unary(range(context, store), { onLearner }),
     RangeStream: serverStream(rangeStream(context, store)),
-    Put: unary(put(context, backendQuota)),
+    Put: unary(put(context, backendQuota), {
+      duringStartup: (sync, call, request) => sync.wait(call, putCost(request)),
+    }),
     DeleteRange: unary(deleteRange(context)),
-    Txn: unary(txn(context, store, backendQuota)),
+    Txn: unary(txn(context, store, backendQuota), {
+      duringStartup: (sync, call, request) => sync.wait(call, txnCost(request)),
+    }),
     Compact: unary(compact(context, store)),
   }
 }

@@ -1,6 +1,7 @@
 /** A fast path that lets in-process clients read keys and values as strings without an RPC. */
 import type { LocalMember, TextPair } from '@coracle/etcd-client/carrier'
 import type { NodeStatus } from '@coracle/raft-core'
+import { isIdleLeader } from '../call/leadership.ts'
 import { NO_CLIENT, type ServiceContext } from '../context/context.ts'
 
 export function localMember(context: ServiceContext): LocalMember {
@@ -50,8 +51,8 @@ export function localMember(context: ServiceContext): LocalMember {
  * Whether this member is the only voter and has applied its entire log. Local reads are then
  * linearizable without ReadIndex, because no other member can commit entries (Raft thesis, §6.4).
  */
-function isAloneAndIdle({ id, role, membership, appliedIndex, lastIndex }: NodeStatus): boolean {
-  const { voters, outgoing } = membership
-  const isOnlyVoter = voters.length === 1 && voters[0] === id && outgoing.length === 0
-  return role === 'leader' && isOnlyVoter && appliedIndex === lastIndex
+function isAloneAndIdle(status: NodeStatus): boolean {
+  const { voters, outgoing } = status.membership
+  const isOnlyVoter = voters.length === 1 && voters[0] === status.id && outgoing.length === 0
+  return isOnlyVoter && isIdleLeader(status)
 }

@@ -12,6 +12,7 @@ import {
   type TimedLease,
 } from '@coracle/kv-state-machine/maintenance'
 import type { Permit } from '../access/authorization.ts'
+import { toAuthVersion } from '../access/stream-permissions.ts'
 import { respondInOrder } from '../call/respond-in-order.ts'
 import type { Call, Cancellable, DuplexCall } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
@@ -103,24 +104,28 @@ type KeepAliveCall = DuplexCall<wire.LeaseKeepAliveRequest, Init<wire.LeaseKeepA
  * its header contains the revision from before the renewal.
  */
 function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
+  const { stateMachine } = context.options
   const renew = async ({
     ID,
   }: wire.LeaseKeepAliveRequest): Promise<Init<wire.LeaseKeepAliveResponse>> => {
-    const header = context.header(context.options.stateMachine.revision)
+    const header = context.header(stateMachine.revision)
     const TTL = await batches.renew(toBigInt(ID))
     // Check for a migration only after the renewal is applied. A migration is signalled by an alarm
     // in the log, which a lagging member might not have seen before now.
-    checkRenewable(context.options.stateMachine)
+    checkRenewable(stateMachine)
     return { header, ID, TTL }
   }
   return (call: KeepAliveCall, permit: Permit<wire.LeaseKeepAliveRequest>): void => {
-    respondInOrder(call, (request) => {
-      const refusal = permit(request)
-      if (refusal === null) return renew(request)
-      return refusal.then((error) => {
+    const check = (request: wire.LeaseKeepAliveRequest): Promise<void> | undefined =>
+      permit(request)?.then((error) => {
         if (error !== null) throw error
-        return renew(request)
       })
+    respondInOrder(call, async (request) => {
+      const version = toAuthVersion(stateMachine.auth)
+      await check(request)
+      const response = await renew(request)
+      if (version !== toAuthVersion(stateMachine.auth)) await check(request)
+      return response
     })
   }
 }

@@ -31,22 +31,40 @@ export function maintenanceService(
   times: MaintenanceTimes,
 ): Record<string, Method> {
   const onLearner = (): boolean => true
-  const { stateMachine, environment, expectsAuth } = context.options
+  const { stateMachine, environment } = context.options
   const store = stateMachine.cooperative(environment)
   return {
-    Status: unary(() => readStatus(context), { onLearner, beforeInitialSync: !expectsAuth }),
+    Status: unary(() => readStatus(context), {
+      onLearner,
+      duringStartup: (_sync, call) => delayStatus(context, call),
+    }),
     Alarm: unary((request: AlarmRequest, call: Cancellable) => handleAlarm(context, request, call)),
     Hash: unary((_request: object, call: Cancellable) => hash(context, store, times, call)),
     HashKV: unary((request: HashKVRequest, call: Cancellable) =>
       hashKv(context, store, times, { request, call }),
     ),
     Defragment: unary(defragment(context, times)),
-    Snapshot: serverStream(() => snapshot(context, store, times), { onLearner }),
+    Snapshot: serverStream(() => snapshot(context, store, times), {
+      onLearner,
+      duringStartup: (sync, call) => sync.waitOrReplay(call),
+    }),
     MoveLeader: unary((request: MoveLeaderRequest) => moveLeader(context, request)),
     Downgrade: unary((request: DowngradeRequest, call: Cancellable) =>
       downgrade(context, request, call),
     ),
   }
+}
+
+/**
+ * The startup rule for status requests. A member without data cannot check credentials, so it must
+ * catch up first if it expects to need them.
+ */
+export function delayStatus(
+  { initialSync, options }: ServiceContext,
+  call: Cancellable,
+): Promise<void> | null {
+  const mustCatchUp = options.expectsAuth && !initialSync.hasData
+  return mustCatchUp ? initialSync.wait(call) : initialSync.waitBriefly()
 }
 
 /**

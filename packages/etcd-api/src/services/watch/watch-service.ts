@@ -74,7 +74,10 @@ function serve(
     queue,
     end: (error) => call.end(error),
   })
-  const requests = inOrder(call, reading, permit, (request, refusal) => {
+  // Cancel and progress requests need no authorization, but their responses contain the revision.
+  const admit: typeof permit = (request) =>
+    request.create_request || !context.initialSync.isDone ? permit(request) : null
+  const requests = inOrder(call, reading, admit, (request, refusal) => {
     if (!isOver) session.handle(request, refusal)
   })
   call.receive({ message: requests, end() {} })
@@ -130,9 +133,10 @@ function inOrder(
     reading.resume()
   }
   return (request) => {
-    // Cancel and progress requests need no authorization.
-    const refusal = request.create_request ? permit(request) : null
+    const refusal = permit(request)
     if (pending === 0 && refusal === null) return next(request, null)
+    // Prevent an unhandled rejection. If an earlier request fails, this one is never awaited.
+    refusal?.catch(() => {})
     pending += 1
     reading.pause()
     last = passOn(request, refusal, last)
