@@ -87,8 +87,9 @@ export class Applier<Result> {
   applyNext(): Promise<() => void> | null {
     if (this.#restoreUpTo !== null) return this.#whileBusy(this.#restore(this.#restoreUpTo))
     const from = this.#raft.appliedIndex + 1
-    const entries = this.#raft.committedEntries(from, this.#options.maxApplyBytes)
-    if (entries === null) return this.#whileBusy(this.#applyStored(from))
+    const committed = this.#raft.committedEntries(from, this.#options.maxApplyBytes)
+    if (committed === null) return this.#whileBusy(this.#applyStored(from))
+    const entries = this.#untilNewTerm(committed)
     const results = this.#apply(entries)
     if (!(results instanceof Promise)) {
       this.#settle(entries, results)
@@ -110,7 +111,7 @@ export class Applier<Result> {
 
   async #applyStored(from: LogIndex): Promise<() => void> {
     const to = this.#raft.applicableIndex + 1
-    const entries = await this.#storage
+    const stored = await this.#storage
       .entries(from, to, { maxBytes: this.#options.maxApplyBytes })
       .catch((error: unknown) => {
         // A snapshot was installed during the read. Skip these entries, because the state machine
@@ -118,8 +119,18 @@ export class Applier<Result> {
         if (this.#isRestoring && error instanceof RaftError && error.code === 'COMPACTED') return []
         throw error
       })
+    const entries = this.#untilNewTerm(stored)
     const results = await this.#apply(entries)
     return () => this.#settle(entries, results)
+  }
+
+  /**
+   * Ends a batch after the no-op that begins a term. While a command is applied, `appliedTerm` is
+   * then the command's own term, so a state machine's observers can report it.
+   */
+  #untilNewTerm(entries: readonly Entry[]): readonly Entry[] {
+    if (entries.at(-1)?.term === this.#appliedTerm) return entries
+    return entries.slice(0, entries.findIndex(({ term }) => term !== this.#appliedTerm) + 1)
   }
 
   #apply(entries: readonly Entry[]): readonly Result[] | Promise<readonly Result[]> {

@@ -28,6 +28,26 @@ test('appliedTerm stays behind the term until an entry of the new leader is appl
   expect(node.status().appliedTerm).toBe(term)
 })
 
+test('while a command is applied, appliedTerm is the term of that command', async () => {
+  await using world = await World.of(['a', 'b', 'c'])
+  const { node, machine } = world.at('c')
+  const apply = machine.apply.bind(machine)
+  const seen: (number | undefined)[] = []
+  machine.apply = (commands) => {
+    seen.push(...commands.map(() => node.status().appliedTerm))
+    return apply(commands)
+  }
+  const before = node.status().term
+  // The member receives the entries of both terms together.
+  world.isolate('c')
+  watchOutcome(world.at('a').node.propose(text('old term')))
+  await world.tick(1)
+  const term = await changeLeader(world, 1)
+  world.heal()
+  await world.tick(5)
+  expect(seen).toEqual([before, term])
+})
+
 test('appliedTerm advances when a received snapshot is restored, and survives a restart', async () => {
   await using world = await World.of(['a', 'b', 'c'], { snapshotEntries: 5, keepEntries: 0 })
   const { node, storage } = world.at('c')
