@@ -53,7 +53,7 @@ export interface ServerConfig extends InitialCluster, Security {
   readonly origin?: string | undefined
   /** The root password for a new cluster, or null to start without authentication. */
   readonly rootPassword: RootPassword | null
-  /** Whether to exit, instead of warning, if existing data has left `rootPassword` unused. */
+  /** Whether to exit if a missing or unused `rootPassword` would leave the cluster open. */
   readonly isRootPasswordStrict: boolean
   /** Seed peers, used by a joining member until it receives the cluster membership. */
   readonly contacts: readonly Peer[]

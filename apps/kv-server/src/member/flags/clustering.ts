@@ -57,7 +57,7 @@ export const CLUSTER_FLAGS: FlagsFor<ClusterSettings> = {
   ),
   'strict-root-password': onOff(
     false,
-    'exit if a root password is set, but the cluster was created without it and has authentication disabled',
+    'exit if authentication is disabled because the root password is missing, or the cluster was created without it',
   ),
   'discovery-srv': text('domain', '', "DNS domain to query for the initial members' SRV records"),
   'discovery-srv-name': text('SUFFIX', '', 'SRV service name suffix: _etcd-server-SUFFIX._tcp'),

@@ -1,4 +1,4 @@
-/** Detects a cluster that is open although the member is configured with a root password. */
+/** Detects a cluster that is open although the member is configured to require a password. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
 import type { RaftNode } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
@@ -20,12 +20,14 @@ interface Parts {
 const UNUSED_AUTH_REVISION = 1
 
 /**
- * Implements `--strict-root-password`. Call it before listening for clients, because a member with
- * data serves them immediately.
+ * Implements `--strict-root-password`. Call it before listening for clients, because a member
+ * serves them as soon as it has caught up with a leader.
  */
 export async function checkRootPassword(config: ServerConfig, parts: Parts): Promise<void> {
   const { dataDir, isRootPasswordStrict, rootPassword, origin } = config
-  if (!isRootPasswordStrict || rootPassword === null || isPasswordOrigin(origin)) return
+  if (!isRootPasswordStrict) return
+  if (rootPassword === null) return await requireAuth(config, parts)
+  if (isPasswordOrigin(origin)) return
   const { stateMachine } = parts
   if ((await readIdentity(dataDir)).lacksRootPassword === true) {
     await catchUp(config, parts)
@@ -41,6 +43,24 @@ export async function checkRootPassword(config: ServerConfig, parts: Parts): Pro
     `data directory ${dataDir} belongs to a cluster that was created without the root password, and has authentication disabled. ` +
       'To keep the data, start without the root password, and run `coracle user add root` and `coracle auth enable`. ' +
       'To start a new cluster, delete the data of all members (in Kubernetes, their volume claims)',
+  )
+}
+
+/** Rejects unless authentication is enabled. Needs no quorum if the local log shows that it is. */
+async function requireAuth(config: ServerConfig, parts: Parts): Promise<void> {
+  const { node, stateMachine, signal } = parts
+  // Replay the entries that are known to be committed. If that times out, `catchUp` completes it.
+  const isReplayed = await node
+    .read({ consistency: { atLeast: 0 }, ...(signal && { signal }) })
+    .then(
+      () => true,
+      () => false,
+    )
+  if (!isReplayed || !stateMachine.auth.enabled) await catchUp(config, parts)
+  if (stateMachine.auth.enabled) return
+  throw new DirectoryError(
+    `data directory ${config.dataDir} belongs to a cluster that has authentication disabled, and no root password is set, which --strict-root-password does not allow. ` +
+      'Start without that flag, and run `coracle user add root` and `coracle auth enable`',
   )
 }
 

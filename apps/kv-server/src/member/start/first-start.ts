@@ -15,7 +15,7 @@ import { discoverInitialCluster, type DiscoveryOptions } from '../discovery/disc
 import { toInitialMembership } from '../peers/addresses.ts'
 import { autoJoin } from '../peers/auto-join.ts'
 import { bootstrapOrJoin, type JoinContext } from '../peers/joining.ts'
-import { applyRootPassword, discardUnfinishedAuth } from './initial-auth.ts'
+import { applyRootPassword, checkBootstrapPassword, discardUnfinishedAuth } from './initial-auth.ts'
 
 export interface FirstStartContext extends DiscoveryOptions, JoinContext {
   openStorage(
@@ -47,6 +47,7 @@ export async function startFirst(
     flags.autoJoin && restored === null
       ? await autoJoin(settled, context)
       : await bootstrapOrJoin(settled, context)
+  if (restored === null) checkBootstrapPassword(config)
   await using storage = await context.openStorage(config, { createIfMissing: restored === null })
   const stored = await storage.load()
   checkOwner(config, stored)

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { encodeSnapshot, kvStateMachine } from '@coracle/kv-state-machine'
 import type { Storage, Stored } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
+import { OperatorError } from '../../base/operator-error.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { Files } from '../data-dir/files.ts'
 import { clearParts, DirectoryError, isInitialized } from '../data-dir/identity.ts'
@@ -27,20 +28,29 @@ interface FirstStartParts {
   readonly log: Log
 }
 
+/** Call this before creating the Raft log, so that the operator only has to correct the setting. */
+export function checkBootstrapPassword(config: ServerConfig): void {
+  if (config.isNewCluster && config.isRootPasswordStrict && config.rootPassword === null)
+    throw new OperatorError(
+      `no root password is set, which --strict-root-password does not allow for a new cluster: set --${ROOT_PASSWORD_FLAG}, ETCD_ROOT_PASSWORD_FILE or ETCD_ROOT_PASSWORD`,
+    )
+}
+
 /** Applies the root password on first start, and returns the cluster's origin. */
 export async function applyRootPassword(
   config: ServerConfig,
   { storage, stored, restored, log }: FirstStartParts,
 ): Promise<string | undefined> {
   const { dataDir, rootPassword } = config
-  if (rootPassword === null) return config.origin
+  if (rootPassword === null && !config.isRootPasswordStrict) return config.origin
+  const setting = rootPassword === null ? '--strict-root-password' : 'a root password'
   if (restored !== null && !(restored.hasAuth ?? (await snapshotHasAuth(config, storage))))
     throw new DirectoryError(
-      `data directory ${dataDir} was restored without authentication, but a root password is set: ` +
-        `restore again into an empty directory with --${ROOT_PASSWORD_FLAG}, or start without the password and run \`coracle auth enable\``,
+      `data directory ${dataDir} was restored without authentication, but ${setting} is set: ` +
+        `restore again into an empty directory with --${ROOT_PASSWORD_FLAG}, or start without that setting and run \`coracle auth enable\``,
     )
-  if (!config.isNewCluster || stored.snapshot !== null || stored.hardState.term > 0)
-    return config.origin
+  if (rootPassword === null || !config.isNewCluster) return config.origin
+  if (stored.snapshot !== null || stored.hardState.term > 0) return config.origin
   const hash = await hashRootPassword(await rootPassword(), config.clusterId.toString(16))
   const origin = formatPasswordOrigin(hash)
   // `restored.json` marks the snapshot as unfinished until `member.json` records its origin.

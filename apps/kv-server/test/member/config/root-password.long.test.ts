@@ -27,6 +27,7 @@ function withPassword(password = PASSWORD, ...flags: string[]): StartOptions {
 }
 
 const STRICT = withPassword(PASSWORD, '--strict-root-password')
+const NO_PASSWORD = { flags: ['--strict-root-password'] }
 
 /** Makes a restored directory look like one from release 0.5. */
 async function forgetHasAuth(dataDir: string): Promise<void> {
@@ -262,6 +263,36 @@ test('--strict-root-password rejects a member that began to bootstrap without it
   await logged(member.start(), 'started member')
   await member.kill()
   await expect(member.restart(STRICT)).rejects.toThrow('created without the root password')
+})
+
+test('--strict-root-password without a password does not create an open cluster', async () => {
+  await using cluster = await createStoppedCluster(1)
+  const [member] = cluster.members as [TestMember]
+  const { dataDir } = member.plan
+  await expect(member.restart(NO_PASSWORD)).rejects.toThrow('no root password is set')
+  expect(await readdir(dataDir)).toEqual(['.etcd-fingerprint'])
+
+  await member.restart()
+  const snapshot = join(cluster.directory, 'saved.db')
+  await writeFile(snapshot, member.client.snapshot())
+  await member.stop()
+  await expect(member.restart(NO_PASSWORD)).rejects.toThrow('has authentication disabled')
+  await wipe(member)
+  coracle('snapshot', 'restore', snapshot, `--data-dir=${dataDir}`)
+  await expect(member.restart(NO_PASSWORD)).rejects.toThrow('restored without authentication')
+})
+
+test('--strict-root-password without a password accepts a cluster with authentication', async () => {
+  await using cluster = await createStoppedCluster(2)
+  const [first, second] = cluster.members as Three
+  await Promise.all(cluster.members.map((member) => member.restart(STRICT)))
+  await first.stop()
+  await second.kill()
+  // The first member starts without a quorum.
+  first.log.length = 0
+  await logged(first.start(NO_PASSWORD), 'started member')
+  await Promise.all([second.restart(NO_PASSWORD), first.ready()])
+  await expect(first.client.get('key')).rejects.toThrow(ANONYMOUS)
 })
 
 test('a first start that crashed before recording its identity is repeated', async () => {
