@@ -1,7 +1,8 @@
 /** Runs `coracle prepare` with a member's own flags, as the Helm chart does. */
 import { execFileSync } from 'node:child_process'
-import { rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { Child } from '@coracle/tooling-processes'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
@@ -20,6 +21,7 @@ import {
 
 const SNAPSHOT_REVISION = 2
 const CHECKSUM_BYTES = 32
+const ETCD_SNAPSHOT = join(import.meta.dirname, '../support/etcd-3.4-snapshot.db.gz')
 const WRITTEN = new Map([['new', 'value']])
 
 async function planCluster(size: number, flags: readonly string[]): Promise<TestCluster> {
@@ -50,11 +52,11 @@ async function waitInVain(member: TestMember): Promise<void> {
   await member.kill()
 }
 
-async function writeSnapshot({ directory }: TestCluster, value = 'value'): Promise<string> {
+async function writeSnapshot({ directory }: TestCluster): Promise<string> {
   const path = join(directory, 'snapshot.db')
   await using source = await startCluster({ size: 1 })
   const [{ client, address }] = source.members as [TestMember]
-  await client.put('old', value)
+  await client.put('old', 'value')
   using admin = adminOf(address)
   await writeFile(path, await admin.snapshot())
   return `--snapshot=${path}`
@@ -75,12 +77,27 @@ test('a snapshot starts a new cluster, and never replaces an existing one', asyn
 
   // The running member has locked its Raft log, so this shows that the log is not opened.
   await expectExit(prepare(first, snapshot), 0, 'already has data')
+  using admin = adminOf(first.address)
+  const backup = await admin.snapshot()
   await Promise.all([first.kill(), second.kill()])
-  await writeSnapshot(cluster, 'newer')
+  const [path, other] = [
+    join(cluster.directory, 'snapshot.db'),
+    join(cluster.directory, 'other.db'),
+  ]
+  await writeFile(path, backup)
+  for (const member of cluster.members)
+    await expectExit(prepare(member, snapshot), 0, 'has changed since')
+  await writeFile(other, backup)
+  await expectExit(prepare(first, `--snapshot=${other}`), 1, 'did not start from the snapshot')
+  // A backup may be in progress.
+  await truncate(path, 100)
+  await expectExit(prepare(first, snapshot), 0, 'has changed since')
+  // A snapshot that etcd wrote is not a backup of this cluster.
+  await writeFile(path, gunzipSync(await readFile(ETCD_SNAPSHOT)))
   for (const member of cluster.members)
     await expectExit(prepare(member, snapshot), 1, 'did not start from the snapshot')
   await expectExit(prepare(second, '--snapshot=mistyped.db'), 1, 'Check the path')
-  await rm(join(cluster.directory, 'snapshot.db'))
+  await rm(path)
   await expectExit(prepare(second, snapshot), 0, 'already has data')
   await rm(first.plan.dataDir, { recursive: true })
   await expectExit(prepare(first, snapshot, '--initial-cluster-state=existing'), 0, 'is existing')

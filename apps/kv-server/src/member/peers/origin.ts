@@ -26,7 +26,7 @@ export interface OriginFile {
   readonly digest: string | null
 }
 
-/** `file` is recorded for {@link isFromOtherFile}. */
+/** `file` is recorded for {@link compareOriginFile}. */
 export function formatOrigin(checksum: string, revision: number, file?: OriginFile): string {
   const origin = `snapshot ${fingerprint(checksum)} at revision ${revision}`
   if (file === undefined || file.digest === null) return origin
@@ -34,16 +34,18 @@ export function formatOrigin(checksum: string, revision: number, file?: OriginFi
 }
 
 /**
- * Whether the origin names another snapshot file. Compares the contents, because a rehearsal and the
- * real migration often use the same path. For a missing file, compares the path, because the file
- * may have been deleted after the restore, or its path may be mistyped.
+ * Compares a file with the one that the origin names. It is the `same` if it has the same contents,
+ * or was deleted from the same path. It is `overwritten` if only its path is the same.
  */
-export function isFromOtherFile(origin: string, { path, digest }: OriginFile): boolean {
+export function compareOriginFile(
+  origin: string,
+  { path, digest }: OriginFile,
+): 'same' | 'overwritten' | 'other' {
   const recorded = origin.split(FILE_PREFIX)[1]
-  if (recorded === undefined) return false
-  return digest === null
-    ? !recorded.startsWith(fingerprint(path))
-    : !recorded.endsWith(fingerprint(digest))
+  if (recorded === undefined || (digest !== null && recorded.endsWith(fingerprint(digest))))
+    return 'same'
+  if (!recorded.startsWith(fingerprint(path))) return 'other'
+  return digest === null ? 'same' : 'overwritten'
 }
 
 export function formatPasswordOrigin(passwordHash: string): string {

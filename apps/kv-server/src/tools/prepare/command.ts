@@ -30,7 +30,7 @@ Flags:
   --snapshot <file>         start a new cluster from a snapshot. Safe to run before every start of every member:
                             only the first member in --initial-cluster restores it, and only after all others
                             report that no cluster exists. Fails if the member has data from another source.
-                            Requires --auto-join
+                            Later backups of this cluster may overwrite the file. Requires --auto-join
   --bump-revision <number>  increase the snapshot's revision, and mark earlier revisions as compacted
   --force-new-cluster       remove all other members, after permanent quorum loss. Fails if the member has no data
   --fence <on|off>          prevent this member from starting, while another one is recovered or restored. Turn it

@@ -21,13 +21,14 @@ import {
   withIdentity,
 } from '../../member/data-dir/identity.ts'
 import { readRestored } from '../../member/data-dir/restored.ts'
-import { isFromOtherFile, isRestoredOrigin, type OriginFile } from '../../member/peers/origin.ts'
+import { compareOriginFile, isRestoredOrigin, type OriginFile } from '../../member/peers/origin.ts'
 import { httpPeerClient } from '../../member/peers/peer-client.ts'
 import { PATIENT, PeerViews } from '../../member/peers/peer-views.ts'
 import { isEstablished } from '../../member/peers/protocol.ts'
 import { hasData } from '../../member/start/has-data.ts'
 import { openSecurity } from '../../member/tls/security.ts'
 import { MissingHashError } from '../snapshot/file.ts'
+import { withSnapshot } from '../snapshot/open.ts'
 import { restoreSnapshot } from '../snapshot/restore.ts'
 
 const RETRY_MS = 1_000
@@ -79,14 +80,31 @@ async function hasSnapshotData(config: ServerConfig, snapshot: string, log: Log)
   if (identity === null && readRestored(dataDir)?.isWhole !== true) return false
   const origin = (identity ?? readRestored(dataDir))?.origin
   // An ordinary restart must not open the Raft log here, because that can fail on a full disk.
-  if (isRestoredOrigin(origin) && !isFromOtherFile(origin, await describeFile(snapshot)))
+  const file = isRestoredOrigin(origin) && compareOriginFile(origin, await describeFile(snapshot))
+  if (file === 'same') return true
+  if (file === 'overwritten' && (await mayBeOwnBackup(snapshot, dataDir))) {
+    log.warn(
+      { snapshot },
+      'the snapshot has changed since it was restored; keeping the existing data',
+    )
     return true
+  }
   if (identity !== null && !(await hasData(withIdentity(config, identity)))) return false
   throw new OperatorError(
     `${dataDir} belongs to a cluster that did not start from the snapshot at ${snapshot}. Nothing was changed. Check the path. ` +
       'To keep the data, set --initial-cluster-state=existing (in the Helm chart, initialClusterState). ' +
       'To start from this snapshot, delete the data of all members (in Kubernetes, their volume claims)',
   )
+}
+
+/**
+ * A snapshot does not name its cluster, so only one that etcd wrote is known to have another source,
+ * as when a migration follows its rehearsal. An unreadable file may be a backup in progress.
+ */
+function mayBeOwnBackup(snapshot: string, temporaryDir: string): Promise<boolean> {
+  return withSnapshot(snapshot, async (file) => (await file.contents()).isFromEtcd !== true, {
+    temporaryDir,
+  }).catch(() => true)
 }
 
 async function findReasonToSkip(
