@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 1fa6447f0a7dc3a39ee2599ba3fe6eb795b3d32038792dd9ba763706dfa4c8f0
+# 0aaf99f5774b5450bce7b7e2d08201b5f99646117fee5e473e058f0153f9a59c
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.

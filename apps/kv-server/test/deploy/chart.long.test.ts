@@ -222,6 +222,24 @@ test.runIf(isInstalled('helm'))('only a new cluster with auto-join mounts the sn
   expect(() => render([snapshot, 'autoJoin=false'])).toThrow('requires autoJoin')
 })
 
+test.runIf(isInstalled('helm'))('an image without `prepare` cannot start from a snapshot', () => {
+  const old = 'initialSnapshot.claim=old,image.tag=0.5.0'
+  expect(() => render([old])).toThrow('initialSnapshot requires Coracle 0.6')
+  expect(render([old, 'initialClusterState=existing'])).toContain('coracle:0.5.0')
+})
+
+test.runIf(isInstalled('helm')).each([
+  ['/tmp', ['mine']],
+  ['/tmp/', ['mine']],
+  ['/other', ['scratch']],
+])('with an extra mount at %s, the inspection pod mounts /tmp once', (path, names) => {
+  const extra = `extraVolumeMounts[0].name=mine,extraVolumeMounts[0].mountPath=${path}`
+  const { containers } = renderKind('Pod', 'stopped=true,inspect=true', extra).spec
+  const mounts: { name: string; mountPath: string }[] = containers[0].volumeMounts
+  const temporary = mounts.filter(({ mountPath }) => mountPath.startsWith('/tmp'))
+  expect(temporary.map(({ name }) => name)).toEqual(names)
+})
+
 test.runIf(isInstalled('helm'))('no member runs while a new cluster is forced', () => {
   const force = 'forceNewCluster=coracle-1'
   expect(renderKind('StatefulSet', force, 'stopped=true').spec.replicas).toBe(0)

@@ -4,6 +4,9 @@
 {{- if and (include "coracle.snapshot" .) (not (include "coracle.autoJoin" .)) (eq (include "coracle.clusterState" .) "new") }}
 {{- fail "initialSnapshot requires autoJoin, because the other pods could otherwise bootstrap an empty cluster" }}
 {{- end }}
+{{- if and (include "coracle.mountsSnapshot" .) (regexMatch "^v?0[.][0-5]([^0-9]|$)" (toString .Values.image.tag)) }}
+{{- fail "initialSnapshot requires Coracle 0.6 or later, because an older image cannot restore it. Nothing was changed. Change image.tag" }}
+{{- end }}
 {{- if and (include "coracle.rootPasswordSecret" .) (regexMatch "^v?0[.][0-5]([^0-9]|$)" (toString .Values.image.tag)) (eq (include "coracle.clusterState" .) "new") }}
 {{- fail "auth.rootPasswordSecret requires Coracle 0.6 or later, because an older image would start without authentication. Nothing was changed. Change image.tag" }}
 {{- end }}

@@ -1,5 +1,7 @@
 {{- /* Not during the next step, because a pod keeps its volume attached and prevents its deletion. */}}
 {{- if and .Values.inspect .Values.stopped (not (include "coracle.survivor" .)) }}
+{{- $hasTmp := false }}
+{{- range .Values.extraVolumeMounts }}{{ if eq (clean (toString .mountPath)) "/tmp" }}{{ $hasTmp = true }}{{ end }}{{ end }}
 {{- range until (int .Values.replicas) }}
 {{- $member := printf "%s-%d" (include "coracle.name" $) . }}
 ---
@@ -16,10 +18,14 @@ spec:
     - name: inspect
       args: [inspect, $(ETCD_DATA_DIR)]
       {{- include "coracle.member" (list $ $member) | nindent 6 }}
+        {{- if not $hasTmp }}
         - { name: scratch, mountPath: /tmp }
+        {{- end }}
   volumes:
     - { name: data, persistentVolumeClaim: { claimName: data-{{ $member }} } }
+    {{- if not $hasTmp }}
     - { name: scratch, emptyDir: {} }
+    {{- end }}
     {{- with include "coracle.memberVolumes" $ }}{{ trim . | nindent 4 }}{{ end }}
 {{- end }}
 {{- end }}
