@@ -104,7 +104,8 @@ export interface GrpcLimits {
   readonly maxIdleMs: number
   /**
    * Maximum stream resets per second per connection, including server resets caused by client
-   * errors. Default 1000.
+   * errors. Cancelling a stream whose response began at least a second ago does not count. Default
+   * 1000.
    */
   readonly maxResetsPerSecond: number
   /** Grace period for in-flight calls to finish during shutdown. Default 5 s. */

@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream'
 import { until } from '@coracle/tooling-test-support'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { ErrorCode, Flag, FrameType } from '../src/http2/frames.ts'
-import { type GrpcServer, grpcServer } from '../src/index.ts'
+import { type GrpcServer, grpcServer, type GrpcServerOptions } from '../src/index.ts'
 import {
   block,
   bytes,
@@ -25,25 +25,27 @@ import {
 const { DATA, HEADERS, PRIORITY, RST_STREAM, PING, WINDOW_UPDATE, CONTINUATION } = FrameType
 const { ENHANCE_YOUR_CALM } = ErrorCode
 
+const services: GrpcServerOptions['services'] = {
+  '/test.Test/Echo': { kind: 'unary', handle: (request) => request },
+  '/test.Test/Open': {
+    kind: 'duplex',
+    handle: (call) => call.receive({ message() {}, end() {} }),
+  },
+  '/test.Test/Chat': {
+    kind: 'duplex',
+    handle(call) {
+      call.receive({ message: (said) => void call.write(said), end: () => call.end() })
+    },
+  },
+}
+
 let server: GrpcServer
 
 beforeAll(async () => {
   server = await grpcServer({
     listen: ['127.0.0.1:0'],
     limits: { shutdownTimeoutMs: 50, keepaliveMinTimeMs: 0, maxHeaderListBytes: 4_096 },
-    services: {
-      '/test.Test/Echo': { kind: 'unary', handle: (request) => request },
-      '/test.Test/Open': {
-        kind: 'duplex',
-        handle: (call) => call.receive({ message() {}, end() {} }),
-      },
-      '/test.Test/Chat': {
-        kind: 'duplex',
-        handle(call) {
-          call.receive({ message: (said) => void call.write(said), end: () => call.end() })
-        },
-      },
-    },
+    services,
   })
 })
 afterAll(() => server[Symbol.asyncDispose]())
@@ -157,6 +159,54 @@ describe('rate limit exemptions', () => {
     await client.pingRoundTrip()
     client.send(repeat(1_500, cancel(1)))
     expect((await client.failure()).code).toBe(ENHANCE_YOUR_CALM)
+  })
+})
+
+describe('resets of many open streams', () => {
+  const CHAT = requestWith({ ':path': '/test.Test/Chat' })
+  const answered = (id: number): Uint8Array => join(headers(id, CHAT), data(id, echo, 0))
+  const answeredHttp = (id: number): Uint8Array =>
+    headers(id, requestWith({ 'content-type': 'application/json' }))
+  const unanswered = (id: number): Uint8Array => headers(id, OPEN)
+  const invalid = (id: number): Uint8Array => frame(WINDOW_UPDATE, 0, id, uint32(0))
+
+  /** Opens more streams than the burst limit, and resets them after `ageMs`. */
+  async function resetAll(open: typeof cancel, ageMs: number, reset: typeof cancel): Promise<void> {
+    using client = await rawClient(strict.addresses[0] ?? '')
+    const ids = Array.from({ length: 20 }, (_, at) => 2 * at + 1)
+    client.send(...ids.map(open))
+    await client.pingRoundTrip()
+    vi.advanceTimersByTime(ageMs)
+    client.send(...ids.map(reset))
+    await client.pingRoundTrip().catch(async () => {
+      throw new Error((await client.failure()).text)
+    })
+  }
+
+  let strict: GrpcServer
+  beforeAll(async () => {
+    strict = await grpcServer({
+      listen: ['127.0.0.1:0'],
+      limits: { shutdownTimeoutMs: 50, keepaliveMinTimeMs: 0, maxResetsPerSecond: 1 },
+      services,
+      onHttp2: (_request, response) => void response.write('.'),
+    })
+  })
+  afterAll(() => strict[Symbol.asyncDispose]())
+
+  test.each([
+    ['gRPC calls', answered],
+    ['HTTP requests', answeredHttp],
+  ])('allows cancelling %s that were answered a second ago', async (_kind, open) => {
+    await expect(resetAll(open, 1_000, cancel)).resolves.toBeUndefined()
+  })
+
+  test.each([
+    ['were answered only just now', answered, 999, cancel],
+    ['were never answered', unanswered, 1_000, cancel],
+    ['are reset by invalid frames', answered, 1_000, invalid],
+  ])('closes the connection if the streams %s', async (_kind, open, ageMs, reset) => {
+    await expect(resetAll(open, ageMs, reset)).rejects.toThrow('too many streams reset')
   })
 })
 

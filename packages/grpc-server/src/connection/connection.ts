@@ -214,6 +214,7 @@ export class Connection implements GrpcConnection, HttpConnection {
   }
 
   sendMessage(stream: GrpcStream, message: OutgoingMessage): boolean {
+    stream.answeredAt ??= performance.now()
     return this.#sender.message(stream, message)
   }
 
@@ -229,6 +230,7 @@ export class Connection implements GrpcConnection, HttpConnection {
   sendHead(stream: HttpStream, fields: Fields, endsStream: boolean): void {
     this.#sender.httpHead(stream.id, fields, endsStream)
     if (endsStream) this.#end(stream)
+    else stream.answeredAt = performance.now()
   }
 
   sendBodyEnd(stream: HttpStream): void {

@@ -213,7 +213,7 @@ export class IncomingFrames {
       throw protocolError('RST_STREAM on an idle stream')
     const stream = this.#streams.find(streamId)
     if (stream === undefined) return this.#guard.countLateReset()
-    this.#guard.countReset()
+    this.#guard.countCancellation(stream.answeredAt)
     stream.cancel()
   }
 

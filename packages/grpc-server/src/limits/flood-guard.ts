@@ -12,6 +12,8 @@ const CONTROL_BURST = 1_000
 const CONTROLS_PER_SECOND = 100
 /** Burst allowance for stream resets, in seconds at the configured rate. */
 const RESET_BURST_SECONDS = 5
+/** How long after its first response a stream counts as established. */
+const ESTABLISHED_MS = 1_000
 
 /**
  * Closes the connection with ENHANCE_YOUR_CALM when a limit is exceeded. Legitimate replies to
@@ -49,6 +51,14 @@ export class FloodGuard {
   countLateReset(): void {
     if (this.#lateResetsAllowed > 0) this.#lateResetsAllowed -= 1
     else this.countControl()
+  }
+
+  /**
+   * Counts a client's RST_STREAM on an open stream, unless the stream is established. A response
+   * alone is not enough, because a handler may send one as soon as it reads the request.
+   */
+  countCancellation(answeredAt: number | null): void {
+    if (answeredAt === null || performance.now() - answeredAt < ESTABLISHED_MS) this.countReset()
   }
 
   countReset(): void {

@@ -39,6 +39,7 @@ export class GrpcStream implements DuplexCall, Http2Stream {
   readonly received: ReceiveWindow
   sendWindow: number
   hasSentHeaders = false
+  answeredAt: number | null = null
   isHalfClosed = false
   isClosed = false
   readonly #connection: GrpcConnection

@@ -27,6 +27,7 @@ export class HttpStream implements Http2Stream {
   sendWindow: number
   /** The response HEADERS are always sent before anything is queued. */
   readonly hasSentHeaders = true
+  answeredAt: number | null = null
   isHalfClosed = false
   isClosed = false
   /** The chunk being sent. Later chunks are buffered by the response's writable stream. */

@@ -11,6 +11,8 @@ export interface Http2Stream extends Expiring {
   sendWindow: number
   /** The response HEADERS were sent. */
   hasSentHeaders: boolean
+  /** When a streamed response began, from `performance.now`. Null until then. */
+  answeredAt: number | null
   /** The client has ended its side of the stream. */
   readonly isHalfClosed: boolean
   /** The stream is closed in both directions. */
