@@ -1,6 +1,6 @@
 /** Detects a cluster that is open although the member is configured to require a password. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
-import type { RaftNode } from '@coracle/raft-core'
+import { awaitReplay, type RaftNode } from '@coracle/raft-core'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError, readIdentity, recordRootPassword } from '../data-dir/identity.ts'
@@ -49,13 +49,7 @@ export async function checkRootPassword(config: ServerConfig, parts: Parts): Pro
 /** Rejects unless authentication is enabled. Needs no quorum if the local log shows that it is. */
 async function requireAuth(config: ServerConfig, parts: Parts): Promise<void> {
   const { node, stateMachine, signal } = parts
-  // Replay the entries that are known to be committed. If that times out, `catchUp` completes it.
-  const isReplayed = await node
-    .read({ consistency: { atLeast: 0 }, ...(signal && { signal }) })
-    .then(
-      () => true,
-      () => false,
-    )
+  const isReplayed = await awaitReplay(node, signal ? { signal } : {})
   if (!isReplayed || !stateMachine.auth.enabled) await catchUp(config, parts)
   if (stateMachine.auth.enabled) return
   throw new DirectoryError(
