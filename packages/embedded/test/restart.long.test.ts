@@ -17,10 +17,8 @@ describe.each([false, true])('a restart without a quorum (workerThread: %s)', (w
       location: await newDirectory(),
       workerThread,
     }
-    const [first, second] = await Promise.all([
-      start(options),
-      start({ ...shared, address: founders[1]!, location: await newDirectory() }),
-    ])
+    const other = { ...shared, address: founders[1]!, location: await newDirectory() }
+    const [first, second] = await Promise.all([start(options), start(other)])
     const restart = async (location = options.location) => {
       await first.close()
       await second.close()

@@ -116,10 +116,10 @@ function keepAlive(context: ServiceContext, batches: KeepAliveBatches) {
     return { header, ID, TTL }
   }
   return (call: KeepAliveCall, permit: Permit<wire.LeaseKeepAliveRequest>): void => {
-    const check = (request: wire.LeaseKeepAliveRequest): Promise<void> | undefined =>
-      permit(request)?.then((error) => {
-        if (error !== null) throw error
-      })
+    const check = async (request: wire.LeaseKeepAliveRequest): Promise<void> => {
+      const refusal = await permit(request)
+      if (refusal !== null) throw refusal
+    }
     respondInOrder(call, async (request) => {
       const version = toAuthVersion(stateMachine.auth)
       await check(request)

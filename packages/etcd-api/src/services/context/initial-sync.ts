@@ -9,8 +9,8 @@ import { runAfter } from '@coracle/raft-core'
 import { hasUnappliedAuthChange } from '../access/unapplied-auth.ts'
 import * as errors from '../../protocol/errors.ts'
 import type { ResolvedOptions } from '../options/options.ts'
-import type { Cancellable } from './call.ts'
-import { isIdleLeader, type Leadership } from './leadership.ts'
+import type { Cancellable } from '../call/call.ts'
+import { isIdleLeader, type Leadership } from '../call/leadership.ts'
 
 export interface InitialSync {
   readonly isDone: boolean
