@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import { eventually, freeAddresses, REAL_TICKS } from '@coracle/tooling-test-support'
 import { describe, expect, test } from 'vitest'
@@ -35,18 +36,29 @@ describe.each([false, true])('a restart without a quorum (workerThread: %s)', (w
     expect((await client.get('key', LOCAL))?.text).toBe('new')
   })
 
-  test('serves nothing after a crash if the last log entry enables authentication', async () => {
+  test('serves reads after a crash, unless the last log entry enables authentication', async () => {
     const { first, location, restart } = await startPair()
     const { raw } = first.client
     await eventually(() => first.client.put('key', 'secret'))
+    await first.member.node.snapshot()
     await raw.call('etcdserverpb.Auth/UserAdd', { name: 'root', options: { no_password: true } })
     await raw.call('etcdserverpb.Auth/UserGrantRole', { user: 'root', role: 'root' })
+    const beforeEnabling = await crashedCopy(location)
     await raw.call('etcdserverpb.Auth/AuthEnable', {})
-    // A copy of an idle member's directory is what a crash would leave.
-    const crashed = await newDirectory()
-    await cp(location, crashed, { recursive: true })
-    const { client } = await restart(crashed)
-    const read = client.raw.call('etcdserverpb.KV/Range', { ...LOCAL, key: Buffer.from('key') })
+    const afterEnabling = await crashedCopy(location)
+
+    const open = await restart(beforeEnabling)
+    expect((await open.client.get('key', LOCAL))?.text).toBe('secret')
+    await open.close()
+    const { client } = await restart(afterEnabling)
+    const read = client.get('key', { ...LOCAL, retry: false })
     await expect(read).rejects.toThrow(/timed out|user name is empty/)
   })
 })
+
+/** A copy of an idle member's directory, without its lock sockets, is what a crash would leave. */
+async function crashedCopy(location: string): Promise<string> {
+  const copy = await newDirectory()
+  await cp(location, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() })
+  return copy
+}

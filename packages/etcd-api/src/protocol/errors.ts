@@ -101,7 +101,7 @@ export function readError(error: unknown, context: FailureContext): EtcdError {
 /** A member that cannot catch up does not know whether its own permissions are current. */
 export const authUnconfirmed: EtcdError = refusal(
   Code.FAILED_PRECONDITION,
-  'coracle: the log of this member has unconfirmed changes to authentication; restore the quorum, or stop the member and copy its data directory',
+  'etcdserver: the log of this member has unconfirmed changes to authentication; restore the quorum, or stop the member and copy its data directory',
 )
 
 export function timeoutError(context: FailureContext): EtcdError {

@@ -139,11 +139,12 @@ export function toRpc(schema: MethodSchema, method: Method | undefined, context:
 }
 
 function unaryCall(
-  { handle, onLearner, duringStartup }: Extract<Method, { kind: 'unary' }>,
+  method: Extract<Method, { kind: 'unary' }>,
   rule: Rule,
   context: RpcContext,
 ): Extract<Rpc, { kind: 'unary' }>['call'] {
-  const { initialSync, authorizer } = context
+  const { handle, onLearner } = method
+  const { authorizer } = context
   const execute = (request: object, call: Call): object | Promise<object> => {
     const refused = findRejection(request, call, onLearner, context)
     if (refused !== null) throw refused
@@ -155,10 +156,26 @@ function unaryCall(
     }
   }
   return (request, call) => {
-    const isImmediate = initialSync.isDone || request instanceof errors.EtcdError
-    const waiting = isImmediate ? null : duringStartup(initialSync, call, request as never)
+    const waiting = holdDuringStartup(method, request, call, context)
     return waiting === null ? execute(request, call) : waiting.then(() => execute(request, call))
   }
+}
+
+/** Returns the promise that a request must wait for, or null if it can be served or rejected now. */
+function holdDuringStartup(
+  { onLearner, duringStartup }: Exclude<Method, { kind: 'duplex' }>,
+  request: object,
+  call: Call,
+  context: RpcContext,
+): Promise<void> | null {
+  const { initialSync } = context
+  if (initialSync.isDone || request instanceof errors.EtcdError) return null
+  // A restarted member may stay without a leader, so let clients that require one fail over.
+  if (initialSync.hasData) {
+    const refused = findRejection(request, call, onLearner, context)
+    if (refused !== null) throw refused
+  }
+  return duringStartup(initialSync, call, request as never)
 }
 
 function rethrow(error: unknown): never {
@@ -166,14 +183,14 @@ function rethrow(error: unknown): never {
 }
 
 function streamCall(
-  { handle, onLearner, duringStartup }: Extract<Method, { kind: 'server-stream' }>,
+  method: Extract<Method, { kind: 'server-stream' }>,
   rule: Rule,
   context: RpcContext,
 ): Extract<Rpc, { kind: 'server-stream' }>['call'] {
-  const { initialSync, authorizer } = context
+  const { handle, onLearner } = method
+  const { authorizer } = context
   return async function* messages(request, call) {
-    if (request instanceof errors.EtcdError) throw request
-    if (!initialSync.isDone) await duringStartup(initialSync, call, request as never)
+    await holdDuringStartup(method, request, call, context)
     const refused = findRejection(request, call, onLearner, context)
     if (refused !== null) throw refused
     // Generators are lazy. A handler chooses the state that it reads when it produces its first

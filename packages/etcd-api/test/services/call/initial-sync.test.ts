@@ -79,6 +79,14 @@ test.each([
   expect(await outcome).toMatchObject(NOBODY)
 })
 
+test('a request that requires a leader fails immediately, so that the client can fail over', async () => {
+  const { client, node } = await restarted()
+  const put = outcomeOf(client.call('KV/Put', { key }, { metadata: { hasleader: 'true' } }))
+  expect(await Promise.race([put, node.holding(OWN_READS + 1)])).toMatchObject({
+    details: 'etcdserver: no leader',
+  })
+})
+
 test('a leader that is still replaying its log holds requests too', async () => {
   await using member = await startHarness({ limits: { requestTimeoutMs: 20 } }, (node) => {
     node.changeStatus({ role: 'leader', appliedIndex: 2, lastIndex: 3 })
