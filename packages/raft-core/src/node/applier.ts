@@ -125,12 +125,13 @@ export class Applier<Result> {
   }
 
   /**
-   * Ends a batch after the no-op that begins a term. While a command is applied, `appliedTerm` is
-   * then the command's own term, so a state machine's observers can report it.
+   * Gives the no-op that begins a term a batch of its own. While a command is applied and its
+   * proposal resolves, `appliedTerm` is then the command's own term.
    */
   #untilNewTerm(entries: readonly Entry[]): readonly Entry[] {
     if (entries.at(-1)?.term === this.#appliedTerm) return entries
-    return entries.slice(0, entries.findIndex(({ term }) => term !== this.#appliedTerm) + 1)
+    const newTerm = entries.findIndex(({ term }) => term !== this.#appliedTerm)
+    return entries.slice(0, Math.max(1, newTerm))
   }
 
   #apply(entries: readonly Entry[]): readonly Result[] | Promise<readonly Result[]> {

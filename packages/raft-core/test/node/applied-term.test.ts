@@ -30,14 +30,14 @@ test('appliedTerm stays behind the term until an entry of the new leader is appl
 
 test('while a command is applied, appliedTerm is the term of that command', async () => {
   await using world = await World.of(['a', 'b', 'c'])
-  const { node, machine } = world.at('c')
+  const { node, machine, events } = world.at('c')
   const apply = machine.apply.bind(machine)
   const seen: (number | undefined)[] = []
   machine.apply = (commands) => {
     seen.push(...commands.map(() => node.status().appliedTerm))
     return apply(commands)
   }
-  const before = node.status().term
+  const { term: before, appliedIndex } = node.status()
   // The member receives the entries of both terms together.
   world.isolate('c')
   watchOutcome(world.at('a').node.propose(text('old term')))
@@ -46,6 +46,8 @@ test('while a command is applied, appliedTerm is the term of that command', asyn
   world.heal()
   await world.tick(5)
   expect(seen).toEqual([before, term])
+  const batchEnds = events.flatMap((event) => (event.type === 'entries-applied' ? event.index : []))
+  expect(batchEnds.slice(-3)).toEqual([appliedIndex + 1, appliedIndex + 2, appliedIndex + 3])
 })
 
 test('appliedTerm advances when a received snapshot is restored, and survives a restart', async () => {
