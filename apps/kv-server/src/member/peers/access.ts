@@ -13,18 +13,22 @@ import { parseCredentials } from './protocol.ts'
 
 const WARNING_INTERVAL_MS = 500
 
-export type AccessDecision = 'allowed' | 'denied' | 'busy'
+export type AccessDecision = 'allowed' | 'denied' | 'unconfirmed' | 'busy'
 
 /**
  * Authorizes snapshot downloads. The caller needs a peer certificate or the password of a user with
  * the root role. The password is verified locally, because the Authenticate RPC needs a quorum and
- * a cluster under repair may not have one.
+ * a cluster under repair may not have one. `auth` is null if the member's own users may be outdated.
  */
-export function stateGuard(): (request: IncomingMessage, auth: Auth) => Promise<AccessDecision> {
+export function stateGuard(): (
+  request: IncomingMessage,
+  auth: Auth | null,
+) => Promise<AccessDecision> {
   // Verify one password at a time, because bcrypt is expensive and runs on the event loop.
   let isHashing = false
   return async ({ socket, headers }, auth) => {
-    if (isMember(socket)) return 'allowed'
+    if (auth?.enabled === false || isMember(socket)) return 'allowed'
+    if (auth === null) return 'unconfirmed'
     const credentials = parseCredentials(headers.authorization)
     if (credentials === null) return 'denied'
     const user = auth.user(credentials.user)

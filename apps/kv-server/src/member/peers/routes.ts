@@ -63,6 +63,10 @@ const ACCESS_ERRORS = {
     status: 401,
     text: 'authentication is enabled: downloading the state requires valid credentials; pass --user root:PASSWORD',
   },
+  unconfirmed: {
+    status: 503,
+    text: 'the log of this member has unconfirmed changes to authentication: use a peer certificate, or copy from another member',
+  },
   busy: { status: 429, text: 'another password is being checked: try again' },
 }
 
@@ -86,9 +90,8 @@ export function peerRoutes(context: PeerRouteContext): PeerRoutes {
   /** Sends an error response if the caller may not download the state. */
   const admit = async (request: IncomingMessage, response: ServerResponse): Promise<boolean> => {
     const { node, stateMachine } = context
-    const mayBeEnabled =
-      stateMachine.auth.enabled || (await hasUnappliedAuthChange(node, stateMachine))
-    const decision = mayBeEnabled ? await guard(request, stateMachine.auth) : 'allowed'
+    const isCurrent = !(await hasUnappliedAuthChange(node, stateMachine))
+    const decision = await guard(request, isCurrent ? stateMachine.auth : null)
     if (decision !== 'allowed')
       sendError(response, ACCESS_ERRORS[decision].status, ACCESS_ERRORS[decision].text)
     return decision === 'allowed'

@@ -53,7 +53,6 @@ test('limits the number of concurrent hash requests', async () => {
 })
 
 describe('an anonymous state download', () => {
-  const enable = encodeCommand({ type: 'auth', request: { type: 'enable' } })
   const membership = bootstrapMembership([{ id: 'a', address: '' }])
   const meta = { position: { index: 5, term: 1 }, membership, membershipIndex: 1 }
   const snapshot = { meta, bytes: 0, chunks: [] }
@@ -80,10 +79,15 @@ describe('an anonymous state download', () => {
     expect(await download({}, { enabled: false })).toBe(200)
   })
 
-  test('is denied if an unapplied log entry enables authentication', async () => {
+  test.each([
+    ['enables authentication', false, { type: 'enable' }],
+    ['changes a password', true, { type: 'user-change-password', user: 'root', passwordHash: 'h' }],
+  ] as const)('is unavailable if an unapplied log entry %s', async (_, enabled, request) => {
     const status = () => ({ appliedIndex: 5, durableIndex: 6 })
-    const readLog = async () => [{ type: 'command', data: enable }]
-    expect(await download({ status, readLog }, { enabled: false })).toBe(401)
+    const readLog = async () => [
+      { type: 'command', data: encodeCommand({ type: 'auth', request }) },
+    ]
+    expect(await download({ status, readLog }, { enabled })).toBe(503)
   })
 
   test.each(['read', 'snapshot'])(

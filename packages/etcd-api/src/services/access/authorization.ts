@@ -8,7 +8,7 @@
  */
 import type { Identity } from '@coracle/kv-state-machine'
 import type { Call, Cancellable } from '../call/call.ts'
-import { isIdleLeader, type Leadership } from '../call/leadership.ts'
+import type { Leadership } from '../call/leadership.ts'
 import type { ResolvedOptions } from '../options/options.ts'
 import * as errors from '../../protocol/errors.ts'
 import { EtcdError, kvError } from '../../protocol/errors.ts'
@@ -159,13 +159,9 @@ class CallAuthorizer implements Authorizer {
     return typeof confirmed === 'number' ? null : confirmed
   }
 
-  /**
-   * A leader that has applied its log skips the quorum check, which the change itself will make. It
-   * can then still remove a member whose vote it lacks.
-   */
+  /** Applies to a leader too, because it may have been deposed and would then forward the call. */
   #catchUp(rule: { readonly catchesUp?: true }, call: Call): Promise<unknown> | null {
-    if (!rule.catchesUp || isIdleLeader(this.#context.options.node.status())) return null
-    return this.#context.readBarrier(call)
+    return rule.catchesUp ? this.#context.readBarrier(call) : null
   }
 
   /**
@@ -173,14 +169,14 @@ class CallAuthorizer implements Authorizer {
    * authorized again. Errors are held back too, because they can reveal revisions and names.
    */
   #read<Answer>(
-    { check, writes, dependsOnData }: Extract<Rule, { when: 'reading' }>,
+    { check, writes, checkResponse }: Extract<Rule, { when: 'reading' }>,
     request: object,
     call: Call,
     execute: () => Answer | Promise<Answer>,
   ): Answer | Promise<Answer> {
     let version = 0
     const recheck = (): Promise<number> | null => {
-      if (this.isDisabled || (version === this.#version && !dependsOnData)) return null
+      if (this.isDisabled || version === this.#version) return null
       if (writes?.(request as never, this.#context.options)) return null
       return this.#authorize(check, request, call)
     }
@@ -190,7 +186,13 @@ class CallAuthorizer implements Authorizer {
           version = authorized
           return execute()
         })
-    return answer instanceof Promise ? answer.finally(recheck) : answer
+    if (!(answer instanceof Promise)) return answer
+    const rechecked = answer.finally(recheck)
+    if (checkResponse === undefined) return rechecked
+    return rechecked.then(async (response) => {
+      await this.#authorize(checkResponse, response as object, call)
+      return response
+    })
   }
 
   /** Returns the auth version at which the call was authorized. Rejects if it is denied. */

@@ -48,8 +48,8 @@ export type Rule =
       readonly check: Check
       /** A request that writes is not checked again, because it has taken effect. */
       readonly writes?: (request: never, context: CheckContext) => boolean
-      /** Whether the check depends on the data too, so that it must always be repeated. */
-      readonly dependsOnData?: true
+      /** Checks the keys in the response, if the request alone does not determine them. */
+      readonly checkResponse?: Check
     }
   /** Checked for each request of the stream. */
   | ({ readonly when: 'each-message'; readonly check: Check } & Freshness)
@@ -93,7 +93,7 @@ const RULES: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
     LeaseKeepAlive: eachMessage((access, { ID }: wire.LeaseKeepAliveRequest) =>
       access.keysOfLease(toBigInt(ID), 'write'),
     ),
-    LeaseTimeToLive: { when: 'reading', check: readLease, dependsOnData: true },
+    LeaseTimeToLive: { when: 'reading', check: readLease, checkResponse: readListedKeys },
     LeaseLeases: reading(allLeases),
   },
   'etcdserverpb.Cluster': {
@@ -213,6 +213,19 @@ function readLease(
   { ID, keys }: wire.LeaseTimeToLiveRequest,
 ): AuthErrorCode | null {
   return keys ? access.keysOfLease(toBigInt(ID), 'read') : access.user()
+}
+
+/** Keys can be attached to a lease, and detached again, while the request waits. */
+function readListedKeys(
+  access: Access,
+  { keys }: wire.LeaseTimeToLiveResponse,
+): AuthErrorCode | null {
+  if (access.root() === null) return null
+  for (const key of keys) {
+    const refusal = access.read({ key, rangeEnd: new Uint8Array(0) })
+    if (refusal !== null) return refusal
+  }
+  return null
 }
 
 function changesAlarm({ action }: wire.AlarmRequest): boolean {

@@ -22,13 +22,13 @@ export interface InitialSync {
    */
   wait(call: Cancellable, bytes?: number): Promise<void>
   /**
-   * For diagnostics, which contain no keys and must work without a quorum. Gives a member with data
-   * one short chance to catch up, and then resolves in any case.
+   * For diagnostics, which contain no keys and must work without a quorum. A member with data waits
+   * for the initial sync once, for a short time. Never rejects.
    */
   waitBriefly(): Promise<void> | null
   /**
-   * For saving the data. Like `wait`, but a member that has no leader or no disk space settles for
-   * its own log, provided that the log leaves no doubt about permissions.
+   * For saving the data. Like `wait`, but a member that has no leader or no disk space falls back
+   * to replaying its own log, unless the log has unapplied changes to authentication.
    */
   waitOrReplay(call: Cancellable): Promise<void>
   /** Stops holding requests, for example because the member has applied one of its own proposals. */

@@ -23,17 +23,19 @@ function apply({ stateMachine }: Harness, commands: readonly CommandInit[]): voi
   stateMachine.apply(encoded.map((data, at) => ({ index: 100 + at, term: 2, data })))
 }
 
-/** Sends a request to a follower, which learns of `auth enable` only while the request waits. */
-async function whileEnabling(send: (follower: Harness) => Promise<unknown>) {
+/**
+ * Sends a request to a member that learns of `auth enable` only while the request waits. The member
+ * believes that it leads, as a former leader does after a pause.
+ */
+async function whileEnabling(send: (member: Harness) => Promise<unknown>) {
   const forward = vi.fn(async () => null)
-  const follower = await startHarness({ auth: FAST, forward })
-  onTestFinished(() => follower[Symbol.asyncDispose]())
-  const { node } = follower
-  node.changeStatus({ role: 'follower' })
+  const member = await startHarness({ auth: FAST, forward })
+  onTestFinished(() => member[Symbol.asyncDispose]())
+  const { node } = member
   node.hold()
-  const outcome = outcomeOf(send(follower))
+  const outcome = outcomeOf(send(member))
   await Promise.race([node.holding(1), outcome])
-  apply(follower, [
+  apply(member, [
     ...ENABLE.map((request) => ({ type: 'auth', request }) as const),
     { type: 'put', request: { key, value: key } },
   ])
@@ -86,7 +88,7 @@ test.each([
   ['Inspection/MoveLeader', { targetID: 1 }],
   ['Migration/Follow', { following: true }],
   ['Migration/Transition', { phase: 'following' }],
-])('a follower catches up before it authorizes %s', async (method, request) => {
+])('a member catches up before it authorizes %s', async (method, request) => {
   const { outcome, forward, proposed } = await whileEnabling(({ client }) =>
     client.call(method, request),
   )
@@ -106,6 +108,13 @@ test('LeaseTimeToLive does not list a forbidden key that was attached while it w
   )
   await node.holding(1)
   apply(server, [{ type: 'put', request: { key, value: key, lease: 1n } }])
+  // The key is detached again before the response is checked.
+  const keysOfLease = server.stateMachine.keysOfLease.bind(server.stateMachine)
+  vi.spyOn(server.stateMachine, 'keysOfLease').mockImplementation((id) => {
+    const keys = keysOfLease(id)
+    apply(server, [{ type: 'put', request: { key, value: key } }])
+    return keys
+  })
   node.release()
   expect(await outcome).toMatchObject({ details: 'etcdserver: permission denied' })
 })
