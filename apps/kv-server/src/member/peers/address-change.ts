@@ -39,8 +39,9 @@ export async function recordNewAddress(
 }
 
 /**
- * Waits until the member's new address is committed. Returns false if the Raft node stops first.
- * Uses polling, because the node's `watch` method also reports uncommitted membership changes.
+ * Waits until the member's new address is committed and on its own disk, from which it advertises the
+ * address after a crash. Returns false if the Raft node stops first. Uses polling, because the node's
+ * `watch` method also reports uncommitted membership changes.
  */
 export async function waitForAddressCommit(
   node: Pick<RaftNode, 'id' | 'status' | 'stopped'>,
@@ -49,9 +50,9 @@ export async function waitForAddressCommit(
 ): Promise<boolean> {
   const stopped = whenStopped(node)
   do {
-    const { membership, membershipIndex, commitIndex } = node.status()
+    const { membership, membershipIndex, commitIndex, durableIndex } = node.status()
     const isThere = membership.peers.some((peer) => peer.id === node.id && peer.address === address)
-    if (isThere && membershipIndex <= commitIndex) return true
+    if (isThere && membershipIndex <= Math.min(commitIndex, durableIndex)) return true
   } while (await sleep(environment, POLL_MS, stopped))
   return false
 }
