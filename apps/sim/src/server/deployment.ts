@@ -1,15 +1,17 @@
-import { encodeCommand } from '@coracle/kv-state-machine'
+import { encodeCommand, ownCommand } from '@coracle/kv-state-machine'
 import { Faults } from '../harness/faults.ts'
 import { Invariants } from '../harness/invariants.ts'
 import { succeeds } from '../harness/requests.ts'
-import { Host } from './host.ts'
+import { setUpAccess } from './access.ts'
+import { Clients } from './clients.ts'
+import { Host, type HostObserver } from './host.ts'
 import type { Flags, Member } from './member.ts'
 import { MAX_MESSAGE_BYTES, type World } from './world.ts'
 
 type BootstrapFlags = Required<Pick<Flags, `initial-cluster${'' | '-token' | '-state'}`>>
 
 const PUT = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }
-const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
+const NUMERIC_KEYS = { key: Buffer.from('0'), rangeEnd: Buffer.from(':') }
 
 /** The machines of one service, and their clients. */
 export class Deployment {
@@ -17,6 +19,7 @@ export class Deployment {
   readonly hosts: Host[] = []
   readonly invariants: Invariants<Host>
   token = 'token-0'
+  readonly #clients: Clients
   readonly #faults: Faults<Host>
   /** The names of the clusters, in the order in which they began to serve. */
   readonly #clusters: string[] = []
@@ -37,6 +40,7 @@ export class Deployment {
       write: ({ running }, write) => succeeds(running?.node.propose(encodeWrite(write))),
       read: async ({ running }) => running && (await readAll(running)),
     })
+    this.#clients = new Clients(world, this.hosts)
     this.#faults = new Faults(world, {
       hosts,
       start: (host) => host.resume(),
@@ -52,9 +56,13 @@ export class Deployment {
 
   addHosts(count: number): readonly Host[] {
     const first = this.hosts.length + 1
+    const observer: HostObserver = {
+      onListen: (host, port) => this.#clients.onListen(host, port),
+      onReady: (member) => this.#checkCluster(member),
+    }
     const added = Array.from(
       { length: count },
-      (_, at) => new Host(this.world, `m${first + at}`, (member) => this.#checkCluster(member)),
+      (_, at) => new Host(this.world, `m${first + at}`, observer),
     )
     this.hosts.push(...added)
     return added
@@ -78,6 +86,7 @@ export class Deployment {
   async underFaults(work: () => Promise<unknown>): Promise<void> {
     const { world } = this
     world.hasFaults = true
+    world.spawn(this.#clients.changeAccess())
     await this.invariants.underLoad(() =>
       this.#faults.during(async () => {
         await work()
@@ -112,6 +121,8 @@ export class Deployment {
     }
     await world.eventually(`the voters are running at ${wanted}`, () => hosts.every(hasConverged))
     await this.invariants.checkProgress(hosts)
+    const { port } = world.random.pick(hosts)
+    if (port !== null) await setUpAccess(port)
     for (const host of hosts) host.expectedExit = null
     await world.eventually('the membership is stable', () => hosts.every(hasConverged))
   }
@@ -130,15 +141,16 @@ export class Deployment {
   }
 }
 
-/** Some writes exceed the transport's limit, so the node must reject them. */
+/** Bypasses authorization. Some writes exceed the transport's limit, so the node must reject them. */
 function encodeWrite(write: number): Uint8Array {
   const value = new Uint8Array(write % 16 === 0 ? MAX_MESSAGE_BYTES : 0)
-  return encodeCommand({ type: 'put', request: { ...PUT, key: Buffer.from(`${write}`), value } })
+  const request = { ...PUT, key: Buffer.from(`${write}`), value }
+  return ownCommand(encodeCommand({ type: 'put', request }))
 }
 
 async function readAll({ node, stateMachine }: Member): Promise<readonly number[] | null> {
   if (!(await succeeds(node.read()))) return null
-  const result = stateMachine.range(ALL_KEYS)
+  const result = stateMachine.range(NUMERIC_KEYS)
   if (result.type !== 'range') return null
   return result.kvs
     .toSorted((a, b) => a.createRevision - b.createRevision)

@@ -3,12 +3,18 @@ import * as server from '@coracle/server/startup'
 import { VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
+import type { ClientPort } from './client-port.ts'
 import { type Flags, type Machine, type Member, runServer } from './member.ts'
 import { ELECTION_MS, TICK_MS, type World } from './world.ts'
 
 export const DATA_DIR = '/data'
 const LOG_DIR = server.storageLocation({ dataDir: DATA_DIR })
 const STATE_DIR = server.stateLocation({ dataDir: DATA_DIR })
+
+export interface HostObserver {
+  onListen(host: Host, port: ClientPort): void
+  onReady(member: Member): void
+}
 
 /** A machine whose supervisor restarts the server after each exit or crash. */
 export class Host extends SimulatedHost<Member, World> {
@@ -21,14 +27,16 @@ export class Host extends SimulatedHost<Member, World> {
   complaint = ''
   /** The small files in the data directory, by path. */
   smallFiles: Map<string, string> = new Map()
-  readonly #onReady: (member: Member) => void
+  /** Null while the server does not listen for clients. */
+  port: ClientPort | null = null
+  readonly #observer: HostObserver | undefined
   #hasLog = false
   #shutdown = new AbortController()
 
-  constructor(world: World, name: string, onReady: (member: Member) => void) {
+  constructor(world: World, name: string, observer?: HostObserver) {
     super(world, name)
     this.name = name
-    this.#onReady = onReady
+    this.#observer = observer
     this.#register()
   }
 
@@ -57,6 +65,11 @@ export class Host extends SimulatedHost<Member, World> {
   /** Starts the server again after a crash, unless the operator has stopped it. */
   resume(): void {
     if (this.flags !== null && !this.isUp) this.#run(this.flags)
+  }
+
+  override crash(): void {
+    super.crash()
+    this.port = null
   }
 
   override wipe(): void {
@@ -151,8 +164,13 @@ export class Host extends SimulatedHost<Member, World> {
           openStorage: (_config, { createIfMissing }) => this.openLog(createIfMissing),
           openState: () => (world.plan.isDurable ? this.openFiles() : null),
           log: this.#createLog(),
+          onListen: (port) => {
+            if (!process.isAlive()) return
+            this.port = port
+            if (port !== null) this.#observer?.onListen(this, port)
+          },
           onReady: (member) => {
-            this.#onReady(member)
+            this.#observer?.onReady(member)
             ready(member)
           },
         }),

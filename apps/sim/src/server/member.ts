@@ -1,9 +1,10 @@
 /** The platform on which a simulated process runs the server's own assembly. */
-import { createEtcdServices } from '@coracle/etcd-api'
+import { createEtcdServices, type EtcdServerOptions } from '@coracle/etcd-api'
 import { durableKvStateMachine, type KvResult } from '@coracle/kv-state-machine'
 import type { RaftNode, StateFiles } from '@coracle/raft-core'
 import * as server from '@coracle/server/startup'
 import type { Process } from '../harness/process.ts'
+import type { ClientPort } from './client-port.ts'
 import { peerClientOf, servePeers } from './peer-port.ts'
 
 /** A member that has reported that it is ready to serve clients. */
@@ -17,6 +18,8 @@ export interface Machine extends Pick<server.Platform, 'files' | 'openStorage' |
   readonly process: Process
   /** Opens the files of the key-value store. Returns null if the store is in memory. */
   openState(): StateFiles | null
+  /** Called when the member begins to listen for clients, and with null when it stops. */
+  onListen(port: ClientPort | null): void
   onReady(member: Member): void
 }
 
@@ -36,8 +39,7 @@ export function runServer(given: Flags, machine: Machine): Promise<void> {
     environment: process.environment,
     peerClient: peerClientOf(process),
     dns: { lookUpAddresses: (name) => process.lookUp(name), lookUpServices: async () => [] },
-    // The public type of the services omits `endInitialSync`.
-    serveClients: async (_, options) => createEtcdServices(options) as unknown as server.ClientApi,
+    serveClients: async (config, options) => serveClients(config, options, machine),
     openResources: (config) => openResources(config, machine),
   }
   return server.withRejoin(
@@ -45,6 +47,32 @@ export function runServer(given: Flags, machine: Machine): Promise<void> {
     platform,
     async (flags) => server.runServer(flags, await server.loadIdentity(flags, files), platform),
   )
+}
+
+function serveClients(
+  config: server.ServerConfig,
+  options: EtcdServerOptions,
+  machine: Machine,
+): server.ClientApi {
+  const auth = { ...options.auth, clientCertificates: true }
+  // Slow request warnings would hide the warnings that the operator waits for.
+  const services = createEtcdServices({ ...options, auth, slowRequests: undefined })
+  const { peers } = options.node.status().membership
+  machine.onListen({
+    cluster: server.formatClusterName(config),
+    id: config.member.nodeId,
+    peerUrls: [...config.advertisePeerUrls, ...peers.map(({ address }) => address)],
+    stateMachine: options.stateMachine,
+    rpcs: services.rpcs,
+  })
+  return {
+    // The public type of the services omits `endInitialSync`.
+    ...(services as unknown as server.ClientApi),
+    [Symbol.asyncDispose]() {
+      machine.onListen(null)
+      return services.close()
+    },
+  }
 }
 
 async function openResources(

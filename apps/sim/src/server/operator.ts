@@ -53,7 +53,7 @@ export async function restoreSnapshot(
 ): Promise<void> {
   host.wipe()
   // Prepare the volume on another machine, because a crash of the host would block the restore.
-  const workstation = new Host(host.world, 'workstation', () => {})
+  const workstation = new Host(host.world, 'workstation')
   await using storage = await workstation.openLog(true)
   await storage.load()
   // The first start replaces this membership.

@@ -1,0 +1,65 @@
+import { ACCESS_CHANGES } from './access.ts'
+import type { Caller, ClientPort } from './client-port.ts'
+import type { Host } from './host.ts'
+import { KEYS_OF_LEASE, type Request, REQUESTS, SNAPSHOT } from './requests.ts'
+import { ResponseChecker } from './response-checker.ts'
+import type { World } from './world.ts'
+
+const CALLERS: readonly Caller[] = ['anonymous', 'anonymous', 'reader', 'reader', 'root']
+
+/** Clients of the etcd API. They call a member when it is most likely to be behind. */
+export class Clients {
+  readonly #world: World
+  readonly #hosts: readonly Host[]
+  readonly #checker: ResponseChecker
+
+  constructor(world: World, hosts: readonly Host[]) {
+    this.#world = world
+    this.#hosts = hosts
+    this.#checker = new ResponseChecker(world)
+  }
+
+  /** Calls a member as soon as it listens, or a little later during its startup. */
+  onListen(host: Host, port: ClientPort): void {
+    const { clock, random } = this.#world
+    this.#checker.follow(port)
+    // Snapshots are expensive, so request one only if there is data to reveal.
+    if (port.stateMachine.revision > 1) this.#send(host, 'anonymous', SNAPSHOT)
+    clock.after(random.next() * random.pick([0, 0, 100, 2_000]), () => this.#sendRandom(host))
+  }
+
+  /** Keeps changing access while faults are injected. Calls every member after each change. */
+  async changeAccess(): Promise<void> {
+    const world = this.#world
+    while (world.hasFaults) {
+      const { name, port } = world.random.pick(this.#hosts)
+      const [kind, change] = world.random.pick(Object.entries(ACCESS_CHANGES))
+      const callMembers = (): void => {
+        for (const host of this.#hosts)
+          if (kind === 'lease') this.#send(host, 'reader', KEYS_OF_LEASE)
+          else this.#sendRandom(host)
+      }
+      if (port !== null) {
+        world.record(`fault: ${kind} changed`, name)
+        world.spawn(change(port).then(callMembers))
+      }
+      await world.sleepUpTo(2_000)
+    }
+  }
+
+  #sendRandom(host: Host): void {
+    const { random } = this.#world
+    const caller = random.pick(CALLERS)
+    for (const request of REQUESTS) if (random.chance(0.3)) this.#send(host, caller, request)
+  }
+
+  #send(host: Host, caller: Caller, request: Request): void {
+    const world = this.#world
+    const { port, process } = host
+    if (port === null || process === null) return
+    const check = this.#checker.expect(port, caller, request.name, request.freshness)
+    world.network.deliver(process, () => {
+      if (host.port === port) world.spawn(request.send(port, caller, check, world))
+    })
+  }
+}
