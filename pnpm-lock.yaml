@@ -1264,18 +1264,12 @@ importers:
       '@coracle/storage-memory':
         specifier: workspace:*
         version: link:../storage-memory
-      '@coracle/test-clock':
-        specifier: workspace:*
-        version: link:../test-clock
       '@coracle/tooling-test-support':
         specifier: workspace:*
         version: link:../../tooling/test-support
       '@coracle/transport-grpc':
         specifier: workspace:*
         version: link:../transport-grpc
-      '@coracle/transport-memory':
-        specifier: workspace:*
-        version: link:../transport-memory
       '@coracle/transport-tcp':
         specifier: workspace:*
         version: link:../transport-tcp

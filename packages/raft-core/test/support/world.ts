@@ -419,7 +419,7 @@ async function* broken(
 }
 
 /** Flushes pending microtasks without advancing simulated time. */
-function macrotask(): Promise<void> {
+export function macrotask(): Promise<void> {
   const { setImmediate } = globalThis as unknown as { setImmediate: (run: () => void) => void }
   return new Promise((resolve) => {
     setImmediate(resolve)

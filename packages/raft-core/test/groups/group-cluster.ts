@@ -1,4 +1,5 @@
 /** Runs three processes with shared transports, in virtual time. */
+import { onTestFinished } from 'vitest'
 import {
   bootstrapMembership,
   type Membership,
@@ -6,7 +7,6 @@ import {
   type SharedTransport,
   type SharedTransportOptions,
   sharedTransport,
-  sleep,
   type StartedNode,
   startNode,
   type StartOptions,
@@ -14,11 +14,10 @@ import {
   type StoppedGroup,
   type Transport,
   wrapTransport,
-} from '@coracle/raft-core'
-import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
-import { virtualTime } from '@coracle/test-clock'
-import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
-import { onTestFinished } from 'vitest'
+} from '../../src/index.ts'
+import { Disk } from '../support/disk.ts'
+import { TestStorage } from '../support/world.ts'
+import { Network, pass, virtualTime } from './network.ts'
 
 interface Process {
   readonly id: string
@@ -32,7 +31,7 @@ interface Process {
 }
 
 interface Cluster extends Readonly<Record<'a' | 'b' | 'c', Process>> {
-  readonly network: MemoryNetwork
+  readonly network: Network
   readonly events: (RaftEvent & { group: string })[]
   readonly startProcess: (id: string) => Process
   readonly startGroup: (group: string, own?: (id: string) => Options) => Promise<void>
@@ -45,10 +44,9 @@ export const COMMAND: Uint8Array = Uint8Array.of(1)
 
 export const membershipOf = (ids: readonly string[]): Membership =>
   bootstrapMembership(ids.map((id) => ({ id, address: id })))
-export const pass = (ms: number): Promise<boolean> => sleep(virtualTime(), ms)
 
-/** Counts commands, and throws on an empty one. Its snapshot has this many chunks. */
-export function counter(chunks = 1): StateMachine<number> {
+/** Counts commands, and throws on an empty one. Its snapshot has this many bytes. */
+export function counter(bytes = 1): StateMachine<number> {
   let count = 0
   return {
     durableIndex: 0,
@@ -58,7 +56,7 @@ export function counter(chunks = 1): StateMachine<number> {
         return ++count
       }),
     async *snapshot() {
-      for (let at = 0; at < chunks; at++) yield Uint8Array.of(count)
+      yield new Uint8Array(bytes).fill(count)
     },
     async restore(source) {
       for await (const [byte = 0] of source) count = byte
@@ -66,7 +64,7 @@ export function counter(chunks = 1): StateMachine<number> {
   }
 }
 
-/** Limits each link to 1 MB/s of bulk data, and each snapshot transfer to 10 chunks per second. */
+/** Limits each link to 1 MB/s of bulk data, and each snapshot transfer to 10 bytes per second. */
 export function throttle(inner: Transport): Transport {
   const busyUntil = new Map<string, number>()
   const time = virtualTime()
@@ -84,7 +82,8 @@ export function throttle(inner: Transport): Transport {
         async (held) => {
           const { offset, chunks } = await open(held)
           async function* slowly() {
-            for await (const chunk of chunks) yield await pass(100).then(() => chunk)
+            for await (const chunk of chunks)
+              for (const byte of chunk) yield await pass(100).then(() => Uint8Array.of(byte))
           }
           return { offset, chunks: slowly() }
         },
@@ -97,9 +96,9 @@ export function createCluster(
   options: SharedTransportOptions = {},
   wrap: (inner: Transport) => Transport = (inner) => inner,
 ): Cluster {
-  const network = memoryNetwork({ environment: virtualTime() })
+  const network = new Network()
   const events: (RaftEvent & { group: string })[] = []
-  const disks = new Map<string, MemoryDisk>()
+  const disks = new Map<string, Disk>()
 
   function startProcess(id: string): Process {
     const stopped: StoppedGroup[] = []
@@ -119,9 +118,9 @@ export function createCluster(
     }
     onTestFinished(close)
     async function start(group: string, own: Options = {}) {
-      const disk = disks.get(`${id} ${group}`) ?? memoryDisk()
+      const disk = disks.get(`${id} ${group}`) ?? new Disk()
       disks.set(`${id} ${group}`, disk)
-      const [storage, transport] = [disk.open(), shared.group(group)]
+      const [storage, transport] = [new TestStorage(disk), shared.group(group)]
       const node = await startNode({
         ...shared.nodeOptions,
         storage,

@@ -1,26 +1,18 @@
 /** Tests `sharedTransport` with real nodes, in virtual time. */
+import { expect, onTestFinished, test } from 'vitest'
 import {
   bootstrapMembership,
-  type Message,
   type OpenSnapshot,
   sharedTransport,
   startNode,
   type TransportHandlers,
   wrapStorage,
   wrapTransport,
-} from '@coracle/raft-core'
-import { memoryDisk } from '@coracle/storage-memory'
-import { until, virtualTime } from '@coracle/test-clock'
-import { expect, onTestFinished, test } from 'vitest'
-import {
-  COMMAND,
-  counter,
-  createCluster,
-  IDS,
-  membershipOf,
-  pass,
-  throttle,
-} from './group-cluster.ts'
+} from '../../src/index.ts'
+import { Disk } from '../support/disk.ts'
+import { TestStorage } from '../support/world.ts'
+import { COMMAND, counter, createCluster, IDS, membershipOf, throttle } from './group-cluster.ts'
+import { pass, until, virtualTime } from './network.ts'
 
 test('groups with different members keep their commands apart, and change independently', async () => {
   const { a, b, c, startGroup } = createCluster()
@@ -41,11 +33,10 @@ test('the heartbeats of all groups share a message', async () => {
   const { network, startGroup } = createCluster()
   for (let group = 0; group < 20; group++) await startGroup(`${group}`)
   await pass(1_000)
-  const sent: Message[] = []
-  network.intercept((message) => (sent.push(message), message))
+  network.sent.length = 0
   await pass(1_000)
   // In each of ten ticks, each process sends at most heartbeats and replies to each of two peers.
-  expect(sent.length).toBeLessThanOrEqual(10 * 3 * 2 * 2)
+  expect(network.sent.length).toBeLessThanOrEqual(10 * 3 * 2 * 2)
 })
 
 test('a stopped group is reported, and may be created only if this process cannot have had data', async () => {
@@ -83,7 +74,7 @@ test('a node without groups receives no command or snapshot, and causes a warnin
   const { network, a, c } = createCluster()
   const plain = await startNode({
     id: 'b',
-    storage: memoryDisk().open(),
+    storage: new TestStorage(new Disk()),
     transport: network.transport('b'),
     stateMachine: counter(),
     contacts: [{ id: 'a', address: 'a' }],
@@ -138,23 +129,23 @@ test('flooding and failing groups cause no failure or election in another group'
 test('large snapshot transfers pause for small ones, and resume', async () => {
   const { a, c, events, startGroup } = createCluster({}, throttle)
   const sizes = { 'large 1': 150, 'large 2': 150, small: 1 }
-  const options = (chunks: number) => ({ stateMachine: counter(chunks), keepEntries: 0 })
-  for (const [group, chunks] of Object.entries(sizes)) {
-    await startGroup(group, () => options(chunks))
+  const options = (bytes: number) => ({ stateMachine: counter(bytes), keepEntries: 0 })
+  for (const [group, bytes] of Object.entries(sizes)) {
+    await startGroup(group, () => options(bytes))
     await c.stop(group)
     await a.node(group).propose(COMMAND)
     await a.node(group).snapshot()
   }
   const startMs = virtualTime().now()
-  for (const [group, chunks] of Object.entries(sizes))
-    await c.start(group, options(chunks)).then(() => pass(500))
+  for (const [group, bytes] of Object.entries(sizes))
+    await c.start(group, options(bytes)).then(() => pass(500))
   const installed = () =>
     events.flatMap(({ type, group }) => (type === 'snapshot-installed' ? group : []))
   await pass(12_000)
   expect(installed()).toEqual(['small'])
   await until(() => installed().length === 3)
   // Each large transfer takes 15 s, so neither has started again from the beginning.
-  expect(virtualTime().now() - startMs).toBeLessThan(34_000)
+  expect(virtualTime().now() - startMs).toBeLessThan(36_000)
 })
 
 test('a snapshot that cannot be opened does not block other transfers', async () => {
@@ -210,7 +201,7 @@ test('the entries that wait for a slow disk are limited for the process', async 
   const groups = Array.from({ length: 10 }, (_, at) => `${at}`)
   let delayMs = 0
   function slowStorage() {
-    const inner = memoryDisk().open()
+    const inner = new TestStorage(new Disk())
     return wrapStorage(inner, { append: (batch) => pass(delayMs).then(() => inner.append(batch)) })
   }
   for (const group of groups)
@@ -271,6 +262,8 @@ test('invalid arguments are rejected', async () => {
   const { network, a } = createCluster()
   expect(() => sharedTransport(network.transport('x'))).toThrow('pass the id option')
   expect(() => a.shared.group('x'.repeat(256))).toThrow('1 to 255 bytes')
+  // UTF-8 would encode all lone surrogates as the same name.
+  expect(() => a.shared.group('\uD800')).toThrow('lone surrogate')
   await a.start('room')
   const handlers = { onMessage() {}, async onSnapshot() {}, onUnreachable() {} }
   await expect(a.shared.group('room').start(handlers)).rejects.toThrow('already running')

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { COMMAND, counter, createCluster, pass, throttle } from './group-cluster.ts'
+import { COMMAND, counter, createCluster, throttle } from './group-cluster.ts'
+import { pass } from './network.ts'
 
 test('a transfer resumes after it has waited for many others', async () => {
   const { a, c, events, startGroup } = createCluster({}, throttle)

@@ -1,0 +1,90 @@
+/** A clock that advances whenever the test is idle, and a network on that clock. */
+import { onTestFinished } from 'vitest'
+import {
+  type Environment,
+  type Message,
+  RaftError,
+  sleep,
+  type Transport,
+  type TransportHandlers,
+  unlessAborted,
+} from '../../src/index.ts'
+import { untilAborted } from '../../src/node/snapshots/snapshot-stream.ts'
+import { macrotask } from '../support/world.ts'
+
+let current: Environment | undefined
+
+export const virtualTime = (): Environment => (current ??= startClock())
+export const pass = (ms: number): Promise<boolean> => sleep(virtualTime(), ms)
+
+export async function until(isDone: () => boolean): Promise<void> {
+  for (let waitedMs = 0; !isDone(); waitedMs += 100)
+    if (waitedMs < 60_000) await pass(100)
+    else throw new Error(`timed out waiting for ${String(isDone)}`)
+}
+
+function startClock(): Environment {
+  const timers: { readonly atMs: number; run: () => void }[] = []
+  let [nowMs, seed] = [0, 1]
+  function after(delayMs: number, run: () => void): () => void {
+    const timer = { atMs: nowMs + delayMs, run }
+    timers.splice(timers.findLastIndex(({ atMs }) => atMs <= timer.atMs) + 1, 0, timer)
+    return () => (timer.run = () => {})
+  }
+  async function advance(): Promise<void> {
+    for (;;) {
+      await macrotask()
+      if (current === undefined) return
+      const timer = timers.shift()
+      nowMs = timer?.atMs ?? nowMs
+      timer?.run()
+    }
+  }
+  const advancing = advance()
+  onTestFinished(() => ((current = undefined), advancing))
+  return {
+    now: () => nowMs,
+    random: () => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647,
+    schedule: (turn) => after(0.1, turn),
+    after,
+    every(intervalMs, beat) {
+      const repeat = (): void => ((cancel = after(intervalMs, repeat)), beat())
+      let cancel = after(intervalMs, repeat)
+      return () => cancel()
+    },
+  }
+}
+
+export class Network {
+  readonly sent: Message[] = []
+  readonly handlers: Map<string, TransportHandlers> = new Map()
+
+  transport(id: string): Transport {
+    const { handlers, sent } = this
+    const time = virtualTime()
+    return {
+      start: async (own) => void handlers.set(id, own),
+      setPeers() {},
+      send(message) {
+        sent.push(message)
+        time.schedule(() => {
+          if (handlers.has(message.to)) handlers.get(message.to)?.onMessage(message)
+          else handlers.get(id)?.onUnreachable(message.to)
+        })
+      },
+      async sendSnapshot(message, open, { signal }) {
+        const receiver = handlers.get(message.to)
+        if (receiver === undefined) throw new RaftError('UNAVAILABLE', 'the peer is down')
+        const receiving = receiver.onSnapshot(message, async (held) => {
+          const { offset, chunks } = await open(held)
+          return { offset, chunks: untilAborted(chunks, signal) }
+        })
+        await unlessAborted(receiving, signal)
+      },
+      async [Symbol.asyncDispose]() {
+        handlers.delete(id)
+        for (const other of handlers.values()) time.schedule(() => other.onDown?.(id))
+      },
+    }
+  }
+}
