@@ -115,6 +115,21 @@ test.each<[bug: string, title: string, error: RegExp, Machine: typeof Table]>([
     },
   ],
   [
+    'a wrapped generator that reads the state after a yield',
+    'while later commands',
+    /observed state/,
+    class extends Table {
+      override snapshot(): AsyncGenerator<Uint8Array> {
+        return this.#generate()
+      }
+
+      async *#generate(): AsyncGenerator<Uint8Array> {
+        yield text(' ')
+        yield* super.snapshot()
+      }
+    },
+  ],
+  [
     'an ignored byteOffset',
     'a view',
     /observed state/,

@@ -1,8 +1,16 @@
 import { describe, expect, test } from 'vitest'
+import { recoverCluster } from '../../src/node/recover-cluster.ts'
 import { bootstrapMembership } from '../../src/types.ts'
 import { Disk } from '../support/disk.ts'
-import { appendEntries, commands, text, voters } from '../support/messages.ts'
-import { watchOutcome, World } from '../support/world.ts'
+import {
+  appendEntries,
+  commands,
+  installSnapshot,
+  only,
+  text,
+  voters,
+} from '../support/messages.ts'
+import { TestStorage, watchOutcome, World } from '../support/world.ts'
 
 const alone = (id: string) => ({ membership: bootstrapMembership([{ id, address: `at-${id}` }]) })
 
@@ -35,6 +43,22 @@ describe('cluster id isolation', () => {
       expect(a.events.filter((event) => event.type === 'peer-is-foreign')).toHaveLength(1)
     },
   )
+
+  test("another cluster's leader can neither install a snapshot nor place a proposal", async () => {
+    await using world = await World.of(['a', 'b', 'c'])
+    world.loses = ({ type }) => type === 'propose'
+    const proposal = watchOutcome(world.at('b').node.propose(text('x')))
+    await world.settle()
+    const envelope = { from: 'a', to: 'b', term: 2 }
+    const { id } = only(world.sent, 'propose')[0]!
+    const batches = [{ node: 'b', id, accepted: 1, first: { term: 2, index: 3 } }]
+    const append = appendEntries({ ...envelope, prev: [2, 2], entries: commands(3, 2) })
+    await world.deliver({ ...append, clusterId: 1, receipts: { completeFrom: 1, batches } })
+    const offer = { ...installSnapshot({ ...envelope, at: [2, 9] }), clusterId: 1 }
+    const receiving = world.receiver('b').onSnapshot(offer, async () => expect.unreachable())
+    await Promise.all([receiving, world.at('a').node.propose(text('y')), world.settle()])
+    expect([world.at('b').machine.state, proposal.state()]).toEqual([['y'], 'waiting'])
+  })
 
   test('adding a node from another cluster fails with a descriptive error', async () => {
     await using world = await separateClusters()
@@ -129,6 +153,10 @@ describe('storage ownership', () => {
     const before = disk.load()
     await expect(world.start('c2', {}, disk)).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
     await expect(world.start('a', {}, disk)).rejects.toThrow('belongs to node b, not to a')
+    const recovery = { id: 'a', members: [{ id: 'a', address: 'at-a' }], commitUncertain: true }
+    await expect(recoverCluster(new TestStorage(disk), recovery)).rejects.toThrow(
+      'belongs to node b',
+    )
     expect(disk.load()).toEqual(before)
   })
 

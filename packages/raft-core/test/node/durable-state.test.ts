@@ -37,7 +37,11 @@ describe('a durable state machine', () => {
   test('the log is compacted after a durable state machine persists a snapshot', async () => {
     const { world, a } = await single()
     await using _ = world
+    a.machine.persists.isShut = true
     await proposeAll(world, 'a', 9)
+    expect(a.node.status().firstIndex).toBe(1)
+    a.machine.persists.open()
+    await world.settle()
     const { snapshotIndex, firstIndex, lastIndex } = a.node.status()
     expect(a.machine.disk.snapshot?.meta.position.index).toBe(snapshotIndex)
     expect([snapshotIndex, firstIndex, a.storage.disk.snapshot]).toEqual([

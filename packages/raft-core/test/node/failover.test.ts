@@ -131,7 +131,9 @@ describe('a forwarded proposal during failover', () => {
     await world.tick(3)
     await world.elect('a')
     await world.deliver(delayed!)
-    for (const id of ids) expect(world.at(id).machine.state).toEqual(['x'])
+    propose(world, 'a', 'y')
+    await world.settle()
+    for (const id of ids) expect(world.at(id).machine.state).toEqual(['x', 'y'])
   })
 })
 

@@ -75,6 +75,20 @@ test('a lazily generated snapshot excludes commands applied after snapshot() was
   expect(machine.state).toEqual(['x', 'y'])
 })
 
+test('a generator may reuse the buffer of a chunk', async () => {
+  await using world = await worldWith(async function* () {
+    const buffer = new Uint8Array(1)
+    for (const byte of [1, 2]) yield buffer.fill(byte)
+  })
+  const { node, storage } = world.at('a')
+  const kept: Uint8Array[] = []
+  storage.writeSnapshot = async (_meta, chunks) => {
+    for await (const chunk of chunks) kept.push(chunk)
+  }
+  await Promise.all([node.snapshot(), world.settle()])
+  expect(kept).toEqual([Uint8Array.of(1), Uint8Array.of(2)])
+})
+
 test.each([[['text']], [{ count: 1 }]])(
   'the node stops with a TypeError if snapshot() returns %j',
   async (result) => {

@@ -294,13 +294,28 @@ describe('read { maxLagMs }', () => {
     // that allows only 299 ms of lag must wait for that write.
     const outcome = readingAs(world, 'b', { maxLagMs: 299 })
     await world.settle()
-    expect(outcome.state()).toBe('waiting')
+    // The second read reuses the read index of the first, which is not applied yet.
+    const second = readingAs(world, 'b', { maxLagMs: 299 })
+    await world.settle()
+    expect([outcome.state(), second.state()]).toEqual(['waiting', 'waiting'])
     const older = readingAs(world, 'b', { maxLagMs: 500 })
     await world.settle()
     expect(older.state()).toBe('done')
     world.heal()
     await world.tick(3)
     expect(outcome.value()).toBeGreaterThanOrEqual(written.value()!.index)
+  })
+
+  test('measures the lag from the request, not from the reply', async () => {
+    await using world = await clocked()
+    world.loses = ({ type }) => type === 'read-index-reply'
+    const first = reading(world, 'b')
+    await world.settle()
+    await world.tick(3)
+    await world.deliver(only(world.sent, 'read-index-reply')[0]!)
+    const stale = readingAs(world, 'b', { maxLagMs: 299 })
+    await world.settle()
+    expect([first.state(), stale.state()]).toEqual(['done', 'waiting'])
   })
 
   test('a partitioned follower serves reads only until maxLagMs has elapsed', async () => {

@@ -213,18 +213,20 @@ describe('sending and installing snapshots', () => {
     expect(world.at('c').machine.state).toEqual(world.at('a').machine.state)
   })
 
-  test('a follower finishes applying entries before restoring a received snapshot', async () => {
+  test('a follower finishes applying entries before restoring each received snapshot', async () => {
     await using world = await World.of(ids, { snapshotEntries: 5, keepEntries: 0 })
     const { machine, node } = world.at('c')
     machine.isAsync = true
     machine.applies.isShut = true
     await proposeAll(world, 'a', 3)
-    world.isolate('c')
-    await proposeAll(world, 'a', 12)
-    world.heal()
-    await world.tick(5)
-    expect(world.streams.map(({ to }) => to)).toContain('c')
-    expect(machine.state).toEqual([])
+    for (let round = 0; round < 2; round++) {
+      world.isolate('c')
+      await proposeAll(world, 'a', 12)
+      world.heal()
+      await world.tick(5)
+    }
+    // The second snapshot must not replace the first before that one is restored.
+    expect([world.streams.length, world.offsets.length, machine.state]).toEqual([2, 1, []])
     machine.applies.open()
     await world.tick(3)
     expect(machine.state).toEqual(world.at('a').machine.state)

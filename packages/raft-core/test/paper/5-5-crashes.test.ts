@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Cluster, from, ofType, to } from '../support/cluster.ts'
-import { appendEntries, commands } from '../support/messages.ts'
-import { server } from '../support/server.ts'
+import { appendEntries, commands, otherCluster, requestVote, voters } from '../support/messages.ts'
+import { Server, server } from '../support/server.ts'
 
 describe('§5.5 follower and candidate crashes', () => {
   test('a crashed follower catches up after its restart', () => {
@@ -56,6 +56,19 @@ describe('§5.5 follower and candidate crashes', () => {
     expect(cluster.at('a').raft.term).toBe(2)
     expect(cluster.at('a').votedFor).toBe('a')
     expect(cluster.at('a').raft.role).toBe('follower')
+  })
+
+  test('a server with an empty log keeps its vote if it restarts with a membership', () => {
+    const a = new Server()
+    a.receive(requestVote({ from: 'b', term: 5, last: [2, 2] }))
+    const again = new Server({ disk: a.disk, membership: voters('a', 'b', 'c') })
+    expect(again.disk.hardState).toMatchObject({ term: 5, votedFor: 'b' })
+  })
+
+  test('a new server persists that a cluster exists, even if its term does not change', () => {
+    const a = server({ term: 2 })
+    a.receive(otherCluster({ from: 'b', term: 2, clusterId: 7 }))
+    expect(a.disk.owner).toEqual({ node: 'a', cluster: 7 })
   })
 
   test('a crashed leader rejoins as follower with all committed entries', () => {
