@@ -1,6 +1,10 @@
+import { relative } from 'node:path'
+import { ROOT } from './workspace.js'
+
 /**
  * Prints `N passed, N failed` as the last line of a test run, followed by `, N skipped` if any tests
- * were skipped. Hook failures, import errors and unhandled errors count as failures.
+ * were skipped. Hook failures, import errors and unhandled errors count as failures. In CI, it first
+ * lists the slowest test files.
  */
 export default class SummaryReporter {
   #counts = { passed: 0, failed: 0, skipped: 0 }
@@ -20,7 +24,22 @@ export default class SummaryReporter {
     this.#counts = { passed: 0, failed: unhandledErrors.length, skipped: 0 }
     for (const module of modules) countModule(module, this.#counts)
     if (this.#counts.failed > 0) process.exitCode = 1
+    if (process.env.CI) printSlowest(modules)
   }
+}
+
+const SLOWEST_FILES = 15
+
+function printSlowest(modules) {
+  const files = modules.map((module) => {
+    const { collectDuration, duration } = module.diagnostic()
+    return { path: relative(ROOT, module.moduleId), seconds: (collectDuration + duration) / 1_000 }
+  })
+  console.log('Slowest test files, including their imports:')
+  for (const { path, seconds } of files
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, SLOWEST_FILES))
+    console.log(`${seconds.toFixed(1).padStart(8)} s  ${path}`)
 }
 
 function countModule(module, counts) {

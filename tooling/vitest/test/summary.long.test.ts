@@ -3,14 +3,18 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../workspace.js'
 
-/** Runs a fixture file, and returns the exit code and the last line of output. */
-function runFixture(file: string, env = { CORACLE_ALL_TESTS: '' }): unknown[] {
+function run(file: string, env: NodeJS.ProcessEnv) {
   const vitest = join(ROOT, 'node_modules/vitest/vitest.mjs')
-  const { status, stdout } = spawnSync(process.execPath, [vitest, 'run', file], {
+  return spawnSync(process.execPath, [vitest, 'run', file], {
     cwd: join(import.meta.dirname, 'fixtures'),
     encoding: 'utf8',
     env: { ...process.env, ...env },
   })
+}
+
+/** Runs a fixture file, and returns the exit code and the last line of output. */
+function runFixture(file: string, env = { CORACLE_ALL_TESTS: '' }): unknown[] {
+  const { status, stdout } = run(file, env)
   return [status, stdout.trimEnd().split('\n').at(-1)]
 }
 
@@ -28,6 +32,12 @@ test.each([
   ['a filter that matches no file', 'no-such-file', /^0 passed, 1 failed$/],
 ])('reports a failure in the summary and exit code for %s', (_, file, summary) => {
   expect(runFixture(file)).toEqual([1, expect.stringMatching(summary)])
+})
+
+test('lists the slowest files in CI', () => {
+  expect(run('passes', { CI: 'true' }).stdout).toMatch(
+    /^ +\d+\.\d s {2}tooling\/vitest\/\S+passes/m,
+  )
 })
 
 test('a skipped test fails the run only if CORACLE_ALL_TESTS is set', () => {
