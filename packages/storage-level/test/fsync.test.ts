@@ -1,33 +1,86 @@
 /** Verifies the `sync` option passed to LevelDB, since a test cannot cause a real power loss. */
+import fs from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { type AppendBatch, bootstrapMembership, type Storage } from '@coracle/raft-core'
 import { ClassicLevel } from 'classic-level'
-import { expect, onTestFinished, test, vi } from 'vitest'
-import { levelStorage } from '../src/index.ts'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 
-test.each([
-  [{}, true],
-  [{ fsync: false }, false],
-])('with options %j, an append writes one batch with sync=%s', async (options, sync) => {
-  const location = await mkdtemp(join(tmpdir(), 'storage-level-'))
-  onTestFinished(() => rm(location, { recursive: true }))
-  await using storage = levelStorage({ location, ...options })
-  await storage.load()
+let location = ''
+/** The `sync` option of each completed write. */
+let writes: boolean[] = []
+let syncedInodes: number[] = []
 
-  const writes: unknown[] = []
+beforeEach(async () => {
+  location = await mkdtemp(join(tmpdir(), 'storage-level-'))
+  writes = []
+  syncedInodes = []
   const { batch } = ClassicLevel.prototype
-  using _ = vi.spyOn(ClassicLevel.prototype, 'batch').mockImplementation(function (
-    this: ClassicLevel,
-  ) {
+  vi.spyOn(ClassicLevel.prototype, 'batch').mockImplementation(function (this: ClassicLevel) {
     const chained = batch.call(this)
     const write = chained.write.bind(chained)
-    return Object.assign(chained, { write: (how: object) => (writes.push(how), write(how)) })
+    return Object.assign(chained, {
+      write: (how: { sync: boolean }) => write({}).then(() => writes.push(how.sync)),
+    })
   })
-  await storage.append({
-    reset: null,
-    hardState: { term: 1, votedFor: 'a', commitIndex: 0 },
-    entries: [{ index: 1, term: 1, type: 'command', data: Uint8Array.of(7) }],
+  vi.spyOn(fs, 'fsync').mockImplementation((descriptor, done) => {
+    syncedInodes.push(fs.fstatSync(descriptor).ino)
+    done(null)
   })
-  expect(writes).toEqual([{ sync }])
+  syncBuiltinESMExports()
+  return async () => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+    await rm(location, { recursive: true })
+  }
+})
+
+describe.each([
+  [{}, true],
+  [{ fsync: false }, false],
+])('with options %j, sync is %s', (options, sync) => {
+  async function expectWrites(operation: Promise<unknown> | undefined): Promise<void> {
+    await operation
+    expect(new Set(writes.splice(0))).toEqual(new Set([sync]))
+  }
+
+  async function writeEverything(storage: Storage): Promise<void> {
+    await expectWrites(storage.load())
+    expect(syncedInodes.includes(fs.statSync(location).ino)).toBe(sync)
+    const position = { index: 1, term: 1 }
+    const entry = { ...position, type: 'command', data: Uint8Array.of(7) } as const
+    const hardState = { term: 1, votedFor: 'a', commitIndex: 0 }
+    const appends: Partial<AppendBatch>[] = [
+      { hardState },
+      { owner: { node: 'a', cluster: 1 } },
+      { entries: [entry] },
+      { entries: [entry], hardState },
+    ]
+    const empty = { reset: null, entries: [], hardState: null }
+    for (const batch of appends) {
+      await storage.append({ ...empty, ...batch })
+      expect(writes.splice(0), 'an append is one atomic write').toEqual([sync])
+    }
+    const meta = { position, membership: bootstrapMembership([]), membershipIndex: 0 }
+    await expectWrites(storage.writeSnapshot(meta, Readable.from([new Uint8Array(300_000)])))
+    await expectWrites(storage.compact(position))
+    await expectWrites(storage.append({ ...empty, reset: { index: 9, term: 1 } }))
+  }
+
+  test('for every write of levelStorage', async () => {
+    await using storage = levelStorage({ location, ...options })
+    await writeEverything(storage)
+  })
+
+  test('for every write of sharedLevelStorage', async () => {
+    await using disk = sharedLevelStorage({ location, ...options })
+    await using storage = disk.group('a')
+    await writeEverything(storage)
+    await storage.close()
+    await expectWrites(disk.delete('a'))
+  })
 })

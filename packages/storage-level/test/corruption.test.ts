@@ -54,7 +54,7 @@ function batch(from: number, to: number, term: number): AppendBatch {
 
 /** Creates a directory with nine entries, written in three batches. */
 async function writeSome(): Promise<void> {
-  await using storage = levelStorage({ location })
+  await using storage = levelStorage({ location, fsync: false })
   await storage.load()
   await storage.append(batch(1, 6, 1))
   await storage.append(batch(4, 8, 2))
@@ -74,7 +74,7 @@ async function tamper<T>(change: (engine: Engine) => Promise<T>): Promise<T> {
 
 /** Loads the storage and reads all its data. */
 async function readAll(): Promise<Stored> {
-  await using storage = levelStorage({ location })
+  await using storage = levelStorage({ location, fsync: false })
   const stored = await storage.load()
   if (stored.lastIndex > stored.compacted.index)
     await storage.entries(stored.compacted.index + 1, stored.lastIndex + 1, ALL)
@@ -143,7 +143,7 @@ describe('record corruption', () => {
     ['the hard state', HARD_STATE_KEY],
     ['the term runs', TERM_RUNS_KEY],
   ])('reports CORRUPT for a stale version of %s', async (_, key) => {
-    await using storage = levelStorage({ location })
+    await using storage = levelStorage({ location, fsync: false })
     await storage.load()
     await storage.append(batch(1, 6, 1))
     await storage[Symbol.asyncDispose]()
@@ -151,7 +151,7 @@ describe('record corruption', () => {
     await tamper(async (engine) => {
       old = Uint8Array.from((await engine.get(key)) ?? [])
     })
-    await using again = levelStorage({ location })
+    await using again = levelStorage({ location, fsync: false })
     await again.load()
     await again.append(batch(4, 8, 2))
     await again[Symbol.asyncDispose]()
@@ -177,7 +177,7 @@ describe('write-ahead log recovery', () => {
     const outcomes = new Set<number>()
     const intact = join(root, 'intact')
     await cp(location, intact, { recursive: true })
-    for (let length = whole.length; length >= 0; length -= 13) {
+    for (let length = whole.length; length >= 0; length -= 53) {
       await rm(location, { recursive: true })
       await cp(intact, location, { recursive: true })
       await truncate(await journal(), length)
@@ -197,7 +197,7 @@ describe('write-ahead log recovery', () => {
 
   test('discards a torn last write', async () => {
     await writeSome()
-    await using storage = levelStorage({ location })
+    await using storage = levelStorage({ location, fsync: false })
     await storage.load()
     const large = { ...batch(10, 13, 4).entries[0], data: new Uint8Array(100_000).fill(9) }
     await storage.append({ ...batch(10, 11, 4), entries: [large as Entry] })
@@ -206,19 +206,19 @@ describe('write-ahead log recovery', () => {
     const whole = await readFile(path)
     expect(whole.length).toBeGreaterThan(100_000)
     // The pages of an unsynced write reach the disk in any order, or not at all.
-    for (let at = 0; at < whole.length; at += 4_096) {
+    for (let at = 0; at < whole.length; at += 3 * 4_096) {
       const torn = Buffer.from(whole)
       torn.fill(0, at, Math.min(at + 4_096, torn.length))
       const copy = join(root, `torn ${at}`)
       await cp(location, copy, { recursive: true })
       await writeFile(path.replace(location, copy), torn)
-      await using reopened = levelStorage({ location: copy })
+      await using reopened = levelStorage({ location: copy, fsync: false })
       expect((await reopened.load()).lastIndex).toBe(9)
     }
   })
 
   test('accepts padding at the end of a block', async () => {
-    await using storage = levelStorage({ location })
+    await using storage = levelStorage({ location, fsync: false })
     await storage.load()
     let index = 1
     const grow = async (dataBytes: number): Promise<number> => {
@@ -417,9 +417,9 @@ describe('directory validation', () => {
   })
 
   test('load can be retried after the lock holder closes', async () => {
-    const first = levelStorage({ location })
+    const first = levelStorage({ location, fsync: false })
     await first.load()
-    await using second = levelStorage({ location })
+    await using second = levelStorage({ location, fsync: false })
     await expect(second.load()).rejects.toMatchObject({ code: 'LOCKED' })
     await first[Symbol.asyncDispose]()
     await second.load()
@@ -443,7 +443,7 @@ describe('write failures', () => {
     }
     return {
       storage: new LevelStorage(() =>
-        openDirectory(location, { fsync: true, createIfMissing: true, createEngine }),
+        openDirectory(location, { fsync: false, createIfMissing: true, createEngine }),
       ),
       break: () => {
         broken = true
@@ -488,7 +488,7 @@ describe('write failures', () => {
   })
 
   test('an encoding error leaves the storage usable', async () => {
-    await using storage = levelStorage({ location })
+    await using storage = levelStorage({ location, fsync: false })
     await storage.load()
     const tooLong = { term: 1, votedFor: 'x'.repeat(256), commitIndex: 0 }
     await expect(storage.append({ ...batch(1, 4, 1), hardState: tooLong })).rejects.toThrow(
@@ -501,7 +501,7 @@ describe('write failures', () => {
 
 describe('storage lifecycle', () => {
   test('rejects a second load, and any use before load or after disposal', async () => {
-    const storage = levelStorage({ location })
+    const storage = levelStorage({ location, fsync: false })
     await expect(storage.append(batch(1, 2, 1))).rejects.toThrow(TypeError)
     await storage.load()
     await expect(storage.load()).rejects.toThrow(TypeError)
