@@ -63,9 +63,10 @@ test('rejects non-Uint8Array data and remains usable', async () => {
   expect(entry?.data[0]).toBe(7)
 })
 
-test('closing during load releases the directory lock', async () => {
+test('closing during load releases the directory lock, and later calls fail', async () => {
   const first = fileStorage({ location })
   await Promise.all([first.load(), first.close(), first.close()])
+  await expect(first.readSnapshot()).rejects.toMatchObject({ code: 'STOPPED' })
   await using second = fileStorage({ location })
   expect((await second.load()).lastIndex).toBe(0)
 })

@@ -1,6 +1,8 @@
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'
+import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { fileStateFiles, fileStorage, isFileStorage } from '../src/index.ts'
 import { batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
@@ -60,6 +62,20 @@ test('does not create the directory if createIfMissing is false', async () => {
   await using storage = fileStorage({ location: directory.data, createIfMissing: false })
   await expect(storage.load()).rejects.toMatchObject({ code: 'CORRUPT' })
   expect(await filesIn(directory.root)).toEqual([])
+})
+
+test('a new directory has a 1 MiB segment and owner-only permissions', async () => {
+  await using storage = fileStorage({ location: join(directory.data, 'raft'), fsync: false })
+  await storage.load()
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  await storage.writeSnapshot(meta, Readable.from([Buffer.of(7)]))
+  await using files = fileStateFiles({ location: join(directory.data, 'state'), fsync: false })
+  await files.write('a', Readable.from([Buffer.of(7)]))
+  const statOf = (name: string) => stat(join(directory.data, name))
+  for (const name of ['raft', 'state']) expect((await statOf(name)).mode & 0o777, name).toBe(0o700)
+  for (const name of ['raft/log-1', 'raft/manifest', 'raft/snapshot-1', 'state/a'])
+    expect((await statOf(name)).mode & 0o777, name).toBe(0o600)
+  expect((await statOf('raft/log-1')).size).toBe(1 << 20)
 })
 
 describe('directory lock', () => {

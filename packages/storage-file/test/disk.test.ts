@@ -84,14 +84,14 @@ const directory = testDirectory()
 const full = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
 const broken = Object.assign(new Error('EIO: i/o error'), { code: 'EIO' })
 
-/** Wraps a function so that it throws after the first two calls. */
+/** Wraps a function so that only its third call throws, as a failed fsync does. */
 function failing<Arguments extends readonly unknown[], Result>(
   call: (...args: Arguments) => Result,
   error: Error,
 ): (...args: Arguments) => Result {
   let calls = 0
   return (...args) => {
-    if (++calls > 2) throw error
+    if (++calls === 3) throw error
     return call(...args)
   }
 }

@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs'
-import { cp, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
-import { fileStorage } from '../src/index.ts'
 import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
 const directory = testDirectory()
@@ -82,17 +81,6 @@ test('a read that races with compaction returns all entries or fails with COMPAC
     if (Array.isArray(read)) expect(read).toHaveLength(20)
     else expect(read).toMatchObject({ code: 'COMPACTED' })
   }
-})
-
-test('a new directory has a 1 MiB segment and owner-only permissions', async () => {
-  await using storage = fileStorage({ location: join(directory.data, 'a/b') })
-  await storage.load()
-  await storage.append(batchOf(1, 2, 1))
-  const location = join(directory.data, 'a/b')
-  expect((await stat(location)).mode & 0o777).toBe(0o700)
-  for (const name of await filesIn(location))
-    expect((await stat(join(location, name))).mode & 0o777).toBe(0o600)
-  expect((await stat(join(location, 'log-1'))).size).toBe(1 << 20)
 })
 
 test('deletes orphaned files that are not in the manifest', async () => {
