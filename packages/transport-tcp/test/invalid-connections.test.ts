@@ -54,9 +54,10 @@ describe('inbound connection validation', () => {
     socket.write(bytes)
     await until(() => refusals(node).length > 0)
     expect(refusals(node)).toEqual([expect.stringContaining(why)])
-    socket.end()
+    socket.end(framed(encodeMessage({ type: 'timeout-now', from: 'x', to: 'b', term: 1 })))
     socket.resume()
     await closed
+    expect(node.received).toEqual([])
     await expectReachable(node)
   })
 
@@ -237,14 +238,21 @@ describe('malformed input', () => {
     await expectReachable(node)
   })
 
-  test('traces an invalid peer message and closes the connection', async () => {
-    const node = await startNode('b')
+  test.each([
+    ['an invalid message', Uint8Array.of(1, 200), 'a message has an unknown type'],
+    [
+      'a message above maxMessageBytes',
+      new Uint8Array(1_001),
+      'a frame of 1001 bytes exceeds the limit of 1000',
+    ],
+  ])('traces %s and closes the connection', async (_what, payload, why) => {
+    const node = await startNode('b', { maxMessageBytes: 1_000 })
     const { socket, closed } = call(node.port)
     socket.resume()
     socket.write(hello())
-    socket.write(framed(new Uint8Array([1, 200])))
+    socket.write(framed(payload))
     await closed
-    expect(refusals(node)).toEqual(['a message has an unknown type'])
+    expect(refusals(node)).toEqual([why])
   })
 })
 
