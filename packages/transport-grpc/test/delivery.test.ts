@@ -1,4 +1,4 @@
-/** Smoke test for message delivery. The full suite is in conformance.long.test.ts. */
+/** Quick versions of the delivery tests in conformance.long.test.ts. */
 import { until } from '@coracle/tooling-test-support'
 import { expect, test } from 'vitest'
 import { beat, startNode } from './nodes.ts'

@@ -1,6 +1,6 @@
 import type { OpenSnapshot } from '@coracle/raft-core'
 import { encodeMessage } from '@coracle/raft-core/codec'
-import { until } from '@coracle/tooling-test-support'
+import { startSlowProxy, until } from '@coracle/tooling-test-support'
 import { Metadata, Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js'
 import * as fc from 'fast-check'
 import { createServer as createHttpServer } from 'node:http'
@@ -169,6 +169,12 @@ describe('malformed input', () => {
     },
   )
 
+  test('rejects a message above maxMessageBytes', async () => {
+    const node = await startNode('b', { maxMessageBytes: 1_000 })
+    const { code } = await call(node, 'messages', hello(), [framed(new Uint8Array(1_001))])
+    expect(code).toBe(status.RESOURCE_EXHAUSTED)
+  })
+
   test('fails the snapshot stream if invalid frames follow install-snapshot', async () => {
     const node = await startNode('b')
     const message = { type: 'install-snapshot', from: 'x', to: 'b', term: 1, meta } as const
@@ -219,6 +225,17 @@ describe('sending a snapshot', () => {
     await expect(a.transport.sendSnapshot(message, open, { signal })).rejects.toThrow('unreadable')
     expect(open).toHaveBeenCalledOnce()
   })
+})
+
+test('keepalive pings detect an unresponsive peer', async () => {
+  const b = await startNode('b', { keepaliveMs: 3_600_000 })
+  using proxy = await startSlowProxy(b.address)
+  const a = await startNode('a', { keepaliveMs: 50 })
+  a.transport.setPeers([{ id: 'b', address: proxy.address }])
+  await until(() => a.events.some(({ type }) => type === 'peer-connected'))
+  for (const { toClient } of proxy.connections) toClient.bytesPerMs = 0
+  await until(() => a.events.length > 1)
+  expect(a.events).toContainEqual(expect.objectContaining({ type: 'peer-unreachable' }))
 })
 
 test('a new stream replaces the previous stream from the same peer', async () => {

@@ -52,18 +52,6 @@ test('an IP address is not sent as the server name', async () => {
   expect(names[0]).toBe('address.invalid')
 })
 
-test('a trusted certificate for another IP address is rejected', async () => {
-  const other = certify('b', '127.0.0.2')
-  const node = await startNode('b', { tls: { ...tls, ...other } })
-  const peer = await startNode('a', { tls: { ...tls, ca: other.cert } })
-  peer.transport.setPeers([{ id: 'b', address: node.address }])
-  await until(() => peer.events.length > 0)
-  expect(peer.events[0]).toMatchObject({
-    type: 'peer-unreachable',
-    why: expect.stringContaining('IP: 127.0.0.1 is not in'),
-  })
-})
-
 test('a TLS port also serves HTTP', async () => {
   const server = createServer((_request, response) => response.end('hello'))
   const node = await startNode('b', {

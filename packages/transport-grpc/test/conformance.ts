@@ -1,0 +1,29 @@
+import { networkTransportConformance } from '@coracle/raft-core/conformance'
+import { certify } from '@coracle/tooling-test-support/certificates'
+import { startSlowProxy } from '@coracle/tooling-test-support'
+import { existsSync } from 'node:fs'
+import { test } from 'vitest'
+import { grpcTransport } from '../src/index.ts'
+import { vacantAddress, vacantPath } from './nodes.ts'
+
+/** These tests transfer megabytes or take seconds. */
+const LONG =
+  /large batches|same sender|large message|queue is full|full queue|largest command|20 MiB|receiver is (slow|pausing)|modify snapshot chunks|backpressure|three Raft|data slowly/
+/** These tests only wait for real keepalive timeouts, so they can wait at the same time. */
+const WAITING = /connection (stalls|stops delivering)/
+
+export function testConformance({ isLong }: { readonly isLong: boolean }): void {
+  networkTransportConformance({
+    reportsDown: true,
+    verifiesCallers: true,
+    test(name, run) {
+      if (LONG.test(name) === isLong) (WAITING.test(name) ? test.concurrent : test)(name, run)
+    },
+    open: grpcTransport,
+    vacantAddress,
+    vacantPath,
+    isThere: existsSync,
+    certify,
+    startProxy: startSlowProxy,
+  })
+}
