@@ -135,7 +135,7 @@ describe('record corruption', () => {
     await tamper(async (engine) => {
       await engine.put(entryKey(7), (await engine.get(entryKey(3))) ?? new Uint8Array())
     })
-    expect((await failure()).code).toBe('CORRUPT')
+    expect((await failure()).message).toContain('is corrupted: the record e/7 ')
   })
 
   test.each([
