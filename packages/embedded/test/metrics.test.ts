@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { startEmbedded } from '../src/index.ts'
 import { MetricsPage } from '../src/metrics.ts'
 import { newDirectory, QUIET } from './support.ts'
@@ -59,7 +59,7 @@ test('skips a metrics source that times out, without leaking a timer', async () 
   page.add(() => new Promise(() => {}))
   page.add(countOf('a'))
   const text = page.format()
-  await vi.waitFor(() => expect(timers.size).toBe(1))
+  await expect.poll(() => timers.size).toBe(1)
   for (const beat of timers) beat()
   expect(await text).toContain('count{name="a"} 1')
   expect(messages).toEqual([expect.stringContaining('has not answered in 5000 ms')])

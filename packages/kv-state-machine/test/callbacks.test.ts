@@ -15,11 +15,9 @@ function captureWarnings(): (...names: readonly string[]) => Promise<void> {
   const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => spy.mockRestore())
   return (...names) =>
-    vi.waitFor(() =>
-      expect(spy.mock.calls.map(([message]) => message)).toEqual(
-        names.map((name) => `the ${name} callback failed: Error: bug`),
-      ),
-    )
+    expect
+      .poll(() => spy.mock.calls.map(([message]) => message))
+      .toEqual(names.map((name) => `the ${name} callback failed: Error: bug`))
 }
 
 test.each([throws, rejects])('a failing sink cancels its watcher: %o', async (events) => {

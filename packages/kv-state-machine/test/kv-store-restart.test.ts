@@ -1,6 +1,6 @@
 import { bootstrapMembership, memoryStateDisk } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
-import { virtualWorld } from '@coracle/test-clock'
+import { until, virtualWorld } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
@@ -119,7 +119,7 @@ test('a lost log is detected before the first regular checkpoint', async () => {
   const stateMachine = durableKvStateMachine(state.open())
   const { kv, stop } = await start(memoryDisk(), { stateMachine })
   await kv.put('key', 'value')
-  await vi.waitFor(() => expect(kv.node.status().snapshotIndex).toBeGreaterThan(0))
+  await until(() => kv.node.status().snapshotIndex > 0)
   await stop()
   await stateMachine.close()
   const restarted = start(memoryDisk(), { stateMachine: durableKvStateMachine(state.open()) })

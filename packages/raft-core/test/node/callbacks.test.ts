@@ -61,7 +61,7 @@ test.each([throws, rejects])(
       trace,
     })
     options.trace({ type: 'connection-refused', remote: '', why: '' })
-    await vi.waitFor(() => expect(warnings).toEqual(['the trace callback failed: Error: bug']))
+    await expect.poll(() => warnings).toEqual(['the trace callback failed: Error: bug'])
   },
 )
 
@@ -69,6 +69,6 @@ test.each([throws, rejects])('a failure of onHttp closes the connection: %o', as
   const warnings = captureWarnings()
   const destroy = vi.fn<() => void>()
   guardHttpHandler(onHttp)({ destroy })
-  await vi.waitFor(() => expect(warnings).toEqual(['the onHttp callback failed: Error: bug']))
+  await expect.poll(() => warnings).toEqual(['the onHttp callback failed: Error: bug'])
   expect(destroy).toHaveBeenCalledOnce()
 })
