@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { Clients } from '../src/replicas/clients.ts'
 import { Fleet } from '../src/replicas/fleet.ts'
 import { Ledger } from '../src/replicas/ledger.ts'
-import { simulateMistakes } from '../src/replicas/mistakes.ts'
-import { ELECTION_MS } from '../src/replicas/plan.ts'
+import { BuggyRollout } from '../src/replicas/mistakes.ts'
+import { drawBuggyRolloutPlan, ELECTION_MS } from '../src/replicas/plan.ts'
 import { simulateReplicas } from '../src/replicas/simulate.ts'
 import { World } from '../src/replicas/world.ts'
 
@@ -42,13 +42,15 @@ test('the replica simulation is deterministic for a given seed', async () => {
 })
 
 test('the cluster can be recovered after a code change prevents all replicas from starting', async () => {
-  let wasTaken = false
-  // The first seed reaches the scenario. If a code change alters its run, the search continues,
-  // which is slow: start at the seed that it finds.
-  for (let seed = 51; seed <= 350 && !wasTaken; seed += 1) {
-    const { violation, coverage } = await simulateMistakes({ seed, traceLines: 0 })
-    expect(violation).toBeNull()
-    wasTaken = 'scenario: recovery from a startup failure' in coverage
-  }
-  expect(wasTaken).toBe(true)
+  // A single member shuts down cleanly and runs the buggy release. It then crashes without a
+  // snapshot, so the fixed code has to replay the log.
+  const world = new World(1, 0, (random) => {
+    const plan = drawBuggyRolloutPlan(random)
+    const options = { ...plan.options, snapshotEntries: 0, snapshotAgeMs: 0 }
+    return { ...plan, founders: ['a'], options }
+  })
+  const running = new BuggyRollout(world, 'edited everywhere', 0).run()
+  const { violation, coverage } = await world.run(running, { seed: 1, plan: world.plan })
+  expect(violation).toBeNull()
+  expect(coverage).toHaveProperty(['scenario: recovery from a startup failure'])
 })

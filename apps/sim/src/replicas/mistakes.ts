@@ -25,9 +25,11 @@ export async function simulateMistakes(options: {
   })
 }
 
-class BuggyRollout implements Program<BankReplica> {
+export class BuggyRollout implements Program<BankReplica> {
   readonly #world: World
   readonly #mistake: Mistake
+  /** The probability of a crash instead of a clean shutdown before a full cluster deployment. */
+  readonly #crashProbability: number
   readonly #fleet: Fleet<BankReplica>
   readonly #payers: PaymentClients
   /** Addresses of the hosts that have the buggy release installed. */
@@ -36,9 +38,10 @@ class BuggyRollout implements Program<BankReplica> {
   readonly #rejectingFix = new Set<string>()
   #hasFailedStart = false
 
-  constructor(world: World, mistake: Mistake) {
+  constructor(world: World, mistake: Mistake, crashProbability = 0.6) {
     this.#world = world
     this.#mistake = mistake
+    this.#crashProbability = crashProbability
     this.#fleet = new Fleet(world, this)
     this.#payers = new PaymentClients(world, this.#fleet, mistake)
   }
@@ -116,7 +119,7 @@ class BuggyRollout implements Program<BankReplica> {
   async #replaceAll(): Promise<void> {
     const world = this.#world
     const { hosts } = this.#fleet
-    await this.#stopAll({ isCrash: world.random.chance(0.6) })
+    await this.#stopAll({ isCrash: world.random.chance(this.#crashProbability) })
     this.#deployEverywhere()
     const serves = (): boolean => hosts.every(({ replica }) => replica !== null)
     await world.eventually(
