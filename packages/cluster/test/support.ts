@@ -1,6 +1,6 @@
 import type { StateMachine } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
-import { REAL_TICKS } from '@coracle/tooling-test-support'
+import { extendElectionTimeout, REAL_TICKS } from '@coracle/tooling-test-support'
 import { virtualTime } from '@coracle/test-clock'
 import { memoryNetwork } from '@coracle/transport-memory'
 import { onTestFinished } from 'vitest'
@@ -44,8 +44,11 @@ export function start(options: Options): Promise<RunningMember<number>> {
  * Starts a member in real time. Needed for sockets and files, because virtual time does not wait
  * for I/O.
  */
-export function startInRealTime(options: Options): Promise<RunningMember<number>> {
-  return startOwned({ ...REAL_TICKS, ...options })
+export async function startInRealTime(options: Options): Promise<RunningMember<number>> {
+  const member = await startOwned({ ...REAL_TICKS, ...options })
+  const hasOwnTiming = 'tickMs' in options || 'electionTicks' in options
+  if (options.address !== undefined && !hasOwnTiming) await extendElectionTimeout(member.node)
+  return member
 }
 
 function startOwned(options: Options): Promise<RunningMember<number>> {

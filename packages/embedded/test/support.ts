@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freeAddresses, REAL_TICKS } from '@coracle/tooling-test-support'
+import { extendElectionTimeout, freeAddresses, REAL_TICKS } from '@coracle/tooling-test-support'
 import { onTestFinished } from 'vitest'
 import { type Embedded, type EmbeddedOptions, startEmbedded } from '../src/index.ts'
 
@@ -17,6 +17,7 @@ export async function newDirectory(): Promise<string> {
 export async function start(options: EmbeddedOptions): Promise<Embedded> {
   const server = await startEmbedded({ ...QUIET, ...options })
   onTestFinished(server.close)
+  if (options.tickMs === REAL_TICKS.tickMs) await extendElectionTimeout(server.member.node)
   return server
 }
 

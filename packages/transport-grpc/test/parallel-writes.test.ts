@@ -1,6 +1,12 @@
 import { bootstrapMembership, startNode, type Storage, wrapStorage } from '@coracle/raft-core'
 import { memoryStorage } from '@coracle/storage-memory'
-import { freeAddresses, REAL_TICKS, startWatchingProxy, until } from '@coracle/tooling-test-support'
+import {
+  extendElectionTimeout,
+  freeAddresses,
+  REAL_TICKS,
+  startWatchingProxy,
+  until,
+} from '@coracle/tooling-test-support'
 import { tcpTransport } from '@coracle/transport-tcp'
 import { expect, onTestFinished, test } from 'vitest'
 import { grpcTransport } from '../src/index.ts'
@@ -59,6 +65,7 @@ test.each([
   )
   // Until an entry is acknowledged, the leader may hold back later ones.
   await until(() => nodes.every((node) => node.status().appliedIndex > 1))
+  await Promise.all(nodes.map(extendElectionTimeout))
   const leader = await until(() => nodes.find((node) => node.status().role === 'leader') ?? null)
   await leader.propose(new Uint8Array(0))
   await leader.propose(new TextEncoder().encode(MARKER))

@@ -12,7 +12,7 @@ import {
 } from '@coracle/raft-core'
 import { memoryDisk } from '@coracle/storage-memory'
 import { memoryNetwork, type MemoryNetwork } from '@coracle/transport-memory'
-import { REAL_TICKS, until } from '@coracle/tooling-test-support'
+import { extendElectionTimeout, REAL_TICKS, until } from '@coracle/tooling-test-support'
 import { type EtcdServer, type EtcdServerOptions, etcdServer } from '../../src/index.ts'
 import { CLUSTER_ID, type RawClient, rawClient } from './harness.ts'
 
@@ -40,7 +40,7 @@ export interface RealCluster extends AsyncDisposable {
 /** The ids of the initial members, and options for their Raft nodes. */
 export interface InitialCluster extends Pick<
   StartOptions<KvResult>,
-  'snapshotEntries' | 'keepEntries'
+  'snapshotEntries' | 'keepEntries' | 'electionTicks'
 > {
   readonly ids?: readonly string[]
 }
@@ -134,6 +134,8 @@ export async function startRealCluster(
     },
   }
   await until(() => cluster.members.some(leads))
+  if (settings.electionTicks === undefined)
+    for (const { node } of cluster.members) await extendElectionTimeout(node)
   for (const { node } of cluster.members) await node.read()
   return cluster
 }

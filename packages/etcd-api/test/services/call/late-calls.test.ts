@@ -110,7 +110,7 @@ describe('a call that exceeds its deadline', () => {
 
 describe('a cancelled write', () => {
   test('a write that timed out without a leader is not applied after the next election', async () => {
-    await using cluster = await startRealCluster()
+    await using cluster = await startRealCluster({}, { electionTicks: 10 })
     const [{ client, node }] = cluster.followers as [RealMember]
     await client.call('KV/Range', { key })
     cluster.network.partition(['a'], ['b'], ['c'])
