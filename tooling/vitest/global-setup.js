@@ -9,6 +9,7 @@ import { build, ROOT, workspacePackages } from './workspace.js'
 export const SERVER = 'apps/kv-server'
 /** The worker thread of a cluster member always runs the build. */
 const WITH_WORKER_THREAD = ['packages/cluster', 'packages/embedded', 'packages/replica']
+const PACKAGES = workspacePackages()
 
 /** @param {import('vitest/node').TestProject} root */
 export function setup(root) {
@@ -28,7 +29,7 @@ export function setup(root) {
  * cache key would not cover that output.
  */
 export function requiredBuilds(files) {
-  const folders = workspacePackages().flatMap(({ folder, manifest }) => {
+  const folders = PACKAGES.flatMap(({ folder, manifest }) => {
     const own = files.filter((file) => join(file).startsWith(join(ROOT, folder, sep)))
     if (!own.some(isLong)) return folder === SERVER && own.length > 0 ? [SERVER] : []
     // The tests in tooling/tasks run the documentation examples, so they need the server and every

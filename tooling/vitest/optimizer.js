@@ -4,4 +4,6 @@
  */
 import { setFlagsFromString } from 'node:v8'
 
-if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=500000')
+export function delayOptimization() {
+  if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=500000')
+}

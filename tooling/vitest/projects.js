@@ -19,12 +19,15 @@ const NEEDS_OWN_PROCESS = [
   // Some warnings are emitted only once per process, and others could come from an earlier file.
   /'emitWarning'|\.on\('warning'/,
 ]
-const SETUP_FILES = [
-  'require-build.js',
-  'seed.js',
-  'between-files.js',
-  'isolate-aws.js',
-  'optimizer.js',
+/**
+ * Trades memory for less garbage collection. The collector's helper threads only add work, because
+ * other test processes occupy the remaining cores.
+ */
+const V8_FLAGS = [
+  '--single-threaded-gc',
+  '--no-flush-bytecode',
+  '--min-semi-space-size=16',
+  '--initial-old-space-size=256',
 ]
 
 /**
@@ -107,7 +110,8 @@ function project(test) {
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {
-      setupFiles: SETUP_FILES.map((file) => join(import.meta.dirname, file)),
+      setupFiles: [join(import.meta.dirname, 'setup.js')],
+      execArgv: V8_FLAGS,
       // Cache transformed modules between runs. Do not enable this option for the root project:
       // after a lockfile change, Vitest would delete the cache while global setup is still writing
       // to it.

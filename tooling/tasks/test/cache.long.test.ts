@@ -64,7 +64,7 @@ test.each([
   ['packages/test-fixtures/src/tables/index.ts', ['tables#test', 'sim#build']],
   ['packages/test-clock/src/index.ts', ['cluster#test']],
   ['tooling/test-support/waiting.ts', ['transport-tcp#test', 'chaos#build']],
-  ['tooling/vitest/seed.js', ['raft-core#test']],
+  ['tooling/vitest/setup.js', ['raft-core#test']],
   ['apps/kv-server/src/main.ts', ['server#test', 'demo-kv#test', 'tooling-tasks#test']],
   ['apps/console/src/main.tsx', ['server#build', 'server#test']],
   ['apps/docs/reference/options.md', ['raft-core#test', 'tooling-tasks#test']],
