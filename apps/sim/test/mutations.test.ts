@@ -11,6 +11,12 @@ const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const all = await mutations()
 
+const applies = (...patches: string[]): Promise<boolean> =>
+  run('git', ['apply', '--check', ...patches], { cwd: root }).then(
+    () => true,
+    () => false,
+  )
+
 describe('mutations', () => {
   test('every bug category has at least one mutation', () => {
     const groups = new Set(all.map(({ name }) => name.split('.')[0]))
@@ -18,8 +24,13 @@ describe('mutations', () => {
     expect(all.length).toBeGreaterThanOrEqual(25)
   })
 
-  test.each(all)('the patch for mutation $name applies cleanly', async ({ name }) => {
-    await run('git', ['apply', '--check', join(PATCHES, `${name}.patch`)], { cwd: root })
+  test('every patch applies cleanly', async () => {
+    const patches = all.map(({ name }) => join(PATCHES, `${name}.patch`))
+    // git checks each patch independently, but does not name the one that fails.
+    if (await applies(...patches)) return
+    const outdated: string[] = []
+    for (const patch of patches) if (!(await applies(patch))) outdated.push(patch)
+    expect.unreachable(`these patches do not apply: ${outdated.join(', ')}`)
   })
 
   test('mutations.md lists all mutations, sorted by ID', async () => {

@@ -1,4 +1,4 @@
-import { cp, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fromBigInt } from '@coracle/etcd-protocol'
 import type { Event } from '@coracle/etcd-protocol/wire'
@@ -35,7 +35,7 @@ import {
 } from './support.ts'
 
 /** Creates an archive with three revisions in separate files, then stops the agent. */
-async function newArchive() {
+async function createArchive() {
   const { client, to, agent } = await newBackedUp()
   const revisions = [
     await saved(client, 'a'),
@@ -43,7 +43,23 @@ async function newArchive() {
     await saved(client, 'c'),
   ] as const
   await agent.close()
-  return { client, from: to, revisions, middle: await findFile(to, revisions[1]) }
+  const files = new Map<string, Buffer>()
+  for (const name of await listFiles(to)) files.set(name, await readFile(join(to, name)))
+  // The cluster's keys, by revision.
+  const pairsAt: (readonly string[])[] = []
+  for (let at = 1; at <= revisions[2]; at++) pairsAt[at] = await fetchPairs(client, at)
+  return { from: to, revisions, middle: await findFile(to, revisions[1]), files, pairsAt }
+}
+
+let original: Awaited<ReturnType<typeof createArchive>> | undefined
+
+/** Returns a copy of an archive that is created only once. */
+async function newArchive() {
+  original ??= await createArchive()
+  const from = await newDirectory()
+  await mkdir(join(from, dirname(original.middle)))
+  for (const [name, bytes] of original.files) await writeFile(join(from, name), bytes)
+  return { ...original, from }
 }
 
 async function describeState(options: MomentOptions) {
@@ -143,14 +159,14 @@ test.for<[string, (path: string) => Promise<void>]>([
       cp(join(dirname(dirname(path)), (await listFiles(dirname(dirname(path)))).at(-1)!), path),
   ],
 ])('a restore fails with DAMAGED if a change file is %s', async ([problem, corrupt]) => {
-  const { client, from, revisions, middle } = await newArchive()
+  const { pairsAt, from, revisions, middle } = await newArchive()
   await corrupt(join(from, middle))
   const message = expect.stringContaining(`${middle} is ${problem}`)
   for (const target of [{}, { revision: revisions[2] }, { at: new Date() }])
     expect(await failureOf({ from, ...target })).toMatchObject({ code: 'DAMAGED', message })
   const { revision } = (await failureOf({ from })).lastWhole!
   expect(revision).toBe(parseName(middle)?.after)
-  expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+  expect(listPairs(await restore({ from, revision }))).toEqual(pairsAt[revision])
   expect(await verifyBackups({ from })).toMatchObject({
     problems: [message],
     timelines: [{ spans: [{ last: { revision } }] }],
@@ -268,7 +284,7 @@ test('ignores a stale lease revocation if the lease ID was reused', () => {
 test.for(['agree', 'disagree'])(
   'checks overlapping change files for conflicts (the files %s)',
   async (how) => {
-    const { client, from, revisions, middle } = await newArchive()
+    const { pairsAt, from, revisions, middle } = await newArchive()
     await writeOverlap(from, { first: middle, count: 2 }, (event) => {
       if (how === 'disagree' && revisionOf(event) === revisions[1])
         Object.assign(event.kv!, { value: Buffer.from('x') })
@@ -284,14 +300,14 @@ test.for(['agree', 'disagree'])(
       ])
       return
     }
-    expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+    expect(listPairs(await restore({ from, revision }))).toEqual(pairsAt[revision])
     await flipByte(join(from, middle))
-    expect(listPairs(await restore({ from, revision }))).toEqual(await fetchPairs(client, revision))
+    expect(listPairs(await restore({ from, revision }))).toEqual(pairsAt[revision])
   },
 )
 
 test("reports unrelated files and other clusters' backups in the archive", async () => {
-  const [own, other] = [await newArchive(), await newArchive()]
+  const [own, other] = [await newArchive(), await createArchive()]
   const [timeline, foreign] = [dirname(own.middle), dirname(other.middle)]
   await writeFile(join(own.from, 'notes.txt'), '')
   await rename(join(other.from, foreign), join(own.from, foreign))

@@ -10,7 +10,7 @@ const byHex = <T>(bytesOf: (item: T) => Uint8Array) => ({
   selector: (item: T) => hex(bytesOf(item)),
 })
 const sorted = <T>(items: readonly T[], bytesOf: (item: T) => Uint8Array): T[] =>
-  items.toSorted((a, b) => (hex(bytesOf(a)) < hex(bytesOf(b)) ? -1 : 1))
+  items.toSorted((a, b) => Buffer.compare(bytesOf(a), bytesOf(b)))
 
 const bytes = (minLength: number, maxLength: number) => fc.uint8Array({ minLength, maxLength })
 const value = fc.oneof(

@@ -1,10 +1,11 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CodecError, crc32, Reader, Writer } from '../src/codec/index.ts'
+import { codePoint } from './support/code-point.ts'
 
 const u64 = fc.maxSafeNat()
 const u32 = fc.nat({ max: 0xff_ff_ff_ff })
-const text = fc.string({ unit: 'binary', maxLength: 60 })
+const text = fc.string({ unit: codePoint, maxLength: 60 })
 const blob = fc.uint8Array({ maxLength: 100 })
 
 describe('bytes', () => {

@@ -10,10 +10,11 @@ import {
   Writer,
 } from '../src/codec/index.ts'
 import type { Entry, Message, MessageType, NodeId } from '../src/index.ts'
+import { codePoint } from './support/code-point.ts'
 
 const integer = fc.maxSafeNat()
 const bytes = fc.uint8Array({ maxLength: 300 })
-const id = fc.string({ unit: 'binary', minLength: 1, maxLength: 20 })
+const id = fc.string({ unit: codePoint, minLength: 1, maxLength: 20 })
 const position = fc.record({ term: integer, index: integer })
 
 /** Extends a generator of message fields with an optional `clusterId` field. */

@@ -48,11 +48,15 @@ test('the codec round-trips arbitrary values', () => {
     maxDepth: 3,
     maxKeys: 4,
   })
+  // Any code point except a surrogate. The `binary` unit takes a second to build its table.
+  const codePoint = fc
+    .nat(0x10_f7ff)
+    .map((at) => String.fromCodePoint(at < 0xd8_00 ? at : at + 0x8_00))
   const values = fc.tuple(
     anything,
     fc.date(),
     fc.uint8Array({ size: 'medium' }),
-    fc.string({ unit: 'binary', size: 'medium' }),
+    fc.string({ unit: codePoint, size: 'medium' }),
   )
   fc.assert(
     fc.property(values, (value) => {

@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /**
@@ -14,7 +14,8 @@ function copied(from: string, to: string): boolean {
   const before = outline(from)
   mkdirSync(to)
   try {
-    for (const name of filesIn(from)) copyFileSync(join(from, name), join(to, name))
+    // `copyFileSync` truncates the new file, which makes ext4 flush it to the disk.
+    for (const name of filesIn(from)) writeFileSync(join(to, name), readFileSync(join(from, name)))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false
     throw error

@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -47,7 +47,9 @@ function tryCopy(from: string, to: string): boolean {
   const before = outline(from)
   mkdirSync(to)
   try {
-    for (const name of readdirSync(from)) copyFileSync(join(from, name), join(to, name))
+    // `copyFileSync` truncates the new file, which makes ext4 flush it to the disk.
+    for (const name of readdirSync(from))
+      writeFileSync(join(to, name), readFileSync(join(from, name)))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false
     throw error
