@@ -80,6 +80,18 @@ describe('disk faults', () => {
     expect(await files.names()).toEqual(names)
   })
 
+  test.each(['checkpoint', 'index'])(
+    'a checksum mismatch in the %s prevents startup',
+    async (kind) => {
+      const { files, machine } = await filled()
+      await machine[Symbol.asyncDispose]()
+      const name = (await files.names()).find((each) => each.startsWith(kind))!
+      // The first block's checksum follows the file header and the block's length.
+      files.inner.readNow(name, 0, Infinity)[10]! ^= 1
+      await expect(open(files)).rejects.toThrow(/corrupt/)
+    },
+  )
+
   test('a read error fails the request, but the store works again once the disk recovers', async () => {
     const { files, faults, machine, cooperative, shrink } = await filled()
     files.delay = () => Promise.reject(EIO)

@@ -19,6 +19,16 @@ const putAll = (kv: KvStore, keys: readonly string[], value = '') =>
   kv.txn({ success: keys.map((put) => ({ put, value })) })
 const contents = ({ pairs }: KvMirror) => [...pairs].map(([key, { text }]) => `${key}=${text}`)
 
+/** Runs `action` between the commit of the node's `count`th proposal and its response. */
+function beforeResponse(node: KvStore['node'], count: number, action: () => unknown): void {
+  const propose = node.propose.bind(node)
+  vi.spyOn(node, 'propose').mockImplementation(async (...args) => {
+    const response = await propose(...args)
+    if (--count === 0) await action()
+    return response
+  })
+}
+
 describe('a renewed lease', () => {
   test('outlives its TTL and a leader change, and deletes its keys when closed', async () => {
     const { kv, leader, isolate } = await startCluster()
@@ -28,21 +38,56 @@ describe('a renewed lease', () => {
     isolate(leader.id)
     await sleep(30_000)
     expect([lease.ended.aborted, (await kv.get('key'))?.lease]).toEqual([false, lease.id])
-    await lease.close()
-    expect([lease.ended.aborted, await kv.get('key')]).toEqual([true, null])
+    const closed = lease.close()
+    expect([lease.ended.aborted, await closed.then(() => kv.get('key'))]).toEqual([true, null])
   })
 
-  test('ends on a partitioned member before the cluster expires it', async () => {
-    const { id, kv, leader, isolate } = await startCluster()
-    const lease = await kv.lease(5)
-    await kv.put('key', '', { lease })
-    await sleep(2_000)
-    isolate(id)
-    await new Promise((resolve) => lease.ended.addEventListener('abort', resolve))
+  test.each([
+    ['grant', 1, 0],
+    ['renewal', 2, 2_000],
+  ])('ends before it expires if a partition follows a slow %s', async (_, count, sentAtMs) => {
+    const { id, kv, node, leader, isolate } = await startCluster()
+    // A new leader extends the leases that exist at its first expiry check.
+    await sleep(500)
+    const { clock } = virtualWorld()
+    const expiresAtMs = clock.now + sentAtMs + 6_000
+    beforeResponse(node, count, () => (isolate(id), sleep(3_000)))
+    const lease = await kv.lease(6)
+    await once(lease.ended, 'abort')
     expect(lease.ended.reason).toMatchObject({ code: 'UNAVAILABLE' })
-    expect(await leader.kv.get('key')).not.toBeNull()
-    await sleep(3_000)
-    expect(await leader.kv.get('key')).toBeNull()
+    // The margin allows for clock drift.
+    expect(clock.now).toBeLessThan(expiresAtMs - 200)
+    expect(leader.stateMachine.lease(lease.id)).not.toBeNull()
+    await sleep(1_000)
+    expect(leader.stateMachine.lease(lease.id)).toBeNull()
+  })
+
+  test('is granted again if it expired before the response arrived', async () => {
+    const { kv, node } = await startCluster()
+    beforeResponse(node, 1, () => sleep(9_000))
+    expect(await kv.leases.renew(await kv.lease(6))).toBe(6)
+  })
+
+  test('ends if a renewal is confirmed too late, even before its overdue timer runs', async () => {
+    const { environment } = virtualWorld()
+    let blockedMs = 0
+    const now = () => environment.now() + blockedMs
+    const { kv, node } = await startCluster({ environment: { ...environment, now } })
+    beforeResponse(node, 2, () => (blockedMs = 4_000))
+    const lease = await kv.lease(6)
+    await sleep(2_100)
+    expect(lease.ended.reason).toMatchObject({ code: 'UNAVAILABLE' })
+  })
+
+  test("is granted and renewed while the member's other writes are stuck", async () => {
+    const { kv, network } = await startCluster({ maxPendingProposals: 2 })
+    network.intercept((message) => (message.type === 'propose' && !message.urgent ? null : message))
+    const put = () => void kv.put('key', '').catch(() => {})
+    put()
+    const lease = await kv.lease(6)
+    put()
+    await sleep(8_000)
+    expect([await kv.leases.renew(lease), lease.ended.aborted]).toEqual([6, false])
   })
 
   test('ends when it is revoked elsewhere, or when the store closes', async () => {
@@ -182,18 +227,22 @@ describe('a mirror', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  test('never shows part of a transaction', async () => {
+  test('never shows part of a revision that takes several event-loop iterations', async () => {
     const { kv } = await startCluster()
-    const keys = Array.from({ length: 1_000 }, (_, n) => `m/${n}`)
-    await putAll(kv, ['m/0', 'other'], 'old')
-    const mirror = await kv.mirror({ prefix: 'm/' })
+    const keys = Array.from({ length: 700 }, (_, n) => `${n}`)
+    for (const group of 'abc')
+      await putAll(
+        kv,
+        keys.map((key) => group + key),
+      )
+    const mirror = await kv.mirror({ prefix: '' })
     const sizes = new Set<number>()
-    const written = putAll(kv, keys, 'new')
-    while (mirror.pairs.size < keys.length) {
+    const deleted = kv.delete({ prefix: '' })
+    while (mirror.pairs.size > 0) {
       sizes.add(mirror.pairs.size)
       await new Promise<void>((resolve) => virtualWorld().environment.schedule(resolve))
     }
-    expect([...sizes, mirror.revision]).toEqual([1, (await written).revision])
+    expect([...sizes, mirror.revision]).toEqual([2_100, (await deleted).revision])
   })
 
   test('reports the difference after its history was compacted', async () => {
@@ -210,8 +259,9 @@ describe('a mirror', () => {
       },
     )
     isolate(id)
-    await leader.kv.delete('deleted')
     await leader.kv.put('changed', '2')
+    // The recreated key has the same version as the mirror's copy.
+    await leader.kv.delete({ from: 'changed', to: 'kept' })
     const { revision } = await leader.kv.put('changed', '3')
     await sleep(5_000)
     await leader.node.snapshot()
@@ -255,6 +305,8 @@ describe('watches', () => {
     await putAll(kv, ['a', 'b', 'c'])
     const { events, revision } = (await batches.next()).value
     expect([events.length, revision]).toEqual([3, 2])
+    const resumed = kv.watchBatches({ prefix: '' }, { startRevision: 2 })
+    expect((await resumed.next()).value).toEqual({ events: [], revision: 1 })
   })
 
   test('a bulk delete is delivered over several event-loop iterations', async () => {
@@ -301,13 +353,16 @@ test('an undefined bound does not delete every later key', async () => {
 test('the quota rejects puts and grants, but not deletes, until a compaction', async () => {
   const { kv } = await startCluster({ ...SHORT_HISTORY, quotaBackendBytes: 250_000 })
   const value = new Uint8Array(100_000)
-  for (let n = 0; n < 2; n++) await kv.put('key', value)
+  const pending = [kv.put('key', value), kv.put('key', value)]
   await expect(kv.put('key', value)).rejects.toMatchObject({ code: 'NO_SPACE' })
+  await Promise.all(pending)
   const txn = kv.txn({ failure: [{ put: 'key', value }] })
   await expect(txn).rejects.toMatchObject({ code: 'NO_SPACE' })
   await kv.delete('key')
   await sleep(5_000)
   expect(await kv.put('key', value)).toEqual({ revision: 5 })
+  const full = await startCluster({ quotaBackendBytes: 1 })
+  await expect(full.kv.leases.grant(9)).rejects.toMatchObject({ code: 'NO_SPACE' })
 })
 
 test('a full store accepts writes again after all keys were deleted in one revision', async () => {
