@@ -52,7 +52,7 @@ export const USAGE = `Runs deterministic cluster simulations with fault injectio
   --machine mistakes                replicas: deploying a buggy release, followed by a fix
   --machine tables                  tables: conflicts, overload, restores and lost responses
   --machine liveness                sustained load on slow links, with one member permanently faulty
-  --machine core                    startKvStore: changed member lists, addresses and directories
+  --machine core                    startKvStore: configuration mistakes, leases, watches and mirrors
   --machine backup                  backup agents: crashes, restores, and a slow or failing bucket
   --machine server                  the server: bootstrap, auto-join, rebuilds and address changes
   --storage memory                  use storage-memory (default: virtual disks)

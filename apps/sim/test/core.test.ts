@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { simulateCore } from '../src/core/simulate.ts'
 
-test('the simulation of configuration mistakes is deterministic for a given seed', async () => {
-  const run = () => simulateCore({ seed: 2, traceLines: 100 })
-  expect(await run()).toEqual(await run())
-})
+test.each([2, 10])(
+  'the simulation of the core packages is deterministic (seed %i)',
+  async (seed) => {
+    const run = () => simulateCore({ seed, traceLines: 100 })
+    expect(await run()).toEqual(await run())
+  },
+)

@@ -1,26 +1,33 @@
 import {
   durableKvStateMachine,
   type KvStateMachine,
+  kvStateMachine,
   type KvStore,
   type KvStoreOptions,
+  type StartedKvStore,
   startKvStore,
 } from '@coracle/kv-state-machine'
 import { describeEvent, type NodeId, type Peer } from '@coracle/raft-core'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import { succeeds } from '../harness/requests.ts'
-import { ELECTION_MS, type World } from '../operator/world.ts'
+import type { World } from '../operator/world.ts'
 
 const ELECTION_TICKS = 10
 
 export type Configuration = Partial<
-  Pick<KvStoreOptions, 'membership' | 'contacts' | 'address' | 'stateMachine'>
+  Pick<KvStoreOptions, 'membership' | 'contacts' | 'address' | 'stateMachine' | 'autoCompaction'>
 > & {
   /** Whether the storage records its owner. Default: true. */
   readonly storesOwner?: boolean
+  /** Whether to use the in-memory state machine. Default: false. */
+  readonly isInMemory?: boolean
+  /** Called at each start, before the state machine applies any command. */
+  readonly onCreate?: (stateMachine: KvStateMachine) => void
+  readonly onStart?: (process: Process, kv: StartedKvStore, stateMachine: KvStateMachine) => void
 }
 
-/** A machine that runs `startKvStore` with a durable state machine. */
+/** A machine that runs `startKvStore`. */
 export class Host extends SimulatedHost<KvStore, World> {
   readonly id: NodeId
   /** The state machine of the latest start. */
@@ -48,9 +55,9 @@ export class Host extends SimulatedHost<KvStore, World> {
     return succeeds(this.isForeign ? undefined : this.kv?.put(`${write}`, this.id))
   }
 
-  /** Returns the keys in the order of their creation, or null if the read failed. */
+  /** Returns the unwatched keys in the order of their creation, or null if the read failed. */
   async read(): Promise<readonly number[] | null> {
-    const range = this.isForeign ? undefined : this.kv?.range({ prefix: '' })
+    const range = this.isForeign ? undefined : this.kv?.range({ from: '0' })
     if (range === undefined || !(await succeeds(range))) return null
     const pairs = (await range).pairs.toSorted((a, b) => a.createRevision - b.createRevision)
     const writes = pairs.map(({ keyText }) => Number(keyText))
@@ -85,18 +92,22 @@ export class Host extends SimulatedHost<KvStore, World> {
 
   async #startStore(
     process: Process,
-    { storesOwner, ...configuration }: Configuration,
+    { storesOwner, isInMemory, onCreate, onStart, ...configuration }: Configuration,
   ): Promise<KvStore> {
     const { world } = this
-    this.stateMachine = configuration.stateMachine ?? durableKvStateMachine(this.openFiles())
-    return await startKvStore({
+    const stateMachine =
+      configuration.stateMachine ??
+      (isInMemory ? kvStateMachine() : durableKvStateMachine(this.openFiles()))
+    this.stateMachine = stateMachine
+    onCreate?.(stateMachine)
+    const kv = await startKvStore({
       ...configuration,
       id: this.id,
       storage: this.openStorage(storesOwner),
       transport: process.transport(this.id),
-      stateMachine: this.stateMachine,
+      stateMachine,
       environment: process.environment,
-      tickMs: ELECTION_MS / ELECTION_TICKS,
+      tickMs: world.timing.electionMs / ELECTION_TICKS,
       electionTicks: ELECTION_TICKS,
       snapshotEntries: world.plan.snapshotEntries,
       keepEntries: 2,
@@ -110,5 +121,7 @@ export class Host extends SimulatedHost<KvStore, World> {
         world.record('warning', message)
       },
     })
+    if (process.isAlive()) onStart?.(process, kv, stateMachine)
+    return kv
   }
 }

@@ -1,21 +1,35 @@
-import { ELECTION_MS, World } from '../operator/world.ts'
+import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
+import { runClients } from './client-scenario.ts'
 import { Deployment } from './deployment.ts'
 import { type Scenario, SCENARIOS } from './scenarios.ts'
 
-const MAX_RUN_MS = 1_000 * ELECTION_MS
+const MAX_RUN_TIMEOUTS = 1_000
+/** The seeds that are multiples of this number run clients instead of a configuration mistake. */
+const CLIENTS_EVERY = 10
+/** A lease lasts at least a second, which would take many ticks with the usual election timeout. */
+const CLIENT_SETTINGS = { tickMs: 50, electionMs: 500, maxMessageBytes: 2 ** 20 }
 
-/** Runs `startKvStore` without the higher-level packages, and makes one configuration mistake. */
+/** Runs `startKvStore` without the higher-level packages. */
 export function simulateCore(options: {
   readonly seed: number
   readonly traceLines: number
 }): Promise<Report> {
   const { seed, traceLines } = options
-  const world = new World(seed, traceLines)
-  const [scenario, run] = world.random.pick(Object.entries(SCENARIOS))
+  const hasClients = seed % CLIENTS_EVERY === 0
+  const world = hasClients
+    ? new World(seed, traceLines, { snapshotEntries: 15 }, CLIENT_SETTINGS)
+    : new World(seed, traceLines)
+  const [scenario, mistake] = hasClients
+    ? ['clients']
+    : world.random.pick(Object.entries(SCENARIOS))
   world.record(`scenario: ${scenario}`, 'starts')
-  world.clock.after(MAX_RUN_MS, () => world.violated('liveness', 'the scenario did not finish'))
-  return world.run(operate(new Deployment(world), run), { seed, plan: { scenario, ...world.plan } })
+  world.clock.after(MAX_RUN_TIMEOUTS * world.timing.electionMs, () =>
+    world.violated('liveness', 'the scenario did not finish'),
+  )
+  const deployment = new Deployment(world)
+  const work = mistake ? operate(deployment, mistake) : runClients(deployment)
+  return world.run(work, { seed, plan: { scenario, ...world.plan } })
 }
 
 async function operate(deployment: Deployment, scenario: Scenario): Promise<void> {

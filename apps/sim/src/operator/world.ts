@@ -1,5 +1,5 @@
 import { createRandom } from '@coracle/simulator/world'
-import { HostWorld, toSettings } from '../harness/world.ts'
+import { HostWorld, type Settings, toSettings } from '../harness/world.ts'
 
 export const TICK_MS = 20
 export const ELECTION_MS = 80
@@ -24,7 +24,12 @@ export interface Plan {
 export class World extends HostWorld {
   readonly plan: Plan
 
-  constructor(seed: number, traceLines: number, fixed: Partial<Plan> = {}) {
+  constructor(
+    seed: number,
+    traceLines: number,
+    fixed: Partial<Plan> = {},
+    settings: Partial<Settings> = {},
+  ) {
     const random = createRandom(`operator ${seed}`)
     const plan = {
       meanDelayMs: random.pick([0.2, 1, 2]),
@@ -34,7 +39,11 @@ export class World extends HostWorld {
       diskMs: random.pick([0.1, 1]),
       ...fixed,
     }
-    super(random, traceLines, { ...toSettings(plan, TICK_MS, ELECTION_MS), maxMessageBytes: 2_048 })
+    super(random, traceLines, {
+      ...toSettings(plan, TICK_MS, ELECTION_MS),
+      maxMessageBytes: 2_048,
+      ...settings,
+    })
     this.plan = plan
   }
 }
