@@ -96,6 +96,11 @@ interface FaultRates {
    * to test follower reads. Default: disabled.
    */
   readonly minorityMs?: number
+  /**
+   * Mean interval between partitions after which a follower with pending proposals needs a
+   * snapshot. Default: disabled.
+   */
+  readonly laggingMs?: number
   readonly bitRotMs: number
   /**
    * The probability that a crashed node restarts immediately, while its messages are still in
@@ -208,7 +213,21 @@ function draw(random: Random): DrawnPlan {
   const leases = random.derive('leases')
   const drawn = leases.chance(0.4) ? withLeases(plan, leases) : plan
   const minority = random.derive('minority')
-  return minority.chance(0.08) ? withMinorityOnly(drawn, minority) : drawn
+  if (minority.chance(0.08)) return withMinorityOnly(drawn, minority)
+  // Its partitions would end those that isolate the leader.
+  const mayLag = drawn.nodes >= 3 && drawn.faults.isolationMs === 0
+  const lagging = random.derive('lagging')
+  return mayLag && lagging.chance(0.4) ? withLaggingFollowers(drawn, lagging) : drawn
+}
+
+/** Adds lagging followers to the other faults. Their proposals must outlast a leader change. */
+function withLaggingFollowers(plan: DrawnPlan, random: Random): DrawnPlan {
+  const requestTimeoutTicks = Math.max(30, plan.options.requestTimeoutTicks)
+  return {
+    ...plan,
+    options: { ...plan.options, keepEntries: 0, requestTimeoutTicks },
+    faults: { ...plan.faults, laggingMs: random.whole(2, 5) * electionMsOf(plan) },
+  }
 }
 
 /**

@@ -1,12 +1,10 @@
 import {
-  type AppendBatch,
   type Entry,
   type LogIndex,
   type Membership,
   type NodeId,
   ORIGIN,
   type Position,
-  type SnapshotMeta,
   type Storage,
   type Term,
   wrapStorage,
@@ -14,19 +12,13 @@ import {
 import type { Random } from '../environment/random.ts'
 import type { VirtualClock } from '../environment/virtual-clock.ts'
 import type { Fault } from '../environment/faults.ts'
-import { CheckedStorage } from './checked-storage.ts'
+import { CheckedStorage, type InFlight } from './checked-storage.ts'
 import { HEALTHY, type DiskConditions } from './conditions.ts'
 import { DiskFailure } from './content.ts'
 import type { Disk, DiskHooks } from './disk.ts'
 import { StorageModel } from './storage-model.ts'
 import type { StorageWorld, TestedDisk } from './under-test.ts'
 import { later } from './virtual-disk.ts'
-
-/** Writes interrupted by a power loss, which may or may not be durable. */
-interface InFlight {
-  readonly batch: AppendBatch | null
-  readonly snapshot: SnapshotMeta | null
-}
 
 /**
  * Wraps a user-supplied disk and tracks its expected contents in a reference model. Data loaded
@@ -44,7 +36,7 @@ export class CheckedDisk implements Disk {
   #session: CheckedStorage | null = null
   /** Crash counter. A sync started before the latest crash never settles. */
   #crashes = 0
-  #interrupted: readonly InFlight[] = []
+  #interrupted: InFlight | null = null
 
   constructor(parts: {
     readonly id: NodeId
@@ -60,7 +52,11 @@ export class CheckedDisk implements Disk {
     this.conditions = parts.conditions
     this.breach = parts.breach
     this.#injected = parts.injected
-    this.#inner = parts.open({ id: parts.id, sync: () => this.#sync() })
+    this.#inner = parts.open({
+      id: parts.id,
+      sync: () => this.#sync(),
+      delay: () => this.#sleep(this.latency() / 2),
+    })
   }
 
   open(hooks: DiskHooks): Storage {
@@ -75,10 +71,11 @@ export class CheckedDisk implements Disk {
     if (session === null) return
     this.#session = null
     this.#crashes += 1
-    const { batch, snapshot } = session.crash()
-    if (batch !== null) this.#injected('unsynced write lost')
-    if (snapshot !== null) this.#injected('snapshot write cut short')
-    this.#interrupted = [...this.#interrupted, { batch, snapshot }]
+    const inFlight = session.crash()
+    if (inFlight.batch !== null) this.#injected('unsynced write lost')
+    if (inFlight.snapshot !== null) this.#injected('snapshot write cut short')
+    // A session that crashes before it has loaded has no writes of its own.
+    this.#interrupted ??= inFlight
     this.#inner.crash()
   }
 
@@ -87,8 +84,8 @@ export class CheckedDisk implements Disk {
    * were persisted.
    */
   settle(stored: Parameters<StorageModel['whyNot']>[0]): void {
-    const before = this.#interrupted.reduce<readonly StorageModel[]>(withInFlight, [this.model])
-    this.#interrupted = []
+    const before = this.#interrupted ? withInFlight(this.model, this.#interrupted) : [this.model]
+    this.#interrupted = null
     const found = before.find((model) => model.whyNot(stored) === null)
     if (found === undefined) return this.breach(this.model.whyNot(stored) ?? '')
     this.model = found
@@ -100,13 +97,17 @@ export class CheckedDisk implements Disk {
     return this.random.exponential(this.conditions.meanLatencyMs / 2)
   }
 
-  async #sync(): Promise<void> {
+  async #sleep(delayMs: number): Promise<void> {
     const crashes = this.#crashes
+    await this.clock.sleep(delayMs)
+    if (crashes !== this.#crashes) await new Promise<never>(() => {})
+  }
+
+  async #sync(): Promise<void> {
     const { stallProbability, stallMs, failureProbability } = this.conditions
     const isStalled = this.random.chance(stallProbability)
     if (isStalled) this.#injected('write stalled')
-    await this.clock.sleep(this.latency() + (isStalled ? this.random.next() * stallMs : 0))
-    if (crashes !== this.#crashes) await new Promise<never>(() => {})
+    await this.#sleep(this.latency() + (isStalled ? this.random.next() * stallMs : 0))
     if (!this.random.chance(failureProbability)) return
     this.#injected('write failed')
     throw new DiskFailure('the disk failed to write')
@@ -165,8 +166,8 @@ export class CheckedDisk implements Disk {
  * either persisted or lost.
  */
 function withInFlight(
-  models: readonly StorageModel[],
-  { batch, snapshot }: InFlight,
+  model: StorageModel,
+  { batch, snapshot, compaction }: InFlight,
 ): readonly StorageModel[] {
   const choices = [
     [null, null],
@@ -174,5 +175,8 @@ function withInFlight(
     [null, snapshot],
     [batch, snapshot],
   ] as const
-  return models.flatMap((model) => choices.map((choice) => model.with(choice[0], choice[1])))
+  const states = choices.map((choice) => model.with(choice[0], choice[1]))
+  // A model also matches a disk that has compacted less.
+  if (compaction !== null) for (const state of states) state.compact(compaction)
+  return states
 }

@@ -21,6 +21,13 @@ interface DiskUnderTest extends Pick<Disk, 'onDurable'> {
   latency(): number
 }
 
+/** Writes that were interrupted by a power loss, and may or may not be durable. */
+export interface InFlight {
+  readonly batch: AppendBatch | null
+  readonly snapshot: SnapshotMeta | null
+  readonly compaction: Position | null
+}
+
 /**
  * Wraps a user-supplied storage until the node stops. Applies each write to a reference model as
  * well, and checks each read against that model.
@@ -32,6 +39,7 @@ export class CheckedStorage implements Storage {
   #isCrashed = false
   #batch: AppendBatch | null = null
   #snapshot: SnapshotMeta | null = null
+  #compaction: Position | null = null
   #changes = 0
 
   constructor(disk: DiskUnderTest, inner: Storage, hooks: DiskHooks) {
@@ -41,9 +49,9 @@ export class CheckedStorage implements Storage {
   }
 
   /** Simulates power loss, after which calls never settle. Returns the in-flight writes. */
-  crash(): { readonly batch: AppendBatch | null; readonly snapshot: SnapshotMeta | null } {
+  crash(): InFlight {
     this.#isCrashed = true
-    return { batch: this.#batch, snapshot: this.#snapshot }
+    return { batch: this.#batch, snapshot: this.#snapshot, compaction: this.#compaction }
   }
 
   async load(): Promise<Stored> {
@@ -56,18 +64,48 @@ export class CheckedStorage implements Storage {
   async append(batch: AppendBatch): Promise<void> {
     this.#batch = batch
     this.#changes += 1
-    await this.#mustWrite('append', this.#inner.append(batch))
+    const writing = this.#mustWrite('append', this.#inner.append(batch))
+    const reading = this.#readAroundTruncation(batch, writing)
+    await writing
     this.#batch = null
     this.#changes += 1
     this.#disk.model.write(batch)
     this.#hooks.persisted(batch)
     this.#disk.onDurable('batch')
+    if (reading !== null) await reading
     await this.#wait()
   }
 
+  /**
+   * Checks the entries on both sides of a truncation, during the write and after it, because a node
+   * rarely reads them. Returns null if the batch truncates nothing.
+   */
+  #readAroundTruncation(
+    { reset, entries }: AppendBatch,
+    writing: Promise<void>,
+  ): Promise<void> | null {
+    const { lastIndex, compactedIndex } = this.#disk.model
+    const first = entries[0]?.index ?? Infinity
+    if (reset !== null || first > lastIndex) return null
+    const from = Math.max(first - 1, compactedIndex + 1)
+    const to = Math.min(first + entries.length, lastIndex + 1)
+    let isWriting = true
+    const ended = (): boolean => (isWriting = false)
+    writing.then(ended, ended)
+    const read = async (): Promise<void> => {
+      const isLast = !isWriting
+      await this.entries(from, to, { maxBytes: Number.MAX_SAFE_INTEGER })
+      if (!isLast) await read()
+    }
+    // `entries` has already reported any error that violates the contract.
+    return read().catch(() => {})
+  }
+
   async compact(position: Position): Promise<void> {
+    this.#compaction = position
     this.#changes += 1
     await this.#mustWrite('compact', this.#inner.compact(position))
+    this.#compaction = null
     this.#changes += 1
     this.#disk.model.compact(position)
     await this.#wait()

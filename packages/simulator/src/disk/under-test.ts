@@ -10,6 +10,11 @@ export interface StorageWorld {
    * promise never settles.
    */
   readonly sync: () => Promise<void>
+  /**
+   * Simulates a read, or the time until a durable write is reported, with a short seeded delay. It
+   * never rejects. After a power loss, the promise never settles. The simulator always provides it.
+   */
+  readonly delay?: () => Promise<void>
 }
 
 /**

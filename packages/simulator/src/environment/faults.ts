@@ -66,6 +66,7 @@ export const FAULTS = [
   'leader falsely reported down',
   'node of an earlier version',
   'leader isolated with a follower',
+  'proposals compacted before the reply',
 ] as const
 
 export type Fault = (typeof FAULTS)[number]

@@ -5,6 +5,7 @@ import type { Random } from '../environment/random.ts'
 import { electionMsOf, type Plan } from '../plan.ts'
 import type { Clients } from '../cluster/clients.ts'
 import { isolateUntilCompacted } from './divergent-leader.ts'
+import { forwardUntilCompacted } from './lagging-follower.ts'
 import { readFromLeaders, isolateLeader } from './leader-isolation.ts'
 import { MembershipChanger } from './membership-changes.ts'
 import { isolateLeaderWithFollower } from './minority-leader.ts'
@@ -80,6 +81,8 @@ export function injectFaults(parts: InjectorParts): { stop(): void } {
   const electionMs = electionMsOf(plan)
   const divergence = { cluster, clients, random: random.derive('stranding'), electionMs, later }
   repeatedly(faults.divergenceMs, () => isolateUntilCompacted(divergence, plan.burst))
+  const lagging = { ...divergence, random: random.derive('lagging') }
+  repeatedly(faults.laggingMs ?? 0, () => forwardUntilCompacted(lagging, plan.burst))
   const isolation = { cluster, random, electionMs, later }
   repeatedly(faults.isolationMs, () => isolateLeader(isolation))
   repeatedly(faults.minorityMs ?? 0, () => isolateLeaderWithFollower(isolation, clients))
