@@ -15,6 +15,9 @@ const MACHINES = [
 ] as const
 export type Machine = (typeof MACHINES)[number]
 
+const STORAGES = ['virtual', 'memory', 'level', 'shared-level'] as const
+export type StorageKind = (typeof STORAGES)[number]
+
 /** Parsed command-line arguments. */
 export interface Arguments {
   readonly from: number
@@ -29,8 +32,8 @@ export interface Arguments {
   readonly keepGoing: boolean
   /** The simulation to run. See `USAGE` for the choices. */
   readonly machine: Machine
-  /** Whether to use `@coracle/storage-memory` instead of the simulator's disks. */
-  readonly memoryStorage: boolean
+  /** The storage of the Raft simulation. If undefined, the machine and the seed choose it. */
+  readonly storage: StorageKind | undefined
   /** Whether to use `@coracle/transport-memory` instead of the simulator's network. */
   readonly memoryTransport: boolean
   /** Whether to print how often each fault, event and outcome occurred. */
@@ -55,7 +58,7 @@ export const USAGE = `Runs deterministic cluster simulations with fault injectio
   --machine core                    startKvStore: configuration mistakes, leases, watches and mirrors
   --machine backup                  backup agents: crashes, restores, and a slow or failing bucket
   --machine server                  the server: bootstrap, auto-join, rebuilds and address changes
-  --storage memory                  use storage-memory (default: virtual disks)
+  --storage memory                  virtual, memory, level or shared-level (default: kv varies it by seed)
   --transport memory                use transport-memory (default: a virtual network)
   --coverage                        print how often each fault and event occurred
   --keep-going                      continue after a failing seed
@@ -83,13 +86,14 @@ export function parseArguments(args: readonly string[], cores: number): Argument
     workers: Math.max(1, parseInteger('workers', values.workers ?? `${cores}`)),
     lines: parseInteger('lines', values.lines ?? '60'),
     keepGoing: values['keep-going'] ?? false,
-    machine: machineOf(values.machine ?? 'kv'),
-    memoryStorage: isMemory('storage', values.storage ?? 'virtual'),
-    memoryTransport: isMemory('transport', values.transport ?? 'virtual'),
+    machine: oneOf('machine', MACHINES, values.machine ?? 'kv'),
+    storage: values.storage === undefined ? undefined : oneOf('storage', STORAGES, values.storage),
+    memoryTransport:
+      oneOf('transport', ['virtual', 'memory'], values.transport ?? 'virtual') === 'memory',
     coverage: values.coverage ?? false,
   }
   const isVirtualOnly = shared.machine !== 'kv' && shared.machine !== 'simple'
-  if (isVirtualOnly && (shared.memoryStorage || shared.memoryTransport))
+  if (isVirtualOnly && ((shared.storage ?? 'virtual') !== 'virtual' || shared.memoryTransport))
     throw new TypeError(
       `--machine ${shared.machine} runs on virtual disks and a virtual network only`,
     )
@@ -109,17 +113,15 @@ export function parseArguments(args: readonly string[], cores: number): Argument
   }
 }
 
-function machineOf(name: string): Machine {
-  const machine = MACHINES.find((other) => other === name)
-  if (machine === undefined)
-    throw new TypeError(`--machine must be ${MACHINES.join(' or ')}, not ${name}`)
-  return machine
-}
-
-function isMemory(name: string, kind: string): boolean {
-  if (kind !== 'memory' && kind !== 'virtual')
-    throw new TypeError(`--${name} must be virtual or memory, not ${kind}`)
-  return kind === 'memory'
+function oneOf<Choice extends string>(
+  name: string,
+  choices: readonly Choice[],
+  text: string,
+): Choice {
+  const choice = choices.find((other) => other === text)
+  if (choice === undefined)
+    throw new TypeError(`--${name} must be ${choices.join(' or ')}, not ${text}`)
+  return choice
 }
 
 function parseLimit(name: string, text: string | undefined): number {

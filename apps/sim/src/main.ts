@@ -69,7 +69,7 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
     setting: {
       machine: how.machine,
       traceLines: how.lines,
-      memoryStorage: how.memoryStorage,
+      storage: how.storage,
       memoryTransport: how.memoryTransport,
     },
     next() {
@@ -92,12 +92,16 @@ async function run({ from, count, seconds, ...how }: Arguments): Promise<Outcome
   const checksCoverage =
     fingerprints.length >= MIN_COVERAGE_SEEDS &&
     how.machine === 'kv' &&
-    !how.memoryStorage &&
+    (how.storage ?? 'virtual') === 'virtual' &&
     !how.memoryTransport
   return { failures, missing: checksCoverage ? coverage.missing : [] }
 }
 
-function formatFailure({ seed, violation, trace, plan }: Report, { machine }: Arguments): string {
+function formatFailure(
+  { seed, violation, trace, plan }: Report,
+  { machine, storage }: Arguments,
+): string {
+  const flags = `${machine === 'kv' ? '' : ` --machine ${machine}`}${storage ? ` --storage ${storage}` : ''}`
   return [
     '',
     ...trace,
@@ -106,7 +110,7 @@ function formatFailure({ seed, violation, trace, plan }: Report, { machine }: Ar
     violation?.why ?? '',
     '',
     `plan: ${JSON.stringify({ ...plan, troubles: undefined })}`,
-    `replay: pnpm sim --seed ${seed}${machine === 'kv' ? '' : ` --machine ${machine}`} --lines 1000`,
+    `replay: pnpm sim --seed ${seed}${flags} --lines 1000`,
   ].join('\n')
 }
 

@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import type { Machine } from './arguments.ts'
+import { simulatedLevelDb } from './level/plugin.ts'
 
 const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -20,6 +21,7 @@ export const PATCHES: string = join(root, 'apps/sim/mutations')
 const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
   C: 'core',
   G: 'groups',
+  S: 'kv',
   K: 'backup',
   L: 'liveness',
   R: 'replica',
@@ -96,7 +98,7 @@ export async function buildMutant(mutation: Mutation | null): Promise<Mutant> {
         ),
         join(root, 'apps/kv-server/node_modules'),
       ],
-      alias: { 'classic-level': join(directory, 'apps/sim/src/groups/no-leveldb.ts') },
+      plugins: [simulatedLevelDb(join(directory, 'apps/sim'))],
       // The backup simulation never loads the AWS SDK, which is slow to bundle.
       external: ['@aws-sdk/*'],
       // Provide `require` for CommonJS dependencies.

@@ -17,6 +17,7 @@ const USAGE = `Mutation testing: reintroduces known bugs one at a time and check
   pnpm mutations T5.1 T6            run mutations with these name prefixes
 
   --seeds 2000                      maximum seeds per mutant (default: 2000)
+  --from 101                        first seed (default: 1)
   --workers 2                       number of threads (default: one per core)
   --table FILE                      update the results table at the end of FILE`
 
@@ -91,6 +92,7 @@ async function passesUnchanged(chosen: readonly Mutation[]): Promise<boolean> {
 
 function parse(): {
   readonly names: readonly string[]
+  readonly from: number
   readonly seeds: number
   readonly workers: number
   readonly table: string | undefined
@@ -98,6 +100,7 @@ function parse(): {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
+      from: { type: 'string', default: '1' },
       seeds: { type: 'string', default: '2000' },
       workers: { type: 'string', default: `${availableParallelism()}` },
       table: { type: 'string' },
@@ -106,6 +109,7 @@ function parse(): {
   const table = values.table === undefined ? undefined : resolve(values.table)
   return {
     names: positionals,
+    from: atLeastOne('from', values.from),
     seeds: atLeastOne('seeds', values.seeds),
     workers: atLeastOne('workers', values.workers),
     table,

@@ -23,16 +23,20 @@ const SEED_TIMEOUT_MS = 120_000
 export async function simulateMutant(
   mutation: Mutation,
   { worker }: Mutant,
-  { seeds, workers }: { readonly seeds: number; readonly workers: number },
+  {
+    from = 1,
+    seeds,
+    workers,
+  }: { readonly from?: number; readonly seeds: number; readonly workers: number },
 ): Promise<MutationResult> {
   const startedAt = performance.now()
-  let next = 1
+  let next = from
   const limits = { timeoutMs: SEED_TIMEOUT_MS, threads: workers }
   const failures: { readonly seed: number; readonly rule: string }[] = []
   const work = async (): Promise<void> => {
     const thread = new Worker(worker, { workerData: { machine: mutation.machine, traceLines: 0 } })
     try {
-      while (failures.length === 0 && next <= seeds) {
+      while (failures.length === 0 && next < from + seeds) {
         const seed = next
         next += 1
         const rule = await violationOf(thread, seed, limits)
@@ -46,7 +50,7 @@ export async function simulateMutant(
   const seconds = (performance.now() - startedAt) / 1000
   // Report the lowest failing seed, regardless of completion order.
   const [found = null] = failures.sort((a, b) => a.seed - b.seed)
-  return { mutation, found, seeds: next - 1, seconds }
+  return { mutation, found, seeds: next - from, seconds }
 }
 
 /**

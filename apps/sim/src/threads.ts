@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import type { Report } from './report.ts'
-import type { Machine } from './arguments.ts'
+import type { Machine, StorageKind } from './arguments.ts'
 import { runSeed } from './run-seed.ts'
 
 /**
@@ -20,7 +20,7 @@ export interface SeedOptions {
   readonly machine: Machine
   /** Number of trace lines to keep. */
   readonly traceLines: number
-  readonly memoryStorage: boolean
+  readonly storage: StorageKind | undefined
   readonly memoryTransport: boolean
 }
 

@@ -10,6 +10,7 @@ import { simulateBackup } from './backup/simulate.ts'
 import { simulateCore } from './core/simulate.ts'
 import { simulateGroups } from './groups/simulate.ts'
 import { kvWorkload } from './kv-workload.ts'
+import { levelDisk, sharedLevelDisk } from './level/disk.ts'
 import { simulateLiveness } from './liveness/simulate.ts'
 import { simulateOperator } from './operator/simulate.ts'
 import { simulateMistakes } from './replicas/mistakes.ts'
@@ -22,11 +23,20 @@ import type { SeedOptions } from './threads.ts'
 // Skip stack trace capture, because injected faults cause thousands of expected errors.
 Error.stackTraceLimit = 0
 
-const { machine, traceLines, memoryStorage, memoryTransport } = workerData as SeedOptions
+const { machine, traceLines, storage, memoryTransport } = workerData as SeedOptions
+
+const DISKS = {
+  virtual: {},
+  memory: { storage: ({ sync }: StorageWorld) => memoryDisk({ sync }) },
+  level: { storage: levelDisk },
+  'shared-level': { storage: sharedLevelDisk },
+}
+
+/** The default storage of `kv`, by the seed modulo 5. Only virtual disks can be corrupted. */
+const KV_STORAGES = ['virtual', 'level', 'virtual', 'shared-level', 'virtual'] as const
 
 const how = {
   traceLines,
-  ...(memoryStorage ? { storage: ({ sync }: StorageWorld) => memoryDisk({ sync }) } : {}),
   ...(memoryTransport ? { transport: (world: TransportWorld) => memoryNetwork(world) } : {}),
 }
 
@@ -40,7 +50,9 @@ function run(seed: number): Promise<Report> {
   if (machine === 'tables') return simulateTables({ seed, traceLines })
   if (machine === 'mistakes') return simulateMistakes({ seed, traceLines })
   if (machine === 'replica') return simulateReplicas({ seed, traceLines })
-  return simulate(machine === 'kv' ? { seed, ...how, workload: kvWorkload() } : { seed, ...how })
+  if (machine === 'simple') return simulate({ seed, ...how, ...DISKS[storage ?? 'virtual'] })
+  const disks = DISKS[storage ?? KV_STORAGES[seed % KV_STORAGES.length] ?? 'virtual']
+  return simulate({ seed, ...how, ...disks, workload: kvWorkload() })
 }
 
 parentPort?.on('message', (seed: number) => {

@@ -9,7 +9,7 @@ const DEFAULTS = {
   seconds: ENDLESS,
   machine: 'kv',
   coverage: false,
-  memoryStorage: false,
+  storage: undefined,
   memoryTransport: false,
 }
 
@@ -54,7 +54,7 @@ describe('parseArguments', () => {
       keepGoing: true,
       machine: 'simple',
       coverage: true,
-      memoryStorage: true,
+      storage: 'memory',
       memoryTransport: false,
     })
   })

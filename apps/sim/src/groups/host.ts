@@ -12,8 +12,8 @@ import { type SharedLevelStorage, sharedStorageOn } from '@coracle/storage-level
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import { SequenceMachine } from '../harness/sequence-machine.ts'
+import { openEngine, type Table } from '../level/engine.ts'
 import { ELECTION_MS, TICK_MS, type World } from '../operator/world.ts'
-import { openEngine, type Table } from './engine.ts'
 
 /** The application's knowledge of the groups. */
 export interface Placement {
@@ -49,7 +49,7 @@ export class Groups {
       if (!process.isAlive()) await new Promise(() => {})
     }
     this.#host = host
-    this.disk = sharedStorageOn(openEngine(host.table, pause))
+    this.disk = sharedStorageOn(openEngine(host.table, { delay: pause, sync: pause }))
     this.#network = sharedTransport(process.transport(host.id), {
       id: host.id,
       peers: host.placement.peers(),

@@ -1,0 +1,44 @@
+/**
+ * Replaces `classic-level`, `node:fs` and `FinalizationRegistry` for storage-level in the simulator's
+ * bundles (see plugin.ts). Every directory appears empty, because the engine holds all data.
+ */
+import type { Engine } from './engine.ts'
+
+/** The engine that the next start opens, by directory. */
+export const engines: Map<string, Engine> = new Map()
+
+export function ClassicLevel(location: string): Engine {
+  return engines.get(location) ?? unsupported()
+}
+
+/** Garbage collection is not deterministic, so no callback ever runs. */
+export class FinalizationRegistry {
+  register(): void {}
+}
+
+export async function readdir(): Promise<string[]> {
+  return []
+}
+
+export async function realpath(path: string): Promise<string> {
+  return path
+}
+
+export async function mkdir(): Promise<void> {}
+
+async function missing(): Promise<never> {
+  throw Object.assign(new Error('no such file'), { code: 'ENOENT' })
+}
+
+function callBack(...args: unknown[]): void {
+  const callback = args.at(-1) as (error: null) => void
+  callback(null)
+}
+
+function unsupported(): never {
+  throw new Error('a simulation must not open a real database')
+}
+
+export { missing as readFile, missing as stat }
+export { callBack as open, callBack as fsync, callBack as close }
+export { unsupported as rename, unsupported as writeFile }
