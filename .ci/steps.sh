@@ -52,6 +52,11 @@ in_background() {
   set +m
 }
 
+stop_if_failed() { [ ! -f "$scratch/failures" ] || { finish; exit 1; }; }
+
+# Prints the long test files that only the nightly runs.
+slow_tests() { grep -v '^#' .ci/slow-tests.txt; }
+
 lower_priority() { renice -n 15 -p "$BASHPID" >/dev/null || echo 'these steps run at the usual priority'; }
 
 finish() {

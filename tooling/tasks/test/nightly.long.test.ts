@@ -1,20 +1,20 @@
-/** Tests the job runner of `.ci/nightly` on a copy whose commands are replaced with stubs. */
+/** Tests the scripts in `.ci` on a copy whose commands are replaced with stubs. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { appendFileSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '@coracle/tooling-vitest/workspace'
 import { describe, expect, onTestFinished, test } from 'vitest'
 
 /** Starts the script. `stubs` is shell code that redefines functions of `steps.sh`. */
-function start(args: string, stubs = '') {
+function start(args: string, stubs = '', script = 'nightly') {
   const copy = mkdtempSync(join(tmpdir(), 'coracle-nightly-'))
   onTestFinished(() => rmSync(copy, { recursive: true }))
   cpSync(join(ROOT, '.ci'), join(copy, '.ci'), { recursive: true })
   const defaults = 'prepare() { :; }; pnpm() { :; }; simulate() { :; }; on_node() { "${@:2}"; }'
   appendFileSync(join(copy, '.ci/steps.sh'), `${defaults}\n${stubs}\n`)
-  const child = spawn(join(copy, '.ci/nightly'), args.split(' ').filter(Boolean), {
+  const child = spawn(join(copy, '.ci', script), args.split(' ').filter(Boolean), {
     env: { ...process.env, TMPDIR: copy },
   })
   let output = ''
@@ -28,6 +28,14 @@ const run = (args: string, stubs?: string) => start(args, stubs).result
 const list = async (args: string) => (await run(`--list ${args}`)).output.trim().split('\n')
 const jobsIn = (output: string) => [...new Set(output.match(/(?<=^\[)[\w-]+/gm))]
 const PRINT_STEPS = 'step() { echo "${@:2}" | tee -a "$scratch/steps"; }'
+
+test.runIf(process.platform === 'linux')('.ci/run stops if the static checks fail', async () => {
+  const { code, output } = await start('', 'pnpm() { [ $1 != check ]; }', 'run').result
+  expect([code, output.split('=== all steps')[1]?.match(/^ +\d+ s +\w+/gm)]).toEqual([
+    1,
+    [expect.stringContaining('FAILED')],
+  ])
+})
 
 describe.runIf(process.platform === 'linux')('.ci/nightly', () => {
   test('runs every listed job in order by default', async () => {
@@ -48,6 +56,13 @@ describe.runIf(process.platform === 'linux')('.ci/nightly', () => {
     const { output } = await run(jobs.join(' '), stubs)
     const patches = output.match(/(?<=\] mutant ).*/g)?.map((name) => `${name}.patch`)
     expect(patches?.toSorted()).toEqual(readdirSync(join(ROOT, 'apps/sim/mutations')).toSorted())
+  })
+
+  test('the slow tests exist, and include none of the core packages', async () => {
+    const { output } = await run('slow-tests', PRINT_STEPS)
+    const files = output.match(/\S+\.test\.ts/g) ?? expect.unreachable()
+    expect(files.filter((file) => !existsSync(join(ROOT, file)))).toEqual([])
+    expect(files.join()).not.toMatch(/packages\/(raft-core|kv-state-machine|storage-|transport-)/)
   })
 
   test.each([
