@@ -144,9 +144,12 @@ test('loses no changes if the cluster is compacted during an archive outage', as
   await untilIdle(client, () => listFiles(to))
   const makeAvailable = await makeUnavailable(to)
   const { revision } = await client.put('during', '')
-  await until('the problem is reported', async () =>
-    Boolean((await fetchStatus(client))?.problem?.includes('saving changes')),
+  await until('saving fails', () =>
+    agent.events.some(({ message }) => message.includes('saving changes failed')),
   )
+  // The status names only the task that failed first.
+  await until('a problem is reported', async () => Boolean((await fetchStatus(client))?.problem))
+  await client.put('later', '')
   await client.compact(revision + 1)
   await makeAvailable()
   await saved(client)
