@@ -233,7 +233,6 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
     const { signal } = new AbortController()
     const loaded = stateMachine && (await data.loadSnapshot(stateMachine, signal))
     const durable = loaded !== undefined && 'persist' in loaded ? loaded : undefined
-    const synced = loaded !== undefined && 'saveSyncPoint' in loaded ? loaded : undefined
     // `firstCommands` needs the caller's state machine, whereas `durable` is a wrapper.
     const original = durable && (stateMachine as DurableStateMachine)
     const first: FirstCommands | undefined =
@@ -260,8 +259,7 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery> 
       members: membership.peers.filter((peer) => peer.id === id),
       commitUncertain: true,
       firstCommands: first,
-      ...(durable && { stateMachine: durable }),
-      ...(synced && { stateMachine: synced }),
+      ...(loaded && { stateMachine: loaded }),
     })
   })
 }

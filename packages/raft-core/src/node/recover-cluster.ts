@@ -17,9 +17,9 @@ import {
 } from '../types.ts'
 import { checkStorage, idFrom, peersFrom } from './arguments.ts'
 import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
-import { checkOwner, checkStateOwner } from './owner.ts'
-import { checkDurableSnapshot, checkStoredSnapshot, newerOf } from './restore-state.ts'
-import { isSynced, loadSyncPoint } from './sync-point.ts'
+import { checkNoGap, inspectState } from './inspect-state.ts'
+import { checkOwner } from './owner.ts'
+import { indexOf } from './snapshots/state-snapshots.ts'
 
 /**
  * Recovery increases the term by this amount, to fence off old members that are still running.
@@ -28,6 +28,11 @@ import { isSynced, loadSyncPoint } from './sync-point.ts'
  * @internal
  */
 export const RECOVERY_TERM_STEP = 1_000_000
+
+const NO_STATE_MACHINE =
+  'the storage has no snapshot of the earlier entries; nothing was changed. They are in the files ' +
+  "of this member's state machine, which is durable or has sync points: keep those files, and " +
+  'pass that state machine as stateMachine'
 
 export interface RecoveryOptions {
   /** The id of the surviving member that owns the storage. */
@@ -105,29 +110,22 @@ export async function recoverCluster(
   idFrom('id', options.id)
   peersFrom('members', options.members)
   checkOptional(options, { commitUncertain: 'boolean', firstCommands: 'function' })
-  const { stateMachine, firstCommands } = options
-  const synced = stateMachine && isSynced(stateMachine) ? stateMachine : undefined
-  const durable = synced ? undefined : (stateMachine as DurableStateMachine | undefined)
-  if (durable) checkMethods('stateMachine', durable, ['loadSnapshot'])
+  const { id, stateMachine, firstCommands } = options
+  if (stateMachine) checkMethods('stateMachine', stateMachine, ['apply'])
   const stored = await storage.load()
-  checkOwner(stored, options.id)
+  checkOwner(stored, id)
   const { signal } = new AbortController()
-  const own = (await durable?.loadSnapshot({ signal })) ?? null
-  checkStateOwner(stored, own)
-  const snapshot = newerOf(
-    synced ? loadSyncPoint(stored, synced, options.id) : own,
-    stored.snapshot,
-  )
-  if (stateMachine) checkDurableSnapshot(stored, snapshot)
-  else checkStoredSnapshot(stored)
-  const survivor = restoreProtocol({ ...stored, snapshot }, options.id)
+  const state = stateMachine && (await inspectState(stateMachine, { id, stored, signal }))
+  const snapshot = state?.snapshot ?? stored.snapshot
+  checkNoGap(stored, snapshot, NO_STATE_MACHINE)
+  const survivor = restoreProtocol({ ...stored, snapshot }, id)
   const { append } = survivor.effects()
   const previous = survivor.membership
   check(survivor, options)
   const membership = recoveredMembership(previous, options.members)
   const position = { term: survivor.term + RECOVERY_TERM_STEP, index: survivor.lastIndex + 1 }
   // The survivor votes for itself, so that no other node can win this term.
-  const hardState = { term: position.term, votedFor: options.id, commitIndex: position.index }
+  const hardState = { term: position.term, votedFor: id, commitIndex: position.index }
   const batch: AppendBatch = {
     // The node may have crashed after storing a snapshot but before truncating its log. If so,
     // truncate the log now.
@@ -137,7 +135,8 @@ export async function recoverCluster(
   }
   await storage.append(batch)
   if (firstCommands) {
-    const appliedIndex = own?.position.index ?? 0
+    const durable = state?.durable
+    const appliedIndex = durable ? indexOf(state.own) : 0
     const data = {
       storage,
       snapshot: stored.snapshot,

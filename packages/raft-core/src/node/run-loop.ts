@@ -1,5 +1,4 @@
 import { bindContext } from '../async-context.ts'
-import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage } from '../contracts/storage.ts'
 import type { Transport } from '../contracts/transport.ts'
@@ -24,8 +23,8 @@ import { Operations } from './operations.ts'
 import { Proposals } from './proposals.ts'
 import { Reads } from './reads.ts'
 import type { Applied, ProposeOptions, ReadOptions, Waiting } from './requests.ts'
-import { Snapshots, stateSnapshotsOf } from './snapshots/snapshots.ts'
-import type { SnapshotInterval } from './snapshots/state-snapshots.ts'
+import { Snapshots } from './snapshots/snapshots.ts'
+import type { SnapshotInterval, StateAdapter } from './snapshots/state-snapshots.ts'
 import { type NodeStatus, statusOf } from './status.ts'
 import { Ticker } from './ticker.ts'
 import { Scheduler } from './scheduler.ts'
@@ -41,7 +40,8 @@ export interface RunLoopDependencies<Result> {
   readonly raft: Raft
   readonly storage: Storage
   readonly transport: Transport
-  readonly stateMachine: StateMachine<Result> | DurableStateMachine<Result>
+  readonly stateMachine: Pick<StateMachine<Result>, 'apply'>
+  readonly adapter: Pick<StateAdapter<Result>, 'snapshots'>
   readonly environment: Environment
   readonly options: NodeOptions
   readonly trace: Trace | null
@@ -128,7 +128,7 @@ export class RunLoop<Result> {
     this.operations = new Operations({ raft, scheduler, ticker, options, transport })
     const writes = new WriteQueue(storage, (work) => lifetime.spawn(work))
     this.#writes = writes
-    const snapshots = stateSnapshotsOf({ ...parts, lifetime, scheduler })
+    const snapshots = parts.adapter.snapshots({ raft, storage, lifetime, scheduler })
     const applier = new Applier({ ...parts, snapshots, proposals: this.#proposals })
     this.#applier = applier
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }

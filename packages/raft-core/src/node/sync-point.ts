@@ -22,11 +22,12 @@ interface SyncPoint extends DurableSnapshotMeta {
   readonly node: NodeId
 }
 
-export type SyncedStateMachine = StateMachine & Required<Pick<StateMachine, 'saveSyncPoint'>>
+export type SyncedStateMachine<Result = unknown> = StateMachine<Result> &
+  Required<Pick<StateMachine, 'saveSyncPoint'>>
 
-export function isSynced(
-  machine: StateMachine | DurableStateMachine,
-): machine is SyncedStateMachine {
+export function isSynced<Result>(
+  machine: StateMachine<Result> | DurableStateMachine<Result>,
+): machine is SyncedStateMachine<Result> {
   return !isDurable(machine) && machine.saveSyncPoint !== undefined
 }
 
@@ -64,8 +65,8 @@ export function loadSyncPoint(
   if (durableIndex > lastIndex)
     reject(`the state has data up to entry ${durableIndex}, but the log ends at ${lastIndex}`)
   if (point === null || needsRestore) return null
-  const { position, membership, membershipIndex } = point
-  return { position, membership, membershipIndex }
+  const { position, membership, membershipIndex, clusterId } = point
+  return { position, membership, membershipIndex, ...(clusterId !== undefined && { clusterId }) }
 }
 
 function decodeSyncPoint(text: string | null | undefined): SyncPoint | null {

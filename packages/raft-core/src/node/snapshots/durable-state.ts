@@ -3,12 +3,23 @@ import type {
   DurableStateMachine,
 } from '../../contracts/durable-state-machine.ts'
 import type { StoredSnapshot } from '../../contracts/storage.ts'
+import { assert } from '../../errors.ts'
 import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
-import type { Raft } from '../../protocol/raft.ts'
 import type { ClusterId, SnapshotMeta } from '../../types.ts'
-import type { Lifetime } from '../lifetime.ts'
+import { wrapDurableStateMachine } from '../../wrap.ts'
+import { checkStateOwner } from '../owner.ts'
+import { discardSnapshot } from './memory-state.ts'
 import { ResumableChunks } from './resumable-chunks.ts'
-import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
+import { untilAborted } from './snapshot-stream.ts'
+import {
+  FIND_THE_STATE,
+  indexOf,
+  type Inspection,
+  type RunningNode,
+  type SnapshotInterval,
+  type StateAdapter,
+  type StateSnapshots,
+} from './state-snapshots.ts'
 
 /**
  * A new snapshot is taken only after the log has grown by
@@ -32,20 +43,45 @@ export function withClusterId(
   return { position, membership, membershipIndex, ...(isKnown ? { clusterId } : {}) }
 }
 
-/** Snapshot handling for a durable state machine, which stores its own snapshots. */
-export class DurableState implements StateSnapshots {
+/** The adapter for a durable state machine, which stores its own snapshots. */
+export async function durableAdapter<Result>(
+  machine: DurableStateMachine<Result>,
+  { stored, signal }: Inspection,
+): Promise<StateAdapter<Result>> {
+  const own = await machine.loadSnapshot({ signal })
+  checkStateOwner(stored, own)
+  return {
+    machine: wrapDurableStateMachine(machine, { loadSnapshot: async () => own }),
+    durable: machine,
+    own,
+    describeGap: (index) =>
+      `the newest snapshot of the state machine ends at ${index}: ${FIND_THE_STATE}`,
+    // The storage has a snapshot after a backup was restored, or if the state was in memory before.
+    async start(storage) {
+      const storedIndex = indexOf(stored.snapshot)
+      if (storedIndex > indexOf(own)) {
+        const source = await storage.readSnapshot()
+        assert(source !== null, 'the snapshot returned by load is readable')
+        const meta = withClusterId(source.meta, stored.owner?.cluster ?? null)
+        await machine.writeSnapshot(meta, untilAborted(source.chunks, signal))
+        await machine.adopt({ signal })
+      }
+      if (storedIndex > 0) await discardSnapshot(storage)
+      return { appliedIndex: Math.max(storedIndex, indexOf(own)), interval: 0 }
+    },
+    snapshots: (node) => new DurableState(machine, node),
+  }
+}
+
+class DurableState implements StateSnapshots {
   readonly needsInitial: boolean
   readonly isReadingState = false
   readonly #machine: DurableStateMachine
-  readonly #lifetime: Pick<Lifetime, 'signal' | 'spawn'>
-  readonly #raft: Pick<Raft, 'clusterId'>
+  readonly #lifetime: RunningNode['lifetime']
+  readonly #raft: RunningNode['raft']
   #receiving: Receiving | null = null
 
-  constructor(
-    machine: DurableStateMachine,
-    lifetime: Pick<Lifetime, 'signal' | 'spawn'>,
-    raft: Pick<Raft, 'clusterId'>,
-  ) {
+  constructor(machine: DurableStateMachine, { lifetime, raft }: RunningNode) {
     this.#raft = raft
     this.#machine = machine
     this.needsInitial = machine.needsInitialSnapshot === true

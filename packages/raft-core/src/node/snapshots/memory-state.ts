@@ -3,9 +3,38 @@ import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
 import { assert, InvariantError } from '../../errors.ts'
 import { bootstrapMembership, ORIGIN, type SnapshotMeta } from '../../types.ts'
-import type { Scheduler } from '../scheduler.ts'
 import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
-import { type SnapshotInterval, SnapshotReadError, type StateSnapshots } from './state-snapshots.ts'
+import {
+  indexOf,
+  type Inspection,
+  type RunningNode,
+  type SnapshotInterval,
+  SnapshotReadError,
+  type StateAdapter,
+  type StateSnapshots,
+} from './state-snapshots.ts'
+
+/** The adapter for a state machine whose snapshots are kept in the Raft storage. */
+export function memoryAdapter<Result>(
+  machine: StateMachine<Result>,
+  { stored, signal }: Inspection,
+): StateAdapter<Result> {
+  return {
+    machine,
+    own: null,
+    describeGap: () =>
+      'the storage has no snapshot of the earlier entries; nothing was changed. If this node last ' +
+      'ran with a state machine that is durable (on-disk) or has sync points, the state is in its ' +
+      'files: pass that state machine as stateMachine. Otherwise, replace this member',
+    async start(storage) {
+      const durableIndex = machine.durableIndex ?? 0
+      const appliedIndex = indexOf(stored.snapshot)
+      if (durableIndex >= appliedIndex) return { appliedIndex: durableIndex, interval: 0 }
+      return { appliedIndex, interval: await restoreSnapshot(storage, machine, signal) }
+    },
+    snapshots: (node) => new MemoryState(machine, node),
+  }
+}
 
 /**
  * Handles snapshots for an in-memory state machine. Each snapshot contains the full state. To limit
@@ -16,13 +45,13 @@ export class MemoryState implements StateSnapshots {
   readonly #storage: Storage
   readonly #machine: StateMachine
   readonly #signal: AbortSignal
-  readonly #scheduler: Scheduler
+  readonly #scheduler: RunningNode['scheduler']
   #isReadingState = false
 
-  constructor(storage: Storage, machine: StateMachine, signal: AbortSignal, scheduler: Scheduler) {
+  constructor(machine: StateMachine, { storage, lifetime, scheduler }: RunningNode) {
     this.#storage = storage
     this.#machine = machine
-    this.#signal = signal
+    this.#signal = lifetime.signal
     this.#scheduler = scheduler
   }
 

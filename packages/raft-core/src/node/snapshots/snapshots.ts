@@ -1,6 +1,3 @@
-import { type DurableStateMachine, isDurable } from '../../contracts/durable-state-machine.ts'
-import type { StateMachine } from '../../contracts/state-machine.ts'
-import type { Storage } from '../../contracts/storage.ts'
 import type { OpenSnapshot, Transport } from '../../contracts/transport.ts'
 import type { Environment } from '../../environment.ts'
 import { RaftError } from '../../errors.ts'
@@ -13,18 +10,14 @@ import type { Warn } from '../../warnings.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Waiting } from '../requests.ts'
 import type { SnapshotProgress } from '../status.ts'
-import { isSynced } from '../sync-point.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
 import type { WriteQueue } from '../write-queue.ts'
-import { DurableState } from './durable-state.ts'
 import { LogRetention } from './log-retention.ts'
-import { MemoryState } from './memory-state.ts'
 import { type Restorer, SnapshotReceiver } from './receive-snapshots.ts'
 import { SnapshotSender } from './send-snapshots.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import type { SnapshotInterval, StateSnapshots } from './state-snapshots.ts'
-import { SyncedState } from './synced-state.ts'
 import { type AppliedState, SnapshotTaker } from './take-snapshots.ts'
 
 /**
@@ -126,19 +119,4 @@ export class Snapshots {
     const failed = await receiving
     if (failed !== null) throw failed.failure
   }
-}
-
-/** Creates the snapshot adapter for the kind of state machine. */
-export function stateSnapshotsOf(parts: {
-  readonly raft: Raft
-  readonly storage: Storage
-  readonly stateMachine: StateMachine | DurableStateMachine
-  readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
-  readonly scheduler: Scheduler
-}): StateSnapshots {
-  const { storage, stateMachine, lifetime, scheduler } = parts
-  if (isDurable(stateMachine)) return new DurableState(stateMachine, lifetime, parts.raft)
-  const copies = new MemoryState(storage, stateMachine, lifetime.signal, scheduler)
-  if (!isSynced(stateMachine)) return copies
-  return new SyncedState({ ...parts, machine: stateMachine, copies })
 }

@@ -1,5 +1,62 @@
-import type { StoredSnapshot } from '../../contracts/storage.ts'
-import type { SnapshotMeta } from '../../types.ts'
+/** The interface of the adapters for the three kinds of state machine. */
+import type {
+  DurableSnapshotMeta,
+  DurableStateMachine,
+} from '../../contracts/durable-state-machine.ts'
+import type { StateMachine } from '../../contracts/state-machine.ts'
+import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts'
+import type { Raft } from '../../protocol/raft.ts'
+import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
+import type { Lifetime } from '../lifetime.ts'
+import type { Scheduler } from '../scheduler.ts'
+
+/** What an adapter compares the state machine with. */
+export interface Inspection {
+  /** Undefined if the storage is empty, and the node has no id yet. */
+  readonly id: NodeId | undefined
+  /** The result of loading the storage. */
+  readonly stored: Stored
+  readonly signal: AbortSignal
+}
+
+/** Everything that depends on the kind of state machine. Creating an adapter changes no data. */
+export interface StateAdapter<Result> {
+  /** The state machine in a form that can be inspected again. */
+  readonly machine: StateMachine<Result> | DurableStateMachine<Result>
+  /** The original state machine, if it stores its own snapshots. */
+  readonly durable?: DurableStateMachine<Result>
+  /** The state machine's own snapshot or sync point, or null if it has no usable one. */
+  readonly own: DurableSnapshotMeta | null
+  /** Says that the state ends at `index`, before the start of the log, and what to do. */
+  describeGap(index: LogIndex): string
+  /** Restores the snapshot in the storage, if the state needs it. Called once, at startup. */
+  start(storage: Storage): Promise<StartedState>
+  /** Creates the snapshot handling of the running node. */
+  snapshots(node: RunningNode): StateSnapshots
+}
+
+export interface StartedState {
+  /** The last index applied to the state machine. */
+  readonly appliedIndex: LogIndex
+  /** 0 if unknown. */
+  readonly interval: SnapshotInterval
+}
+
+export interface RunningNode {
+  readonly raft: Pick<Raft, 'id' | 'clusterId'>
+  readonly storage: Storage
+  readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
+  readonly scheduler: Scheduler
+}
+
+export function indexOf(snapshot: SnapshotMeta | null): LogIndex {
+  return snapshot?.position.index ?? 0
+}
+
+/** The advice for a state machine whose own files are missing or outdated. */
+export const FIND_THE_STATE: string =
+  'start the node with the state that belongs to its log. If that state is lost, replace this ' +
+  'member, or restore a backup if no other member is left'
 
 /**
  * How many bytes the log must grow between two snapshots. The value increases with the snapshot

@@ -1,20 +1,55 @@
-import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
+import type { StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
-import type { Raft } from '../../protocol/raft.ts'
 import type { SnapshotMeta } from '../../types.ts'
-import type { Scheduler } from '../scheduler.ts'
-import { encodeSyncPoint, type SyncedStateMachine } from '../sync-point.ts'
+import { encodeSyncPoint, loadSyncPoint, type SyncedStateMachine } from '../sync-point.ts'
 import { withClusterId } from './durable-state.ts'
-import { discardSnapshot, type MemoryState } from './memory-state.ts'
-import { type SnapshotInterval, SnapshotReadError, type StateSnapshots } from './state-snapshots.ts'
+import { discardSnapshot, MemoryState, restoreSnapshot } from './memory-state.ts'
+import {
+  FIND_THE_STATE,
+  indexOf,
+  type Inspection,
+  type RunningNode,
+  type SnapshotInterval,
+  SnapshotReadError,
+  type StateAdapter,
+  type StateSnapshots,
+} from './state-snapshots.ts'
 
-interface Dependencies {
-  readonly raft: Pick<Raft, 'id' | 'clusterId'>
-  readonly storage: Storage
+/** The adapter for a state machine that syncs its own database. */
+export function syncedAdapter<Result>(
+  machine: SyncedStateMachine<Result>,
+  { id, stored, signal }: Inspection,
+): StateAdapter<Result> {
+  const own = loadSyncPoint(stored, machine, id)
+  return {
+    machine,
+    own,
+    describeGap: (index) =>
+      `the newest sync point of the state machine ends at ${index}: ${FIND_THE_STATE}`,
+    // The storage has a newer snapshot only if a restore is pending: after a crash, a backup restore
+    // or an import, or when sync points are first used.
+    async start(storage) {
+      const copy = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
+      let appliedIndex = Math.max(machine.durableIndex ?? 0, indexOf(own))
+      if (own === null && copy !== null) {
+        assert(id !== undefined, 'a node has an id when it starts')
+        await restoreSnapshot(storage, machine, signal)
+        const meta = withClusterId(copy, stored.owner?.cluster ?? null)
+        await machine.saveSyncPoint(encodeSyncPoint(id, meta))
+        appliedIndex = indexOf(copy)
+      }
+      if (copy !== null) await discardSnapshot(storage)
+      return { appliedIndex, interval: 0 }
+    },
+    snapshots: (node) =>
+      new SyncedState({ ...node, machine, copies: new MemoryState(machine, node) }),
+  }
+}
+
+interface Dependencies extends RunningNode {
   readonly machine: SyncedStateMachine
   /** Copies snapshots between the state machine and the storage. */
   readonly copies: MemoryState
-  readonly scheduler: Scheduler
 }
 
 /**
@@ -22,7 +57,7 @@ interface Dependencies {
  * only temporarily, to send or restore it. It is discarded after the next sync point, and before the
  * log is compacted further, so a restart can always fall back on a snapshot that it finds.
  */
-export class SyncedState implements StateSnapshots {
+class SyncedState implements StateSnapshots {
   readonly needsInitial = true
   readonly #parts: Dependencies
   /** The snapshot in the storage. A node discards any snapshot at startup. */
