@@ -69,6 +69,30 @@ export class RaftError extends Error {
 }
 
 /**
+ * Throw this error from `apply`, before changing the state, for a command that this version of the
+ * application does not know. The node stops, and applies the command once it has been upgraded.
+ *
+ * @example
+ * default: throw new UnknownCommandError(command.type)
+ */
+export class UnknownCommandError extends Error {
+  static {
+    recognizeCopies(this, 'UnknownCommandError')
+  }
+
+  override readonly name = 'UnknownCommandError'
+
+  /** `type` identifies the kind of command. It appears in the message, so omit private data. */
+  constructor(type: unknown) {
+    super(
+      `the command ${JSON.stringify(String(type).slice(0, 100))} belongs to a later release than this ` +
+        "member's. Skipping it would make this member diverge from the cluster. No data is lost: " +
+        'upgrade this member and restart it',
+    )
+  }
+}
+
+/**
  * Thrown when an internal invariant is violated. The node stops rather than continuing with invalid
  * state.
  */

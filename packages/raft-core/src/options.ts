@@ -172,6 +172,9 @@ export interface NodeOptions extends ProtocolOptions {
   /**
    * Number of trailing log entries retained after a snapshot, so that slow followers can catch up.
    * Default 5000.
+   *
+   * With sync points, a leader also retains the entries that a lagging follower lacks, up to
+   * `keepBytes`, to avoid copying the database. A value below the default turns that off.
    */
   readonly keepEntries: number
   /**
@@ -180,6 +183,8 @@ export interface NodeOptions extends ProtocolOptions {
    */
   readonly keepBytes: number
 }
+
+export const DEFAULT_KEEP_ENTRIES = 5_000
 
 const DEFAULTS: NodeOptions = {
   electionTicks: 10,
@@ -210,7 +215,7 @@ const DEFAULTS: NodeOptions = {
   snapshotEntries: 0,
   snapshotAgeMs: 3_600_000,
   partialSnapshotTicks: 600,
-  keepEntries: 5_000,
+  keepEntries: DEFAULT_KEEP_ENTRIES,
   keepBytes: 256 << 20,
 }
 

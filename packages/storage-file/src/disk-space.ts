@@ -1,6 +1,6 @@
 /** Tracks disk space and file descriptor exhaustion so that it can be reported to the operator. */
-import { AbortScope } from '@coracle/raft-core'
-import { isFull, type WaitForSpace } from './full-disk.ts'
+import { AbortScope, isDiskFull } from '@coracle/raft-core'
+import type { WaitForSpace } from './full-disk.ts'
 
 /** @internal */
 export interface DiskSpace extends WaitForSpace, Disposable {
@@ -37,7 +37,7 @@ export function diskSpace(log: ShortageLog, stop?: AbortSignal): DiskSpace {
     warnings: () =>
       [space, descriptors].filter(({ waiting }) => waiting > 0).map(({ began }) => began),
     onFull(error) {
-      const shortage = isFull(error) ? space : descriptors
+      const shortage = isDiskFull(error) ? space : descriptors
       shortage.waiting += 1
       if (shortage.waiting === 1) log.began(shortage.began, error)
       return () => {

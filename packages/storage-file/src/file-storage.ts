@@ -87,9 +87,9 @@ export class FileStorage implements Storage {
   async writeSnapshot(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
-    { after = 0 }: { readonly after?: number } = {},
+    { after = 0, isDisposable = false }: Parameters<Storage['writeSnapshot']>[2] = {},
   ): Promise<void> {
-    await this.#lifecycle.opened.snapshots.write(meta, chunks, { after })
+    await this.#lifecycle.opened.snapshots.write(meta, chunks, { after, isDisposable })
   }
 
   async dropUnfinished(): Promise<void> {

@@ -1,5 +1,6 @@
 import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
+import { isDiskFull } from '@coracle/raft-core'
 
 /**
  * Makes writes wait and retry, instead of failing, when disk space or file descriptors run out. The
@@ -50,17 +51,13 @@ export function hasAmpleSpace(location: string): Promise<boolean> {
   )
 }
 
-export function isFull(error: unknown): boolean {
-  return hasCode(error, ['ENOSPC', 'EDQUOT'])
-}
-
 export function lacksDescriptors(error: unknown): boolean {
   return hasCode(error, ['EMFILE', 'ENFILE'])
 }
 
 /** Whether an error is a transient lack of disk space or file descriptors. */
 export function isResourceExhausted(error: unknown): boolean {
-  return isFull(error) || lacksDescriptors(error)
+  return isDiskFull(error) || lacksDescriptors(error)
 }
 
 function hasCode(error: unknown, codes: readonly unknown[]): boolean {

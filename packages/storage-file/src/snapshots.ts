@@ -1,7 +1,8 @@
-import { type FileHandle, open, rm, stat } from 'node:fs/promises'
+import { type FileHandle, open, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import {
+  checkSpaceForSnapshot,
   corruptionError,
   type SnapshotMeta,
   type StorageError,
@@ -75,7 +76,7 @@ export class SnapshotFiles {
   async write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
-    { after }: { readonly after: number },
+    { after, isDisposable }: { readonly after: number; readonly isDisposable: boolean },
   ): Promise<void> {
     const { location, manifest, waitForSpace } = this.#parts
     const keptBytes = this.#unfinished?.bytes ?? 0
@@ -83,7 +84,7 @@ export class SnapshotFiles {
       throw new RangeError(`cannot resume after ${after} bytes: ${keptBytes} bytes were kept`)
     if (after === 0) await this.dropUnfinished()
     this.#unfinished ??= await attempt(location, () =>
-      SnapshotWriter.create(this.#parts, this.#nextFile++),
+      SnapshotWriter.create({ ...this.#parts, isDisposable }, this.#nextFile++),
     )
     const draft = this.#unfinished
     const name = snapshotName(draft.number)
@@ -175,13 +176,18 @@ export class SnapshotFiles {
   }
 }
 
+interface WriterParts extends SnapshotParts {
+  /** If true, the writer leaves space for the log, and does not wait for more. */
+  readonly isDisposable: boolean
+}
+
 /** A snapshot that is being written. */
 class SnapshotWriter {
   readonly number: number
   /** The number of bytes received. */
   bytes = 0
   readonly #path: string
-  readonly #parts: SnapshotParts
+  readonly #parts: WriterParts
   readonly #handle: FileHandle
   /** Buffer for the current chunk and its checksum. */
   readonly #chunk = Buffer.allocUnsafeSlow(CHECKSUM_BYTES + CHUNK_BYTES)
@@ -191,7 +197,7 @@ class SnapshotWriter {
   readonly #sync: BackgroundSync | null
 
   private constructor(
-    parts: SnapshotParts,
+    parts: WriterParts,
     file: { readonly number: number; readonly path: string; readonly handle: FileHandle },
   ) {
     this.#parts = parts
@@ -201,7 +207,7 @@ class SnapshotWriter {
     this.#sync = parts.fsync ? new BackgroundSync(file.handle) : null
   }
 
-  static async create(parts: SnapshotParts, number: number): Promise<SnapshotWriter> {
+  static async create(parts: WriterParts, number: number): Promise<SnapshotWriter> {
     const path = join(parts.location, snapshotName(number))
     const handle = await retryOnExhaustion(parts.waitForSpace, () => open(path, 'w', 0o600))
     return new SnapshotWriter(parts, { number, path, handle })
@@ -239,7 +245,10 @@ class SnapshotWriter {
     this.#checksum = crc32(piece.subarray(CHECKSUM_BYTES), this.#checksum)
     piece.writeUInt32LE(this.#checksum)
     const position = this.#chunkCount * this.#chunk.byteLength
-    await retryOnExhaustion(this.#parts.waitForSpace, () =>
+    const { location, waitForSpace, isDisposable } = this.#parts
+    const fileSystem = isDisposable && position > 0 && (await statfs(location).catch(() => null))
+    if (fileSystem) checkSpaceForSnapshot(location, fileSystem, position)
+    await retryOnExhaustion(isDisposable ? undefined : waitForSpace, () =>
       writeFully(this.#handle, piece, position),
     )
     this.#filled = 0

@@ -1,9 +1,15 @@
 import { randomBytes } from 'node:crypto'
-import { assert, corruptionError, RaftError, type StorageError } from '@coracle/raft-core'
+import {
+  assert,
+  corruptionError,
+  isDiskFull,
+  RaftError,
+  type StorageError,
+} from '@coracle/raft-core'
 import type { Disk } from './disk.ts'
 import { attempt, ioFailed, type OnError } from './errors.ts'
 import { readFully } from './files.ts'
-import { isFull, isResourceExhausted, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
+import { isResourceExhausted, type WaitForSpace, retryOnExhaustion } from './full-disk.ts'
 import { formatFileName, type LogFile, LogFiles } from './log-files.ts'
 import { type Manifest, MARKER_BYTES, type SegmentInfo } from './manifest.ts'
 import type { RecordExtent } from './entry-index.ts'
@@ -242,7 +248,7 @@ export class WriteAheadLog {
     // Sparse files and copy-on-write file systems can still run out of space here. Retry both the
     // write and the fsync, because the kernel may have discarded the dirty pages.
     const retry = (cause: unknown): Promise<RecordExtent> =>
-      waitForSpace !== undefined && isFull(cause)
+      waitForSpace !== undefined && isDiskFull(cause)
         ? retryOnExhaustion(waitForSpace, async () => write()).then(advance, fail)
         : fail(cause)
     try {

@@ -1,5 +1,6 @@
+import type { StatsFs } from 'node:fs'
 import { crc32 } from 'node:zlib'
-import { corruptionError, StorageError } from '@coracle/raft-core'
+import { checkSpaceForSnapshot, corruptionError, StorageError } from '@coracle/raft-core'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { Engine } from './engine.ts'
 import { keyName, type KeyRange } from './keys.ts'
@@ -18,6 +19,12 @@ export interface Batch {
   delete(key: Uint8Array): void
 }
 
+interface DatabaseOptions {
+  readonly sync: boolean
+  /** Resolves with null if the free space is unknown. */
+  readonly statfs?: () => Promise<StatsFs | null>
+}
+
 /** The records of one storage: an entire database, or one group's part of it. */
 export type Keyspace = Pick<Database, keyof Database>
 
@@ -30,14 +37,16 @@ export class Database {
   readonly location: string
   readonly #engine: Engine
   readonly #sync: boolean
+  readonly #statfs: DatabaseOptions['statfs']
   /** Shared by all values, because large allocations trigger major garbage collections. */
   readonly #writer = new Writer()
   #failure: StorageError | null = null
 
-  constructor(location: string, engine: Engine, options: { readonly sync: boolean }) {
+  constructor(location: string, engine: Engine, options: DatabaseOptions) {
     this.location = location
     this.#engine = engine
     this.#sync = options.sync
+    this.#statfs = options.statfs
   }
 
   /** The decoded value, or undefined if the key does not exist. */
@@ -102,6 +111,15 @@ export class Database {
    */
   fail(error: unknown): void {
     if (error instanceof StorageError) this.#failure ??= error
+  }
+
+  /**
+   * Rejects if a disposable snapshot must not grow. It cannot simply be written until the disk is full,
+   * because LevelDB accepts no write after a failed one.
+   */
+  async checkSpace(writtenBytes: number): Promise<void> {
+    const fileSystem = await this.#statfs?.()
+    if (fileSystem) checkSpaceForSnapshot(this.location, fileSystem, writtenBytes)
   }
 
   /** Runs a LevelDB compaction to reclaim space from deleted and overwritten values. */

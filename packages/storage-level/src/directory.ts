@@ -1,4 +1,4 @@
-import { mkdir, readdir, stat } from 'node:fs/promises'
+import { mkdir, readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   corruptionError,
@@ -51,7 +51,10 @@ export async function openDirectory(
   await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
   const engine = options.createEngine(location)
   await attempt(location, () => engine.open())
-  const database = new Database(location, engine, { sync: options.fsync })
+  const database = new Database(location, engine, {
+    sync: options.fsync,
+    statfs: () => statfs(location).catch(() => null),
+  })
   try {
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
     if (options.fsync) await attempt(location, () => syncPath(location))

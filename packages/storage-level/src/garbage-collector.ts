@@ -25,6 +25,18 @@ export class GarbageCollector {
     this.#work ??= this.#collect()
   }
 
+  /** Deletes the ranges, and resolves when their space is freed. That rewrites nearby records too. */
+  async reclaim(ranges: readonly KeyRange[]): Promise<void> {
+    const start = ranges[0]?.gte
+    if (start === undefined) return
+    // Flush the memtable first. LevelDB would otherwise write the data and its tombstones to one table in
+    // the lowest level, which a manual compaction skips.
+    await this.#database.rewrite({ gte: start, lt: start })
+    for (const range of ranges) this.add(range)
+    await this.done()
+    for (const range of ranges) if (!this.#stopping) await this.#database.rewrite(range)
+  }
+
   /** Resolves when all ranges added so far are deleted. */
   async done(): Promise<void> {
     await this.#work

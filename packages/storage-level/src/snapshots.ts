@@ -1,4 +1,4 @@
-import type { SnapshotMeta, StoredSnapshot } from '@coracle/raft-core'
+import { isDiskFull, type SnapshotMeta, type StoredSnapshot } from '@coracle/raft-core'
 import { checkBytes } from '@coracle/raft-core/checks'
 import {
   type Reader,
@@ -77,17 +77,18 @@ export class LevelSnapshots {
   async write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
-    { after }: { readonly after: number },
+    { after, isDisposable }: { readonly after: number; readonly isDisposable: boolean },
   ): Promise<void> {
     const keptBytes = this.#unfinished?.bytes ?? 0
     if (after !== 0 && after !== keptBytes)
       throw new RangeError(`cannot resume after ${after} bytes: ${keptBytes} bytes are kept`)
     if (after === 0) this.dropUnfinished()
-    const draft = this.#unfinished ?? new SnapshotWriter(this.#database, this.#nextGeneration++)
+    const draft =
+      this.#unfinished ?? new SnapshotWriter(this.#database, this.#nextGeneration++, isDisposable)
     this.#unfinished = draft
     for await (const chunk of chunks) {
       checkBytes('a chunk', chunk)
-      await draft.add(chunk)
+      await draft.add(chunk).catch((error: unknown) => this.#freeSpace(draft, error))
     }
     const stored = { meta, ...(await draft.finish()) }
     this.#unfinished = null
@@ -97,6 +98,14 @@ export class LevelSnapshots {
     const old = this.#newest
     this.#newest = stored
     if (old !== null) this.#removeUnlessRead(old.generation)
+  }
+
+  /** Rethrows `error`. Deleting the chunks of a snapshot that did not fit would not free their space. */
+  async #freeSpace({ generation }: SnapshotWriter, error: unknown): Promise<never> {
+    if (!isDiskFull(error)) throw error
+    this.#unfinished = null
+    await this.#collector.reclaim([chunkKeys(generation, generation + 1)])
+    throw error
   }
 
   /** Discards any partially written snapshot. */
@@ -157,12 +166,14 @@ class SnapshotWriter {
   /** The number of bytes received so far. */
   bytes = 0
   readonly #database: Keyspace
+  readonly #isDisposable: boolean
   #chunkCount = 0
   readonly #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
   #filled = 0
 
-  constructor(database: Keyspace, generation: number) {
+  constructor(database: Keyspace, generation: number, isDisposable: boolean) {
     this.#database = database
+    this.#isDisposable = isDisposable
     this.generation = generation
   }
 
@@ -172,7 +183,9 @@ class SnapshotWriter {
       this.#chunk.set(part, this.#filled)
       at += part.byteLength
       this.#filled += part.byteLength
-      if (this.#filled === CHUNK_BYTES) await this.#write()
+      if (this.#filled < CHUNK_BYTES) continue
+      await this.#write()
+      if (this.#isDisposable) await this.#database.checkSpace(this.#chunkCount * CHUNK_BYTES)
     }
     this.bytes += chunk.byteLength
   }

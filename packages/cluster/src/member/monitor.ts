@@ -85,6 +85,7 @@ export class Monitor {
       warnings: [
         ...(trouble === null ? [] : [trouble]),
         ...(progress === undefined ? [] : listWarnings(membership, progress, settings)),
+        ...(status.snapshotFailure === undefined ? [] : [status.snapshotFailure]),
         ...poller.strangers.map(describeStranger),
         ...conflicts.warnings,
       ],

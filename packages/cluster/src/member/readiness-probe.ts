@@ -4,6 +4,7 @@ import { type MemberContext, succeeds } from './context.ts'
 const DISK_STALLED = 'this member cannot write its log: its disk is unresponsive or full'
 const APPLY_STALLED =
   'this member is not applying committed entries: its state machine is blocked, or its disk is unresponsive'
+const RESTORING = "this member is restoring its state from the leader's snapshot"
 const COMMITS_STALLED =
   'writes are not being committed: a majority of voters cannot persist entries'
 const READS_STALLED =
@@ -46,9 +47,10 @@ export class ReadinessProbe {
     return this.#isOverdue(this.#readingSinceMs) ? READS_STALLED : null
   }
 
-  #findLocalStall({ durableIndex, appliedIndex }: NodeStatus): string | null {
+  #findLocalStall({ durableIndex, appliedIndex, isRestoring }: NodeStatus): string | null {
     if (this.#isStalled(this.#durable, durableIndex)) return DISK_STALLED
-    return this.#isStalled(this.#applied, appliedIndex) ? APPLY_STALLED : null
+    if (!this.#isStalled(this.#applied, appliedIndex)) return null
+    return isRestoring ? RESTORING : APPLY_STALLED
   }
 
   /**
@@ -80,7 +82,11 @@ export class ReadinessProbe {
       this.#applied = follow(this.#applied, appliedIndex, Math.min(commitIndex, durableIndex))
       const message = this.#findLocalStall(status)
       if (message !== null && message !== logged)
-        settings.log({ level: 'warn', type: 'stalled', message })
+        settings.log(
+          message === RESTORING
+            ? { level: 'info', type: 'restoring', message }
+            : { level: 'warn', type: 'stalled', message },
+        )
       logged = message
     }
   }

@@ -1,4 +1,4 @@
-import type { Command } from '@coracle/raft-core'
+import { type Command, UnknownCommandError } from '@coracle/raft-core'
 import { accessOf } from '../auth/auth-access.ts'
 import { type AuthObservers, changeAuth } from '../auth/auth-commands.ts'
 import {
@@ -94,9 +94,7 @@ export class Applier {
   apply(command: Command): KvResult | IoTask<KvResult> {
     if (this.#stopAtUnknownCommand !== true) return this.#apply(command)
     return this.#apply(command, ({ message }) => {
-      throw new Error(
-        `log entry ${command.index} is a command of a later release (${message}). Skipping it would make this member diverge from the cluster. No data is lost: upgrade this member and restart it`,
-      )
+      throw new UnknownCommandError(`log entry ${command.index} (${message})`)
     })
   }
 

@@ -1,6 +1,7 @@
 import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { DurableStateMachine } from '../contracts/durable-state-machine.ts'
 import type { Command, StateMachine } from '../contracts/state-machine.ts'
+import { UnknownCommandError } from '../errors.ts'
 import type { Position } from '../types.ts'
 import { check, checkEqual, collect, embedded, seededBytes, type TestFunction } from './check.ts'
 
@@ -11,6 +12,9 @@ export type Applying = Pick<StateMachine, 'apply' | 'attach'>
 export interface ApplyBench<Machine extends Applying> {
   readonly commands: readonly Command[]
   readonly half: number
+  /** Commands of a later version. */
+  readonly unknownCommands: readonly Uint8Array[]
+  observe(machine: Machine): unknown
   /** Creates a state machine and applies the first `count` commands one at a time. */
   after(count: number): Promise<Machine>
   /**
@@ -28,9 +32,10 @@ const LEAST_COMMANDS = 12
 export function applyBench<Machine extends Applying>(suite: {
   readonly create: () => Machine | Promise<Machine>
   readonly commands: readonly Uint8Array[]
+  readonly unknownCommands?: readonly Uint8Array[] | undefined
   readonly observe?: ((machine: Machine) => unknown) | undefined
 }): ApplyBench<Machine> {
-  const { create, observe = () => null } = suite
+  const { create, unknownCommands = [], observe = () => null } = suite
   if (suite.commands.length < LEAST_COMMANDS)
     throw new RangeError(`too few commands for the suite: ${suite.commands.length}`)
   const commands = suite.commands.map((data, at) => ({
@@ -41,6 +46,8 @@ export function applyBench<Machine extends Applying>(suite: {
   return {
     commands,
     half: commands.length >> 1,
+    unknownCommands,
+    observe,
     after: async (count) => {
       const machine = await create()
       await applyEach(machine, commands.slice(0, count))
@@ -66,6 +73,19 @@ export async function applyEach(
   const results: unknown[] = []
   for (const command of commands) results.push(...(await machine.apply([command])))
   return results
+}
+
+/** Resolves with null if the state machine does not know one of the commands. */
+export async function applyIfKnown(
+  machine: Applying,
+  commands: readonly Command[],
+): Promise<readonly unknown[] | null> {
+  try {
+    return await machine.apply(commands)
+  } catch (error) {
+    if (error instanceof UnknownCommandError) return null
+    throw error
+  }
 }
 
 /** Registers the `apply` tests. */
@@ -121,12 +141,23 @@ export function applyTests(test: TestFunction, bench: ApplyBench<Applying>): voi
     let index = bench.half
     for (const length of [0, 1, 2, 64]) {
       const command = { index: ++index, term: 1, data: seededBytes(length, length) }
-      const results = await a.apply([command])
-      checkEqual(results.length, 1, 'the number of results')
-      checkEqual(results, await b.apply([command]), 'the result')
+      // Random bytes may look like a command of a later version.
+      const results = await applyIfKnown(a, [command])
+      checkEqual(results?.length ?? 1, 1, 'the number of results')
+      checkEqual(results, await applyIfKnown(b, [command]), 'the result')
     }
     await bench.checkEquivalent(a, b, bench.half, { index, term: 1 })
   })
+
+  if (bench.unknownCommands.length > 0)
+    test('an unknown command throws an UnknownCommandError before it changes the state', async () => {
+      for (const data of bench.unknownCommands) {
+        const machine = await bench.after(bench.half)
+        const results = await applyIfKnown(machine, [{ index: bench.half + 1, term: 1, data }])
+        check(results === null, 'an unknown command returned a result, so members would diverge')
+        await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
+      }
+    })
 
   test('accepts command data that is a view into a larger buffer', async () => {
     const machine = await bench.after(0)

@@ -32,6 +32,11 @@ export interface DurableStateMachineConformance<Disk, Result> extends DiskSuite<
    */
   readonly commands: readonly Uint8Array[]
   /**
+   * Commands that a later version might add, such as one with a new type. Enables the tests that the
+   * state machine stops at them with an `UnknownCommandError`.
+   */
+  readonly unknownCommands?: readonly Uint8Array[]
+  /**
    * Returns the contents of a state machine, so that the suite can compare two state machines
    * directly. May be async. If omitted, the suite compares only command results.
    */
@@ -63,6 +68,7 @@ export function durableStateMachineConformance<Disk, Result>(
   }
   const bench = applyBench({
     commands: suite.commands,
+    unknownCommands: suite.unknownCommands,
     create: async () => (await create().start()).machine,
     observe: suite.observe,
   })

@@ -1,7 +1,7 @@
 /** Tests for `durableIndex`. */
 import type { StateMachine } from '../contracts/state-machine.ts'
 import { ORIGIN } from '../types.ts'
-import { type ApplyBench, applyEach, snapshotOf, stream } from './applying.ts'
+import { type ApplyBench, applyEach, applyIfKnown, snapshotOf, stream } from './applying.ts'
 import { check, collect, type TestFunction } from './check.ts'
 
 export function restartTests<Machine extends StateMachine>(
@@ -51,6 +51,16 @@ export function restartTests<Machine extends StateMachine>(
     for (const count of [0, 1, half, log.length])
       await checkState(await restart(await after(count), count), count)
   })
+
+  if (bench.unknownCommands.length > 0)
+    test('durableIndex does not pass an unknown command', async () => {
+      for (const data of bench.unknownCommands) {
+        const machine = await after(half - 1)
+        const unknown = { index: positionAfter(half).index + 1, term: 1, data }
+        await applyIfKnown(machine, [...log.slice(half - 1, half), unknown])
+        await checkState(await restart(machine, half), half)
+      }
+    })
 
   test('recovers the correct state when restarted after every command', async () => {
     let machine = await after(0)

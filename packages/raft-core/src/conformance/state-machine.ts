@@ -1,4 +1,6 @@
+import { beginSnapshot } from '../contracts/begin-snapshot.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
+import { prefetchFirst } from '../node/snapshots/snapshot-stream.ts'
 import {
   type ApplyBench,
   applyBench,
@@ -25,6 +27,11 @@ export interface StateMachineConformance<Result> {
    * state. Include some commands that fail.
    */
   readonly commands: readonly Uint8Array[]
+  /**
+   * Commands that a later version might add, such as one with a new type. Enables the tests that the
+   * state machine stops at them with an `UnknownCommandError`.
+   */
+  readonly unknownCommands?: readonly Uint8Array[]
   /**
    * Returns the contents of a state machine, so that the suite can compare two state machines
    * directly. May be async. If omitted, the suite compares only command results.
@@ -106,6 +113,9 @@ function hookTests(test: TestFunction, bench: Bench): void {
   })
 }
 
+/** A late read only races with the next command, so one attempt would often miss it. */
+const RACES = 40
+
 function snapshotTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench
 
@@ -114,6 +124,27 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
     const snapshot = await snapshotOf(machine)
     await applyEach(machine, commands.slice(half))
     await bench.checkEquivalent(await restored(bench, snapshot), await bench.after(half), half)
+  })
+
+  test('a snapshot captures the state before snapshot() returns', async () => {
+    const copy = await bench.after(0)
+    let machine = await bench.after(0)
+    for (let race = 0; race < RACES; race++) {
+      const at = race % commands.length
+      if (at === 0 && race > 0) machine = await bench.after(0)
+      const next = commands.slice(at, at + 1)
+      await machine.prepareSnapshot?.()
+      const { chunks, isLive } = beginSnapshot(machine)
+      if (isLive) return void (await collect(chunks))
+      const reading = prefetchFirst(chunks)
+      const results = await machine.apply(next)
+      await copy.restore(stream([await collect(reading)]))
+      const late =
+        'the snapshot includes a later command: start an asynchronous read in prepareSnapshot'
+      check((copy.durableIndex ?? 0) <= at, late)
+      checkEqual(await copy.apply(next), results, `${late}. The results`)
+      checkEqual(await bench.observe(copy), await bench.observe(machine), `${late}. The states`)
+    }
   })
 
   test('the chunks of a snapshot may be read while later commands are applied', async () => {

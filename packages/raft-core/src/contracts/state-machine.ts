@@ -5,8 +5,11 @@ import type { LogIndex, Term } from '../types.ts'
  *
  * It must be deterministic: the same command sequence must produce the same state and results on
  * every node. It must not depend on clocks, randomness, non-deterministic I/O or machine-specific
- * failures. Report a failed command through its result, because an exception stops the node
- * (fail-stop).
+ * failures. An exception stops the node (fail-stop), so distinguish two kinds of bad command:
+ *
+ * - An invalid command, which every version rejects. Report it through its result.
+ * - An unknown command, which a later version may apply. Throw an {@link UnknownCommandError}, because
+ *   skipping the command would make this member differ from the others permanently.
  *
  * Calls never overlap. Only snapshot chunks may be read while later commands are applied.
  *
@@ -17,8 +20,10 @@ import type { LogIndex, Term } from '../types.ts'
 export interface StateMachine<Result = unknown> {
   /**
    * The index of the last command that the state machine has persisted, or 0 for an in-memory state
-   * machine. The node reads this value once at startup and replays all later commands. A missing
-   * value is treated as 0.
+   * machine. The node replays all later commands at startup. A missing value is treated as 0.
+   *
+   * Keep the value up to date, for example in a getter. The node reads it again after `restore`, so
+   * that it applies no command twice if the snapshot includes later commands than it should.
    */
   readonly durableIndex: LogIndex
 
@@ -76,10 +81,12 @@ export interface StateMachine<Result = unknown> {
    *   chunk is read, so the state cannot change. Proposals and reads are delayed in the meantime.
    * - As a regular function. The node keeps applying commands, so the function must capture the
    *   state before it returns. If it returns a generator, the state may change after that
-   *   generator's first `await` or `yield`.
+   *   generator's first `await` or `yield`. If starting a read is asynchronous, start it in
+   *   `prepareSnapshot`.
    *
    * If this method, `prepareSnapshot` or reading a chunk fails, the node warns, keeps running and
-   * tries again later. The failure must therefore leave the state unchanged.
+   * tries again later. The failure must therefore leave the state unchanged. The node also abandons
+   * a stream that produces nothing for 60 election timeouts, if it blocks commands or compaction.
    */
   snapshot(): AsyncIterable<Uint8Array>
 

@@ -21,7 +21,8 @@ import type {
  * Objects passed between the node and the storage must not be modified.
  *
  * A failed `append`, `compact` or `writeSnapshot` is fatal to the node and is not retried, because
- * the on-disk state is unknown after a failed write or fsync.
+ * the on-disk state is unknown after a failed write or fsync. The exception is a disposable snapshot
+ * that does not fit on the disk.
  */
 export interface Storage extends AsyncDisposable {
   /**
@@ -70,11 +71,15 @@ export interface Storage extends AsyncDisposable {
    * resume, call this method again with `after` set to the number of bytes already written. A wrong
    * offset rejects with a RangeError and has no effect. The partial data is discarded when a new
    * snapshot write starts, when `dropUnfinished` is called, or when the storage is reopened.
+   *
+   * If `isDisposable` is true, the node can do without the snapshot. A storage should then reject
+   * before the disk is full, and not wait for space. If the error or one of its causes has the code
+   * `ENOSPC` or `EDQUOT`, the node calls `dropUnfinished` and keeps running.
    */
   writeSnapshot(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
-    options?: { readonly after?: number },
+    options?: { readonly after?: number; readonly isDisposable?: boolean },
   ): Promise<void>
 
   /**

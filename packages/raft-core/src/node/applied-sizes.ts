@@ -18,10 +18,12 @@ const SAMPLES_PER_LIMIT = 64
  * therefore samples the running total at intervals.
  */
 export class AppliedSizes {
+  /** The index at which tracking begins. Earlier entries count as 0 bytes. */
+  readonly start: LogIndex
   readonly #samples: Sample[]
 
-  /** `start` is the index at which tracking begins. Earlier entries count as 0 bytes. */
   constructor(start: LogIndex) {
+    this.start = start
     this.#samples = [{ index: start, bytes: 0 }]
   }
 

@@ -4,8 +4,11 @@ import { assert, RaftError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import type { Raft } from '../protocol/raft.ts'
 import type { Entry, LogIndex, Term } from '../types.ts'
+import type { Warn } from '../warnings.ts'
 import type { Proposals } from './proposals.ts'
 import type { StateSnapshots } from './snapshots/state-snapshots.ts'
+
+type Snapshots = Pick<StateSnapshots, 'restore' | 'isReadingState' | 'noteCommand'>
 
 /**
  * Applies committed entries to the state machine in log order, and resolves the corresponding
@@ -15,13 +18,16 @@ export class Applier<Result> {
   readonly #raft: Raft
   readonly #storage: Storage
   readonly #stateMachine: Pick<StateMachine<Result>, 'apply'>
-  readonly #snapshots: Pick<StateSnapshots, 'restore' | 'isReadingState'>
+  readonly #snapshots: Snapshots
   readonly #proposals: Proposals<Result>
   readonly #options: Pick<NodeOptions, 'maxApplyBytes'>
+  readonly #warn: Warn
   #busy = false
   /** The index of a stored snapshot that must be restored before anything else is applied. */
   #restoreUpTo: LogIndex | null = null
   #isRestoring = false
+  /** The restored state includes the commands up to this index, even beyond its snapshot's index. */
+  #includedIndex: LogIndex = 0
   #bytesApplied = 0
   #appliedTerm: Term
 
@@ -29,7 +35,8 @@ export class Applier<Result> {
     readonly raft: Raft
     readonly storage: Storage
     readonly stateMachine: Pick<StateMachine<Result>, 'apply'>
-    readonly snapshots: Pick<StateSnapshots, 'restore' | 'isReadingState'>
+    readonly snapshots: Snapshots
+    readonly onSnapshotFailure: Warn
     readonly proposals: Proposals<Result>
     readonly options: Pick<NodeOptions, 'maxApplyBytes'>
   }) {
@@ -39,17 +46,27 @@ export class Applier<Result> {
     this.#snapshots = parts.snapshots
     this.#proposals = parts.proposals
     this.#options = parts.options
+    this.#warn = parts.onSnapshotFailure
     this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
   }
 
-  /** True if no state machine call is in progress and no snapshot restore is pending. */
+  /** True if the state is exactly that of the applied index, and no call or restore is changing it. */
   get isIdle(): boolean {
-    return !this.#busy && this.#restoreUpTo === null
+    return !this.#busy && this.#restoreUpTo === null && !this.#isStateAhead
   }
 
   /** True if a snapshot restore is pending or in progress. */
   get isRestoring(): boolean {
     return this.#isRestoring
+  }
+
+  /** The applied index, or -1 during a restore, which may have emptied the state. */
+  get readableIndex(): LogIndex {
+    return this.#isRestoring ? -1 : this.#raft.appliedIndex
+  }
+
+  get #isStateAhead(): boolean {
+    return this.#raft.appliedIndex < this.#includedIndex
   }
 
   get isBehind(): boolean {
@@ -86,6 +103,7 @@ export class Applier<Result> {
    */
   applyNext(): Promise<() => void> | null {
     if (this.#restoreUpTo !== null) return this.#whileBusy(this.#restore(this.#restoreUpTo))
+    if (this.#isStateAhead) return this.#skipIncluded()
     const from = this.#raft.appliedIndex + 1
     const committed = this.#raft.committedEntries(from, this.#options.maxApplyBytes)
     if (committed === null) return this.#whileBusy(this.#applyStored(from))
@@ -100,13 +118,30 @@ export class Applier<Result> {
 
   async #restore(index: LogIndex): Promise<() => void> {
     this.#restoreUpTo = null
-    await this.#snapshots.restore()
+    const includedIndex = await this.#snapshots.restore()
     return () => {
       this.#isRestoring = false
-      this.#appliedTerm = this.#raft.termAt(index)
-      this.#proposals.restored({ index, term: this.#appliedTerm })
-      this.#raft.applied(index)
+      this.#includedIndex = includedIndex
+      this.#skipTo(index)
+      if (includedIndex > index)
+        this.#warn(
+          `the snapshot of entry ${index} contains commands up to entry ${includedIndex}, which ` +
+            'the node does not apply again. Backups of this state machine may be unusable: start ' +
+            'the read before snapshot returns, or in prepareSnapshot',
+        )
     }
+  }
+
+  #skipIncluded(): null {
+    this.#skipTo(Math.min(this.#includedIndex, this.#raft.applicableIndex))
+    return null
+  }
+
+  /** Advances over entries whose effects the state includes, and whose results are unknown. */
+  #skipTo(index: LogIndex): void {
+    this.#appliedTerm = this.#raft.termAt(index)
+    this.#proposals.restored({ index, term: this.#appliedTerm })
+    this.#raft.applied(index)
   }
 
   async #applyStored(from: LogIndex): Promise<() => void> {
@@ -136,7 +171,9 @@ export class Applier<Result> {
 
   #apply(entries: readonly Entry[]): readonly Result[] | Promise<readonly Result[]> {
     const commands = commandsAmong(entries)
-    if (commands.length === 0) return []
+    const last = commands.at(-1)
+    if (last === undefined) return []
+    this.#snapshots.noteCommand?.(last.index)
     let results: ReturnType<StateMachine<Result>['apply']>
     try {
       results = this.#stateMachine.apply(commands)

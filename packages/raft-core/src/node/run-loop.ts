@@ -128,7 +128,7 @@ export class RunLoop<Result> {
     this.operations = new Operations({ raft, scheduler, ticker, options, transport })
     const writes = new WriteQueue(storage, (work) => lifetime.spawn(work))
     this.#writes = writes
-    const snapshots = parts.adapter.snapshots({ raft, storage, lifetime, scheduler })
+    const snapshots = parts.adapter.snapshots({ raft, storage, lifetime, scheduler, environment })
     const applier = new Applier({ ...parts, snapshots, proposals: this.#proposals })
     this.#applier = applier
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }
@@ -169,8 +169,8 @@ export class RunLoop<Result> {
     if (fault !== null) return Promise.reject(fault)
     const known = this.#reads.indexFor(consistency, this.#environment.now())
     const index = known === null ? null : Math.max(known, this.#commitIndexAtStart)
-    const { appliedIndex } = this.#raft
-    if (index !== null && index <= appliedIndex) return Promise.resolve(appliedIndex)
+    const { readableIndex } = this.#applier
+    if (index !== null && index <= readableIndex) return Promise.resolve(readableIndex)
     this.#scheduler.request()
     return this.#reads.read(index, { deadline: this.#ticker.deadline, signal })
   }
@@ -189,7 +189,7 @@ export class RunLoop<Result> {
   }
 
   status(): NodeStatus {
-    return statusOf(this.#raft, this.#snapshots, this.#applier.appliedTerm)
+    return statusOf(this.#raft, this.#snapshots, this.#applier)
   }
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {
@@ -272,6 +272,8 @@ export class RunLoop<Result> {
     if (this.#reads.needsRequest) this.#requestReadIndex()
     this.#execute(this.#raft.effects())
     this.#applyCommitted()
+    // Not before the jobs have run, because one of them may start a restore.
+    this.#reads.applied(this.#applier.readableIndex)
     this.#watchers.notifyIfChanged(this.#raft)
     this.#scheduler.runAttempts()
     this.#updateBudgets()
@@ -396,7 +398,7 @@ export class RunLoop<Result> {
     for (const fetch of effects.fetches) this.lifetime.spawn(this.#fetch(fetch))
     for (const to of effects.snapshots) this.#snapshots.send(to)
     for (const outcome of effects.reads)
-      this.#reads.handleResponse(outcome, this.#raft.appliedIndex)
+      this.#reads.handleResponse(outcome, this.#applier.readableIndex)
     if (effects.more) this.#scheduler.request()
   }
 
@@ -453,7 +455,6 @@ export class RunLoop<Result> {
   #afterApply(): void {
     const { appliedIndex, id, term } = this.#raft
     this.#trace?.({ type: 'entries-applied', node: id, term, index: appliedIndex })
-    this.#reads.applied(appliedIndex)
     // Applying entries may have requeued proposals or unblocked the queue.
     if (this.#applier.isBehind || this.#proposals.canSend(term)) this.#scheduler.request()
   }

@@ -32,6 +32,10 @@ export interface NodeStatus {
   readonly appliedTerm?: Term
   /** The last index of the latest stored snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
+  /** Set from a failed or stalled snapshot until the next successful one. Describes the failure. */
+  readonly snapshotFailure?: string
+  /** True while the state machine is being restored from a leader's snapshot. All reads wait. */
+  readonly isRestoring?: true
   /** The latest membership in this node's log, which may not be committed yet (§6). */
   readonly membership: Membership
   /** The index of the log entry that contains `membership`. */
@@ -60,10 +64,15 @@ export interface SnapshotProgress {
 
 interface SnapshotStatus {
   readonly index: LogIndex
+  readonly failure: string | null
   sendingTo(peer: NodeId): SnapshotProgress | null
 }
 
-export function statusOf(raft: Raft, snapshots: SnapshotStatus, appliedTerm: Term): NodeStatus {
+export function statusOf(
+  raft: Raft,
+  snapshots: SnapshotStatus,
+  { appliedTerm, isRestoring }: { readonly appliedTerm: Term; readonly isRestoring: boolean },
+): NodeStatus {
   return {
     id: raft.id,
     role: raft.role,
@@ -81,6 +90,8 @@ export function statusOf(raft: Raft, snapshots: SnapshotStatus, appliedTerm: Ter
     removed: raft.isRemoved,
     peers: raft.peers.map((peer) => ({ ...peer, snapshot: snapshots.sendingTo(peer.id) })),
     ...(raft.isLeaderDown ? { isLeaderDown: true } : {}),
+    ...(snapshots.failure === null ? {} : { snapshotFailure: snapshots.failure }),
+    ...(isRestoring ? { isRestoring } : {}),
   }
 }
 

@@ -9,15 +9,30 @@ import {
   isDurable,
 } from '../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
-import type { Stored } from '../contracts/storage.ts'
+import type { Storage, Stored } from '../contracts/storage.ts'
 import { RaftError } from '../errors.ts'
-import type { NodeId } from '../types.ts'
+import type { LogIndex, NodeId } from '../types.ts'
 import { checkMembership } from './arguments.ts'
 import { checkStateOwner } from './owner.ts'
 
 const FORMAT = 1
+const REPLAY_BYTES = 1 << 20
 
-interface SyncPoint extends DurableSnapshotMeta {
+/**
+ * What the data must include. The position does not show that, because the last entries need not be
+ * commands. Release 0.7 omits both fields.
+ */
+export interface SyncedIndexes {
+  /** The state machine's `durableIndex`. */
+  readonly dataIndex?: LogIndex
+  /**
+   * The last applied command, if `durableIndex` is not kept up to date. Data that ends earlier may
+   * still be complete, because a state machine might not store the index of a failed command.
+   */
+  readonly commandIndex?: LogIndex
+}
+
+interface SyncPoint extends DurableSnapshotMeta, SyncedIndexes {
   readonly format: number
   readonly node: NodeId
 }
@@ -31,14 +46,15 @@ export function isSynced<Result>(
   return !isDurable(machine) && machine.saveSyncPoint !== undefined
 }
 
-export function encodeSyncPoint(node: NodeId, meta: DurableSnapshotMeta): string {
+export function encodeSyncPoint(node: NodeId, meta: DurableSnapshotMeta & SyncedIndexes): string {
   return JSON.stringify({ format: FORMAT, node, ...meta } satisfies SyncPoint)
 }
 
 /**
  * Returns the sync point from which node `id` continues. Returns null if there is none, or if the
  * snapshot in the storage must be restored, which replaces whatever a crash has left of the state.
- * Throws `WRONG_STORAGE` if the state does not belong to the storage.
+ * Throws `WRONG_STORAGE` if the state does not belong to the storage, and `STATE_MISSING` if its data
+ * is older than its sync point.
  *
  * @internal
  */
@@ -65,8 +81,27 @@ export function loadSyncPoint(
   if (durableIndex > lastIndex)
     reject(`the state has data up to entry ${durableIndex}, but the log ends at ${lastIndex}`)
   if (point === null || needsRestore) return null
-  const { position, membership, membershipIndex, clusterId } = point
+  const { position, membership, membershipIndex, clusterId, dataIndex = 0 } = point
+  const canReplay = durableIndex > 0 && durableIndex >= stored.compacted.index
+  const neededIndex = canReplay ? dataIndex : Math.max(dataIndex, point.commandIndex ?? 0)
+  if (durableIndex < neededIndex)
+    throw new RaftError(
+      'STATE_MISSING',
+      `the state machine's durableIndex is ${durableIndex}, but its sync point covers the command ` +
+        `at entry ${neededIndex}; nothing was modified. Start the node with the data that belongs to ` +
+        'that sync point. If that data is lost, replace this member',
+    )
   return { position, membership, membershipIndex, ...(clusterId !== undefined && { clusterId }) }
+}
+
+/** Applies the commands that the sync point covers, and that the data may lack (`commandIndex`). */
+export async function replayToSyncPoint(storage: Storage, machine: StateMachine): Promise<void> {
+  const end = (decodeSyncPoint(machine.syncPoint)?.commandIndex ?? 0) + 1
+  for (let from = (machine.durableIndex ?? 0) + 1; from < end;) {
+    const entries = await storage.entries(from, end, { maxBytes: REPLAY_BYTES })
+    await machine.apply(entries.filter(({ type }) => type === 'command'))
+    from += entries.length
+  }
 }
 
 function decodeSyncPoint(text: string | null | undefined): SyncPoint | null {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { collect, type TestFunction } from '../../src/conformance/check.ts'
 import { stateMachineConformance } from '../../src/conformance/index.ts'
-import type { Command, StateMachine } from '../../src/index.ts'
+import { type Command, type StateMachine, UnknownCommandError } from '../../src/index.ts'
 import { read, text } from '../support/messages.ts'
 
 interface Database {
@@ -26,6 +26,7 @@ class Table implements StateMachine {
   }
 
   insert({ index, data }: Command): unknown {
+    if (read(data).startsWith('delete')) throw new UnknownCommandError('delete')
     this.database.index = index
     return this.database.rows.push(read(data))
   }
@@ -45,6 +46,7 @@ function register(test: TestFunction, Machine: typeof Table): void {
     create: () => new Machine({ index: 0, rows: [] }),
     reopen: (machine) => new Machine((machine as Table).database),
     commands: Array.from({ length: 20 }, (_, at) => text(`row ${at}`)),
+    unknownCommands: [text('delete 1')],
     observe: async (machine) => (machine as Table).database.rows,
   })
 }
@@ -126,6 +128,41 @@ test.each<[bug: string, title: string, error: RegExp, Machine: typeof Table]>([
       async *#generate(): AsyncGenerator<Uint8Array> {
         yield text(' ')
         yield* super.snapshot()
+      }
+    },
+  ],
+  [
+    'a read that begins just after snapshot() has returned',
+    'captures the state',
+    /includes a later command/,
+    class extends Table {
+      override snapshot(): AsyncGenerator<Uint8Array> {
+        return this.#generate(Promise.resolve().then(() => JSON.stringify(this.database)))
+      }
+
+      async *#generate(reading: Promise<string>): AsyncGenerator<Uint8Array> {
+        yield text(await reading)
+      }
+    },
+  ],
+  [
+    'an unknown command that is skipped',
+    'an unknown command throws',
+    /would diverge/,
+    class extends Table {
+      override insert(command: Command): unknown {
+        return read(command.data).startsWith('row') ? super.insert(command) : 'error'
+      }
+    },
+  ],
+  [
+    'an index that is stored before an unknown command throws',
+    'does not pass an unknown',
+    /from 0 to/,
+    class extends Table {
+      override insert(command: Command): unknown {
+        this.database.index = command.index
+        return super.insert(command)
       }
     },
   ],

@@ -72,3 +72,35 @@ test.each([throws, rejects])('a failure of onHttp closes the connection: %o', as
   await expect.poll(() => warnings).toEqual(['the onHttp callback failed: Error: bug'])
   expect(destroy).toHaveBeenCalledOnce()
 })
+
+test.each(['entries-appended', 'entries-committed', 'entries-applied', 'message-received'])(
+  'every pending request settles if trace throws at %s',
+  async (type) => {
+    let isBroken = false
+    await using world = await World.of(['a', 'b', 'c'], {
+      trace(event) {
+        if (isBroken && event.node === 'a' && event.type === type) throw new Error('a bug')
+      },
+    })
+    const { node } = world.at('a')
+    isBroken = true
+    const requests = [
+      node.propose(text('x')),
+      node.propose(text('y')),
+      node.read(),
+      node.snapshot(),
+    ]
+    const outcomes = requests.map((request) => watchOutcome<unknown>(request))
+    await world.settle()
+    expect(await node.stopped).toBeInstanceOf(Error)
+    expect(outcomes.map(({ state }) => state())).not.toContain('waiting')
+  },
+)
+
+test('forwarded proposals settle if the transport throws', async () => {
+  await using world = await World.of(['a', 'b', 'c'], { maxMessageBytes: 1 })
+  Object.defineProperty(world.sent, 'push', { value: () => JSON.parse('broken') })
+  const outcomes = ['x', 'y'].map((value) => watchOutcome(world.at('b').node.propose(text(value))))
+  await world.settle()
+  for (const { error } of outcomes) expect(error()).toMatchObject({ code: 'STOPPED' })
+})

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest'
+import type { StateMachine } from '../../src/contracts/state-machine.ts'
 import { bootstrapFromState } from '../../src/node/bootstrap-from-state.ts'
 import { recoverCluster } from '../../src/node/recover-cluster.ts'
+import { wrapStateMachine } from '../../src/wrap.ts'
 import { Disk } from '../support/disk.ts'
 import { text, voters } from '../support/messages.ts'
 import { type Database, emptyDatabase, SyncedListMachine } from '../support/synced-machine.ts'
@@ -113,6 +115,16 @@ describe('a lagging follower', () => {
     expect(machineOf(world, 'c').state).toEqual(numbers(10))
     expect(['a', 'b'].map((id) => machineOf(world, id).snapshots)).toEqual([1, 0])
     expect(world.at('c').storage.disk.snapshot?.bytes).toHaveLength(0)
+  })
+
+  test('causes no copy while it does not respond', async () => {
+    await using world = await startCluster('a', 'b', 'c')
+    world.isolate('c')
+    await write(world, numbers(10))
+    world.receiver('a').onUnreachable('c')
+    await world.tick(3)
+    expect(world.at('a').node.status().peers.at(-1)?.state).toBe('snapshot')
+    expect(machineOf(world, 'a').snapshots).toBe(0)
   })
 
   test('catches up although every command triggers a sync point', async () => {
@@ -244,5 +256,78 @@ describe('bootstrapFromState', () => {
     }
     await expect(bootstrap(disk, existing({ snapshot }))).rejects.toThrow(/EIO.*delete the storage/)
     await expect(world.start('a', { membership: voters('a') }, disk)).rejects.toThrow(/incomplete/)
+  })
+})
+
+describe('data that is older than its sync point', () => {
+  /** Like a state machine that reads `durableIndex` only when it opens its database. */
+  function withFixedIndex(machine: SyncedListMachine): StateMachine<string> {
+    return wrapStateMachine(machine, { durableIndex: machine.durableIndex })
+  }
+
+  async function rollBack(wrap: typeof withFixedIndex, keepEntries: number) {
+    const world = new World()
+    const machine = new SyncedListMachine()
+    const options = { snapshotEntries: 4, keepEntries, membership: voters('a') }
+    const { storage } = await world.start('a', { ...options, stateMachine: wrap(machine) })
+    await write(world, numbers(12))
+    await world.at('a').node.close()
+    const older = new SyncedListMachine({ ...machine.database, state: ['0'], durableIndex: 3 })
+    const restart = () => new World().start('a', { stateMachine: wrap(older) }, storage.disk)
+    return { older, restart }
+  }
+
+  test.each([
+    ['keeps durableIndex up to date', (machine: SyncedListMachine) => machine, 100],
+    ['reads durableIndex only once', withFixedIndex, 0],
+  ])('is rejected if the state machine %s', async (_, wrap, keepEntries) => {
+    const { restart } = await rollBack(wrap, keepEntries)
+    await expect(restart()).rejects.toMatchObject({ code: 'STATE_MISSING' })
+  })
+
+  test('is completed from the log if it may only lack the indexes of failed commands', async () => {
+    const { older, restart } = await rollBack(withFixedIndex, 100)
+    await (await restart()).node.close()
+    expect(older.state).toEqual(numbers(12))
+  })
+
+  test('is not detected with a sync point of release 0.7, which still loads', async () => {
+    await using world = await startCluster('a')
+    await write(world, numbers(8))
+    const { database } = machineOf(world, 'a')
+    const { dataIndex, commandIndex, ...released } = JSON.parse(database.syncPoint!)
+    expect([dataIndex, commandIndex]).toEqual([10, 0])
+    await losePower(world, 'a', { ...database, syncPoint: JSON.stringify(released) })
+    expect(machineOf(world, 'a').state).toEqual(numbers(8))
+  })
+})
+
+describe('a leader with the default keepEntries', () => {
+  async function missWrites(keepBytes: number): Promise<World> {
+    const world = new World()
+    const options = { membership: voters('a', 'b', 'c'), snapshotBytes: 1_000, keepBytes }
+    for (const id of ['a', 'b', 'c'])
+      await world.start(id, { ...options, stateMachine: new SyncedListMachine() })
+    await world.elect('a')
+    world.isolate('c')
+    for (let round = 0; round < 4; round++) {
+      for (let n = 0; n < 2_000; n++) watchOutcome(world.at('a').node.propose(text('x')))
+      await world.settle()
+    }
+    world.heal()
+    await world.tick(6)
+    expect(machineOf(world, 'c').state).toHaveLength(8_000)
+    return world
+  }
+
+  test('retains the entries that a follower lacks', async () => {
+    await using world = await missWrites(10_000)
+    expect(world.streams).toEqual([])
+    expect(world.at('b').node.status().firstIndex).toBeGreaterThan(3_000)
+  })
+
+  test('retains at most keepBytes of them', async () => {
+    await using world = await missWrites(7_000)
+    expect(world.streams).toHaveLength(1)
   })
 })

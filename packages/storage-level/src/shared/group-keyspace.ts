@@ -65,8 +65,12 @@ export class GroupKeyspace implements Keyspace {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  rewrite(): Promise<void> {
-    return this.#parts.database.rewrite()
+  checkSpace(writtenBytes: number): Promise<void> {
+    return this.#parts.database.checkSpace(writtenBytes)
+  }
+
+  rewrite(keys?: KeyRange): Promise<void> {
+    return this.#parts.database.rewrite(keys && this.#range(keys))
   }
 
   /** The next run of the group must see every write of this one. */

@@ -47,6 +47,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
           this.#track(Promise.resolve(machine.saveSyncPoint?.(syncPoint))),
         restore: async (stream) => {
           await this.#track(machine.restore(streams.open(stream)))
+          return machine.durableIndex ?? 0
         },
       })
   }
@@ -70,9 +71,9 @@ export class StateMachineHost<Result> implements AsyncDisposable {
   }
 
   async #apply(
-    machine: Pick<StateMachine<Result>, 'apply'>,
+    machine: Pick<StateMachine<Result>, 'apply'> & { readonly durableIndex?: LogIndex },
     commands: readonly Command[],
-  ): Promise<void> {
+  ): Promise<LogIndex> {
     let results: readonly Result[]
     try {
       const applying = machine.apply(commands)
@@ -86,6 +87,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
     this.#results = [batch, ...this.#results.slice(0, 1)]
     this.appliedIndex = commands.at(-1)?.index ?? this.appliedIndex
     this.appliedTerm = commands.at(-1)?.term ?? this.appliedTerm
+    return machine.durableIndex ?? 0
   }
 
   async #beginSnapshot(

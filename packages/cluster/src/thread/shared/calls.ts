@@ -110,13 +110,15 @@ interface WorkerCalls extends StreamCalls {
 }
 
 export interface MainCalls extends StreamCalls {
-  apply(commands: readonly Command[]): void
+  /** Returns the state machine's new `durableIndex`, or 0. */
+  apply(commands: readonly Command[]): LogIndex
   /**
    * Starts a snapshot. Returns null if the state machine cannot take a snapshot now. Returns
    * undefined if only `prepareSnapshot` ran, in which case the worker must call again.
    */
   beginSnapshot(none: null): { stream: StreamId; isLive: boolean } | null | undefined
-  restore(stream: StreamId): void
+  /** Returns the state machine's new `durableIndex`. */
+  restore(stream: StreamId): LogIndex
   saveSyncPoint(syncPoint: string): void
   loadSnapshot(none: null): Base & { value: SnapshotMeta | null }
   persist(meta: SnapshotMeta): Base & { value: number }

@@ -32,7 +32,7 @@ type Proxied<Machine, Elsewhere extends keyof Machine> = Machine &
 function inMemory(
   main: ToMain,
   streams: Streams,
-  durableIndex: LogIndex,
+  initialIndex: LogIndex,
   syncPoint: WorkerSetup['syncPoint'],
 ): Proxied<StateMachine<null>, 'attach' | 'syncPoint' | 'saveSyncPoint'> {
   /**
@@ -40,6 +40,7 @@ function inMemory(
    * `prepareSnapshot` fetches their results in advance and stores them here.
    */
   let prepared: ReturnType<MainCalls['beginSnapshot']>
+  let durableIndex = initialIndex
   const discard = async (): Promise<void> => {
     const stream = prepared?.stream
     prepared = undefined
@@ -49,14 +50,17 @@ function inMemory(
     prepared = await main.call('beginSnapshot', null)
   }
   return {
-    durableIndex,
+    get durableIndex() {
+      return durableIndex
+    },
     ...(syncPoint !== undefined && {
       syncPoint,
       saveSyncPoint: (saved: string) => main.call('saveSyncPoint', saved),
     }),
     async apply(commands) {
       if (prepared !== undefined) await discard()
-      return await apply(main, commands)
+      durableIndex = await apply(main, commands)
+      return placeholders(commands)
     },
     prepareSnapshot: () => (prepared === undefined ? prepare() : undefined),
     canSnapshot() {
@@ -76,7 +80,9 @@ function inMemory(
     },
     async restore(chunks) {
       await discard()
-      await lend(streams, chunks, (stream) => main.call('restore', stream))
+      await lend(streams, chunks, async (stream) => {
+        durableIndex = await main.call('restore', stream)
+      })
     },
   }
 }
@@ -92,7 +98,7 @@ function durable(
     return result.value
   }
   return {
-    apply: (commands) => apply(main, commands),
+    apply: (commands) => apply(main, commands).then(() => placeholders(commands)),
     loadSnapshot: ({ signal }) => main.call('loadSnapshot', null, signal).then(noteBase),
     persist: (meta, { signal }) => main.call('persist', meta, signal).then(noteBase),
     adopt: ({ signal }) => main.call('adopt', null, signal).then(noteBase),
@@ -108,19 +114,20 @@ function durable(
   }
 }
 
-/**
- * Applies commands on the main thread and returns placeholder results. The real results stay on the
- * main thread, so they need not be cloneable.
- */
-async function apply(main: ToMain, commands: readonly Command[]): Promise<readonly null[]> {
+/** The real results stay on the main thread, so they need not be cloneable. */
+function placeholders(commands: readonly Command[]): readonly null[] {
+  return commands.map(() => null)
+}
+
+/** Applies commands on the main thread, and resolves with the new `durableIndex`. */
+function apply(main: ToMain, commands: readonly Command[]): Promise<LogIndex> {
   // Copy each command, because `postMessage` would otherwise clone its entire underlying buffer.
   const copies = commands.map(({ index, term, data }) => ({
     index,
     term,
     data: new Uint8Array(data),
   }))
-  await main.call('apply', copies)
-  return commands.map(() => null)
+  return main.call('apply', copies)
 }
 
 /**

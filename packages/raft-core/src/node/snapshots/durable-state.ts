@@ -5,7 +5,7 @@ import type {
 import type { StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
 import { CLUSTER_ID_INDEX } from '../../protocol/cluster-id.ts'
-import type { ClusterId, SnapshotMeta } from '../../types.ts'
+import type { ClusterId, LogIndex, SnapshotMeta } from '../../types.ts'
 import { wrapDurableStateMachine } from '../../wrap.ts'
 import { checkStateOwner } from '../owner.ts'
 import { discardSnapshot } from './memory-state.ts'
@@ -142,7 +142,8 @@ class DurableState implements StateSnapshots {
     return this.#machine.readSnapshot(base)
   }
 
-  restore(): Promise<void> {
-    return this.#machine.adopt(this.#lifetime)
+  async restore(): Promise<LogIndex> {
+    await this.#machine.adopt(this.#lifetime)
+    return 0
   }
 }

@@ -1,15 +1,18 @@
 import { beginSnapshot, SnapshotTypeError } from '../../contracts/begin-snapshot.ts'
+import { isDiskFull } from '../../contracts/disk-space.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
-import type { Storage, StoredSnapshot } from '../../contracts/storage.ts'
-import { assert, InvariantError } from '../../errors.ts'
-import { bootstrapMembership, ORIGIN, type SnapshotMeta } from '../../types.ts'
+import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts'
+import type { Environment } from '../../environment.ts'
+import { assert, InvariantError, RaftError } from '../../errors.ts'
+import { bootstrapMembership, type LogIndex, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import { measured, prefetchFirst, untilAborted } from './snapshot-stream.ts'
+import { StateReader } from './state-reader.ts'
 import {
   indexOf,
   type Inspection,
   type RunningNode,
   type SnapshotInterval,
-  SnapshotReadError,
+  CopyError,
   type StateAdapter,
   type StateSnapshots,
 } from './state-snapshots.ts'
@@ -28,9 +31,10 @@ export function memoryAdapter<Result>(
       'files: pass that state machine as stateMachine. Otherwise, replace this member',
     async start(storage) {
       const durableIndex = machine.durableIndex ?? 0
-      const appliedIndex = indexOf(stored.snapshot)
-      if (durableIndex >= appliedIndex) return { appliedIndex: durableIndex, interval: 0 }
-      return { appliedIndex, interval: await restoreSnapshot(storage, machine, signal) }
+      if (durableIndex >= indexOf(stored.snapshot))
+        return { appliedIndex: durableIndex, interval: 0 }
+      const interval = await restoreSnapshot(storage, machine, signal)
+      return { appliedIndex: indexAfterRestore(stored, machine.durableIndex ?? 0), interval }
     },
     snapshots: (node) => new MemoryState(machine, node),
   }
@@ -46,9 +50,12 @@ export class MemoryState implements StateSnapshots {
   readonly #machine: StateMachine
   readonly #signal: AbortSignal
   readonly #scheduler: RunningNode['scheduler']
+  readonly #environment: Environment
   #isReadingState = false
+  reader: StateReader | null = null
 
-  constructor(machine: StateMachine, { storage, lifetime, scheduler }: RunningNode) {
+  constructor(machine: StateMachine, { storage, lifetime, scheduler, environment }: RunningNode) {
+    this.#environment = environment
     this.#storage = storage
     this.#machine = machine
     this.#signal = lifetime.signal
@@ -68,31 +75,45 @@ export class MemoryState implements StateSnapshots {
     }
     if (preparing === undefined) return undefined
     this.#isReadingState = true
-    return Promise.resolve(preparing).then(
-      () => this.#resume(),
-      (error: unknown) => this.#failRead(error),
-    )
+    this.reader = new StateReader(this.#environment, this.#signal)
+    return Promise.resolve(preparing)
+      .finally(() => (this.reader = null))
+      .then(
+        () => this.#resume(),
+        (error: unknown) => this.#failRead(error),
+      )
   }
 
   canTake(): boolean {
     return this.#machine.canSnapshot?.() ?? true
   }
 
+  /** The copy is disposable, because the previous snapshot or sync point and the log are intact. */
   async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
-    const chunks = this.#reportingFailure(this.#begin())
+    const reader = new StateReader(this.#environment, this.#signal)
+    const size = { bytes: 0 }
+    const chunks = measured(this.#reportingFailure(this.#begin(reader)), size)
+    this.reader = reader
     try {
-      return await this.write(meta, untilAborted(chunks, this.#signal), 0)
+      await this.#storage.writeSnapshot(meta, chunks, { after: 0, isDisposable: true })
+      return size.bytes
     } catch (error) {
-      if (error instanceof SnapshotReadError) await this.dropUnfinished()
-      throw error
+      if (!(error instanceof CopyError || isDiskFull(error))) throw error
+      this.#resume()
+      await this.dropUnfinished()
+      throw error instanceof CopyError
+        ? error
+        : new CopyError(error, 'the disk has no space for a snapshot')
+    } finally {
+      this.reader = null
     }
   }
 
-  #begin(): AsyncIterable<Uint8Array> {
+  #begin(reader: StateReader): AsyncIterable<Uint8Array> {
     try {
       const { chunks, isLive } = beginSnapshot(this.#machine)
       this.#isReadingState = isLive
-      return isLive ? this.#thenResume(chunks) : prefetchFirst(chunks)
+      return isLive ? this.#thenResume(reader.read(chunks)) : reader.read(prefetchFirst(chunks))
     } catch (error) {
       return this.#failRead(error)
     }
@@ -108,8 +129,9 @@ export class MemoryState implements StateSnapshots {
 
   #failRead(error: unknown): never {
     if (error instanceof InvariantError || error instanceof SnapshotTypeError) throw error
+    this.#signal.throwIfAborted()
     this.#resume()
-    throw new SnapshotReadError(error)
+    throw new CopyError(error)
   }
 
   /**
@@ -148,8 +170,9 @@ export class MemoryState implements StateSnapshots {
     return this.#storage.readSnapshot()
   }
 
-  async restore(): Promise<void> {
+  async restore(): Promise<LogIndex> {
     await restoreSnapshot(this.#storage, this.#machine, this.#signal)
+    return this.#machine.durableIndex ?? 0
   }
 }
 
@@ -167,6 +190,25 @@ export async function restoreSnapshot(
   const size = { bytes: 0 }
   await machine.restore(measured(untilAborted(snapshot.chunks, signal), size))
   return size.bytes
+}
+
+/**
+ * Returns the last index that the state includes after a restore at startup. A snapshot may contain
+ * later commands than its index says, which must not be applied again. If the log lacks them, as after
+ * a backup was restored, the node would give their indexes to other commands.
+ */
+export function indexAfterRestore(
+  { snapshot, lastIndex }: Stored,
+  durableIndex: LogIndex,
+): LogIndex {
+  const index = indexOf(snapshot)
+  if (durableIndex <= Math.max(index, lastIndex)) return Math.max(index, durableIndex)
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `the snapshot of entry ${index} contains commands up to entry ${durableIndex}, which the log ` +
+      'lacks; the storage was not modified. Replace this member. If the snapshot is a backup or an ' +
+      'import, import the restored state instead, and let it report its durableIndex',
+  )
 }
 
 /** Frees the space of the stored snapshot, by replacing it with an empty one at index 0. */

@@ -69,9 +69,9 @@ export class SnapshotSender {
   readonly #parts: Dependencies
   /**
    * Followers that need a snapshot, but are waiting for a retry delay, for their previous transfer
-   * to finish, or for the snapshot to be taken.
+   * to finish, or for the snapshot to be taken. The value is the tick of the request.
    */
-  readonly #requested = new Set<NodeId>()
+  readonly #requested = new Map<NodeId, number>()
   readonly #sending = new Map<NodeId, Sending>()
   /**
    * Retry backoff per follower. An entry is added when a snapshot transfer fails, and removed when
@@ -108,12 +108,17 @@ export class SnapshotSender {
     return false
   }
 
-  /** True if a transfer would start as soon as there is a snapshot with data. */
+  /**
+   * True if a transfer would start as soon as there is a snapshot with data. A copy is expensive, so
+   * the follower must have responded since the request: it may have fallen behind because it is down.
+   */
   get isWaiting(): boolean {
     if (this.#requested.size === 0) return false
-    return this.#parts.raft.peers.some(
-      ({ id, state }) => state === 'snapshot' && this.#requested.has(id) && this.#isDue(id),
-    )
+    const { raft, ticker } = this.#parts
+    return raft.peers.some(({ id, state, silentTicks }) => {
+      const hasResponded = ticker.now - silentTicks > (this.#requested.get(id) ?? Infinity)
+      return state === 'snapshot' && hasResponded && this.#isDue(id)
+    })
   }
 
   /**
@@ -128,7 +133,7 @@ export class SnapshotSender {
   }
 
   request(to: NodeId): void {
-    this.#requested.add(to)
+    this.#requested.set(to, this.#parts.ticker.now)
     this.#startIfDue(to)
   }
 
@@ -137,7 +142,7 @@ export class SnapshotSender {
     for (const to of this.#backoffs.keys())
       if (!this.#parts.raft.peers.some(({ id, state }) => id === to && state !== 'replicate'))
         this.#backoffs.delete(to)
-    for (const to of this.#requested) this.#startIfDue(to)
+    for (const to of this.#requested.keys()) this.#startIfDue(to)
   }
 
   #abortIfStalled(sending: Sending): void {

@@ -72,6 +72,11 @@ export class Snapshots {
     return this.#store.index
   }
 
+  /** Why the latest copy of the state has failed or stalled, or null. */
+  get failure(): string | null {
+    return this.#taker.failure
+  }
+
   /**
    * Returns the progress of the snapshot transfer to this follower, or null if no transfer is
    * active.
@@ -83,6 +88,7 @@ export class Snapshots {
   tick(): void {
     this.#sender.tick()
     this.#retention.tick()
+    this.#taker.tick()
     const dropping = this.#receiver.tick()
     if (dropping !== null) this.#lifetime.spawn(dropping)
   }

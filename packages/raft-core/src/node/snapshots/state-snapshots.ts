@@ -5,10 +5,12 @@ import type {
 } from '../../contracts/durable-state-machine.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts'
+import type { Environment } from '../../environment.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Scheduler } from '../scheduler.ts'
+import type { StateReader } from './state-reader.ts'
 
 /** What an adapter compares the state machine with. */
 export interface Inspection {
@@ -47,6 +49,7 @@ export interface RunningNode {
   readonly storage: Storage
   readonly lifetime: Pick<Lifetime, 'signal' | 'spawn'>
   readonly scheduler: Scheduler
+  readonly environment: Environment
 }
 
 export function indexOf(snapshot: SnapshotMeta | null): LogIndex {
@@ -64,10 +67,10 @@ export const FIND_THE_STATE: string =
  */
 export type SnapshotInterval = number
 
-/** The state machine failed to produce a snapshot. Nothing has changed, so the node can continue. */
-export class SnapshotReadError extends Error {
-  constructor(cause: unknown) {
-    super(`the state machine failed to produce a snapshot (${String(cause)})`, { cause })
+/** A copy of the state has failed, and was discarded. Nothing has changed, so the node can continue. */
+export class CopyError extends Error {
+  constructor(cause: unknown, what = 'the state machine failed to produce a snapshot') {
+    super(`${what} (${String(cause)})`, { cause })
   }
 }
 
@@ -85,6 +88,10 @@ export interface StateSnapshots {
    * that time.
    */
   readonly isReadingState: boolean
+  /** The copy that `prepare` or `take` is waiting for, if any. */
+  readonly reader?: StateReader | null
+  /** Records the index of the last command that was passed to `apply`. */
+  noteCommand?(index: LogIndex): void
   /** Prepares the state machine for a snapshot. Returns undefined if no preparation is needed. */
   prepare?(): Promise<void> | undefined
   /** Whether a snapshot can be taken now. Assumed true if omitted. */
@@ -92,7 +99,7 @@ export interface StateSnapshots {
   /**
    * Takes a snapshot of the current state. The state machine is idle when this is called. The node
    * continues to apply commands while the snapshot is written, unless `isReadingState` is true.
-   * Any error other than a `SnapshotReadError`, here or in `prepare`, is fatal.
+   * Any error other than a `CopyError`, here or in `prepare`, is fatal.
    */
   take(meta: SnapshotMeta): Promise<SnapshotInterval>
   /** Like `take`, but only makes the state durable where it is, without copying it. */
@@ -118,6 +125,9 @@ export interface StateSnapshots {
    * already has may be omitted.
    */
   read(base?: Uint8Array): Promise<StoredSnapshot | null>
-  /** Restores the state from the latest snapshot. */
-  restore(): Promise<void>
+  /**
+   * Restores the state from the latest snapshot. Resolves with the state machine's `durableIndex`, or
+   * 0 if it has none. That is beyond the snapshot's index if the sender began to read too late.
+   */
+  restore(): Promise<LogIndex>
 }

@@ -1,16 +1,22 @@
 import type { StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
-import type { SnapshotMeta } from '../../types.ts'
-import { encodeSyncPoint, loadSyncPoint, type SyncedStateMachine } from '../sync-point.ts'
+import type { LogIndex, SnapshotMeta } from '../../types.ts'
+import {
+  encodeSyncPoint,
+  loadSyncPoint,
+  replayToSyncPoint,
+  type SyncedStateMachine,
+} from '../sync-point.ts'
 import { withClusterId } from './durable-state.ts'
-import { discardSnapshot, MemoryState, restoreSnapshot } from './memory-state.ts'
+import { discardSnapshot, indexAfterRestore, MemoryState, restoreSnapshot } from './memory-state.ts'
+import type { StateReader } from './state-reader.ts'
 import {
   FIND_THE_STATE,
   indexOf,
   type Inspection,
   type RunningNode,
   type SnapshotInterval,
-  SnapshotReadError,
+  CopyError,
   type StateAdapter,
   type StateSnapshots,
 } from './state-snapshots.ts'
@@ -21,6 +27,7 @@ export function syncedAdapter<Result>(
   { id, stored, signal }: Inspection,
 ): StateAdapter<Result> {
   const own = loadSyncPoint(stored, machine, id)
+  const indexAtStart = machine.durableIndex ?? 0
   return {
     machine,
     own,
@@ -30,24 +37,31 @@ export function syncedAdapter<Result>(
     // or an import, or when sync points are first used.
     async start(storage) {
       const copy = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
-      let appliedIndex = Math.max(machine.durableIndex ?? 0, indexOf(own))
-      if (own === null && copy !== null) {
+      let appliedIndex = Math.max(indexAtStart, indexOf(own))
+      if (own !== null) await replayToSyncPoint(storage, machine)
+      else if (copy !== null) {
         assert(id !== undefined, 'a node has an id when it starts')
+        const isFirstUse = !machine.syncPoint
         await restoreSnapshot(storage, machine, signal)
+        // `durableIndex` may keep its initial value, which at first use is that of the replaced state.
+        const reported = machine.durableIndex ?? 0
+        const restoredIndex = isFirstUse && reported === indexAtStart ? 0 : reported
+        appliedIndex = indexAfterRestore(stored, restoredIndex)
         const meta = withClusterId(copy, stored.owner?.cluster ?? null)
         await machine.saveSyncPoint(encodeSyncPoint(id, meta))
-        appliedIndex = indexOf(copy)
       }
       if (copy !== null) await discardSnapshot(storage)
       return { appliedIndex, interval: 0 }
     },
     snapshots: (node) =>
-      new SyncedState({ ...node, machine, copies: new MemoryState(machine, node) }),
+      new SyncedState({ ...node, machine, indexAtStart, copies: new MemoryState(machine, node) }),
   }
 }
 
 interface Dependencies extends RunningNode {
   readonly machine: SyncedStateMachine
+  /** The state machine's `durableIndex` before the node started. */
+  readonly indexAtStart: LogIndex
   /** Copies snapshots between the state machine and the storage. */
   readonly copies: MemoryState
 }
@@ -63,6 +77,8 @@ class SyncedState implements StateSnapshots {
   /** The snapshot in the storage. A node discards any snapshot at startup. */
   #stored: SnapshotMeta | null = null
   #isSyncing = false
+  /** The last command that this node has applied, or 0 if there was none since the last restore. */
+  #commandIndex: LogIndex = 0
 
   constructor(parts: Dependencies) {
     this.#parts = parts
@@ -74,6 +90,14 @@ class SyncedState implements StateSnapshots {
 
   get isReadingState(): boolean {
     return this.#isSyncing || this.#parts.copies.isReadingState
+  }
+
+  get reader(): StateReader | null {
+    return this.#parts.copies.reader
+  }
+
+  noteCommand(index: LogIndex): void {
+    this.#commandIndex = index
   }
 
   async sync(meta: SnapshotMeta): Promise<SnapshotInterval> {
@@ -95,7 +119,7 @@ class SyncedState implements StateSnapshots {
     let taking: Promise<SnapshotInterval>
     try {
       for (let work = copies.prepare(); work !== undefined; work = copies.prepare()) await work
-      if (!copies.canTake()) throw new SnapshotReadError(new Error('canSnapshot returned false'))
+      if (!copies.canTake()) throw new CopyError(new Error('canSnapshot returned false'))
       taking = copies.take(meta)
     } finally {
       this.#resume()
@@ -123,11 +147,13 @@ class SyncedState implements StateSnapshots {
     return this.#parts.copies.read()
   }
 
-  async restore(): Promise<void> {
+  async restore(): Promise<LogIndex> {
     const meta = this.#stored
     assert(meta !== null, 'the snapshot that replaces the log is stored')
-    await this.#parts.copies.restore()
+    this.#commandIndex = 0
+    const durableIndex = await this.#parts.copies.restore()
     await this.sync(meta)
+    return durableIndex
   }
 
   async #store(meta: SnapshotMeta, writing: Promise<SnapshotInterval>): Promise<SnapshotInterval> {
@@ -138,9 +164,12 @@ class SyncedState implements StateSnapshots {
 
   /** Pauses commands until `#resume` is called. */
   async #saveSyncPoint(meta: SnapshotMeta): Promise<void> {
-    const { raft, machine } = this.#parts
+    const { raft, machine, indexAtStart } = this.#parts
     this.#isSyncing = true
-    await machine.saveSyncPoint(encodeSyncPoint(raft.id, withClusterId(meta, raft.clusterId)))
+    const dataIndex = machine.durableIndex ?? 0
+    const indexes = { dataIndex, commandIndex: dataIndex === indexAtStart ? this.#commandIndex : 0 }
+    const point = { ...withClusterId(meta, raft.clusterId), ...indexes }
+    await machine.saveSyncPoint(encodeSyncPoint(raft.id, point))
   }
 
   #resume(): void {

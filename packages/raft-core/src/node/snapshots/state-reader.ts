@@ -1,0 +1,66 @@
+import { type Environment, runAfter } from '../../environment.ts'
+import { AbortScope, unlessAborted } from '../../waiting.ts'
+
+/**
+ * How long a stopping node waits for the state machine to finish a chunk and close its stream. The
+ * application closes its database next, which should not happen during a read.
+ */
+const CLOSE_GRACE_MS = 1_000
+
+/** Reads the chunks of one snapshot from a state machine whose stream may hang. */
+export class StateReader {
+  readonly #environment: Environment
+  readonly #stopping: AbortSignal
+  readonly #abandoned = new AbortController()
+  /** Null while the node is writing a chunk. */
+  #waitedTicks: number | null = 0
+  #isReading = false
+
+  constructor(environment: Environment, stopping: AbortSignal) {
+    this.#environment = environment
+    this.#stopping = stopping
+  }
+
+  /** Returns for how many ticks the node has been waiting for the state machine. */
+  tick(): number {
+    return this.#waitedTicks === null ? 0 : ++this.#waitedTicks
+  }
+
+  /**
+   * Makes the stream throw `reason`, without waiting for the state machine. Returns false if there is
+   * no stream yet, because no command may be applied during `prepareSnapshot`.
+   */
+  abandon(reason: Error): boolean {
+    if (!this.#isReading) return false
+    this.#isReading = false
+    this.#abandoned.abort(reason)
+    return true
+  }
+
+  async *read(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    using ended = new AbortScope(this.#abandoned.signal, this.#stopping)
+    const source = chunks[Symbol.asyncIterator]()
+    let isDone = false
+    this.#isReading = true
+    try {
+      for (;;) {
+        this.#waitedTicks = 0
+        const next = await unlessAborted(Promise.resolve(source.next()), ended.signal)
+        this.#waitedTicks = null
+        isDone = next.done === true
+        if (next.done === true) return
+        yield next.value
+      }
+    } finally {
+      if (!isDone) await this.#close(source)
+    }
+  }
+
+  /** The copy has already failed, so an error from closing its stream adds nothing. */
+  async #close(source: AsyncIterator<Uint8Array>): Promise<void> {
+    using grace = new AbortScope(this.#abandoned.signal)
+    const stopTimer = runAfter(this.#environment, CLOSE_GRACE_MS, () => grace.abort())
+    await Promise.allSettled([unlessAborted(Promise.resolve(source.return?.()), grace.signal)])
+    stopTimer()
+  }
+}

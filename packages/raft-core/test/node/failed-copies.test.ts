@@ -1,0 +1,101 @@
+import { describe, expect, test } from 'vitest'
+import { text, voters } from '../support/messages.ts'
+import { SyncedListMachine } from '../support/synced-machine.ts'
+import { Gate, ListMachine, watchOutcome, World } from '../support/world.ts'
+
+/** With these options, a copy stalls after 60 ticks, and is first abandoned after 120. */
+const OPTIONS = { membership: voters('a'), electionTicks: 2, snapshotEntries: 4, keepEntries: 0 }
+
+async function write(world: World, count: number): Promise<void> {
+  for (let n = 0; n < count; n++) {
+    watchOutcome(world.at('a').node.propose(text('x')))
+    await world.settle()
+  }
+}
+
+test.each([ListMachine, SyncedListMachine])(
+  'a copy of a %o that does not fit on the disk is discarded and reported until one succeeds',
+  async (Machine) => {
+    await using world = new World()
+    const { node, storage, machine, warnings } = await world.start('a', {
+      membership: voters('a'),
+      stateMachine: new Machine(),
+    })
+    const cause = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
+    storage.snapshotWrites.failure = new Error('cannot write', { cause })
+    const failed = watchOutcome(node.snapshot())
+    await write(world, 2)
+    expect(failed.error()).toMatchObject({ code: 'UNAVAILABLE' })
+    expect(machine.state).toHaveLength(2)
+    expect(warnings).toEqual([expect.stringContaining('the disk has no space')])
+    expect(node.status().snapshotFailure).toContain('the disk has no space')
+
+    storage.snapshotWrites.failure = null
+    watchOutcome(node.snapshot())
+    await world.settle()
+    expect(node.status().snapshotFailure).toBeUndefined()
+  },
+)
+
+describe('a snapshot stream that produces nothing', () => {
+  async function stall(isLive = false) {
+    const world = new World()
+    const gate = Object.assign(new Gate(), { isShut: true, isClosed: false })
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      try {
+        await gate.pass()
+        yield text('[]')
+      } finally {
+        gate.isClosed = true
+      }
+    }
+    const snapshot = isLive ? chunks : () => chunks()
+    const stateMachine = Object.assign(new SyncedListMachine(), { snapshot })
+    const member = await world.start('a', { ...OPTIONS, stateMachine })
+    const request = watchOutcome(member.node.snapshot())
+    await world.settle()
+    return { ...member, world, gate, request }
+  }
+
+  test('is reported, and still completes if it blocks nothing', async () => {
+    const { world, node, warnings, gate, request } = await stall()
+    await using _ = world
+    await world.tick(130)
+    expect(warnings).toEqual([expect.stringContaining('no snapshot data for 6000 ms')])
+    expect(node.status().snapshotFailure).toBeDefined()
+    gate.open()
+    await world.settle()
+    expect([request.state(), node.status().snapshotFailure]).toEqual(['done', undefined])
+  })
+
+  test.each([
+    ['compaction', false],
+    ['commands', true],
+  ])('is abandoned if it blocks %s', async (_, isLive) => {
+    const { world, node, request } = await stall(isLive)
+    await using _world = world
+    await write(world, 5)
+    await world.tick(119)
+    expect(node.status().firstIndex).toBe(1)
+    await world.tick(2)
+    expect(request.error()).toMatchObject({ code: 'UNAVAILABLE' })
+    expect(node.status()).toMatchObject({ appliedIndex: 7, firstIndex: 8 })
+  })
+
+  test('delays close only until a timer fires', async () => {
+    const { world, node } = await stall()
+    const closing = watchOutcome(node.close())
+    await world.settle()
+    expect(closing.state()).toBe('waiting')
+    await world.tick()
+    expect(closing.state()).toBe('done')
+  })
+
+  test('is closed before the node if it resumes in time', async () => {
+    const { node, gate } = await stall()
+    const closing = node.close()
+    gate.open()
+    await closing
+    expect(gate.isClosed).toBe(true)
+  })
+})
