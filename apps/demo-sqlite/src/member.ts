@@ -13,8 +13,9 @@ import {
   TRANSPORTS,
 } from '@coracle/demo-kit'
 import { bootstrapFromState, startNode } from '@coracle/raft-core'
-import { encodeCommand, type Rows, type Script, Sql } from './sql.ts'
+import { encodeCommand, type Outcome, Sql } from './sql.ts'
 import { existingDatabase, SqliteStateMachine } from './state-machine.ts'
+import { parseScript, type Script } from './statements.ts'
 
 const config = JSON.parse(process.argv[2] ?? '') as MemberConfig & { readonly importFrom?: string }
 const { id, directory, importFrom } = config
@@ -34,7 +35,7 @@ if (importFrom !== undefined) {
 }
 
 // These resources are closed in reverse order at the end of the program.
-using stateMachine = new SqliteStateMachine<Rows, Sql>(
+using stateMachine = new SqliteStateMachine<Outcome, Sql>(
   join(directory, 'data.db'),
   (db) => new Sql(db),
 )
@@ -54,13 +55,13 @@ await using node = await startNode({
 
 await using _ = await serve(config.httpPort, {
   async 'POST /execute'({ body }) {
-    const { result } = await node.propose(encodeCommand(parseScript(body)))
+    const { result } = await node.propose(encodeCommand(readScript(body)))
     if ('error' in result) throw new HttpError(400, result.error)
     return result.value
   },
 
   async 'POST /query'({ body, signal }) {
-    const script = parseScript(body)
+    const script = readScript(body)
     await node.read({ signal })
     try {
       return stateMachine.app.query(script)
@@ -79,21 +80,12 @@ await using _ = await serve(config.httpPort, {
 
 await runUntilStopped(node)
 
-/** Accepts plain SQL, or JSON with `sql` and `params`. */
-function parseScript(body: Buffer): Script {
-  const text = String(body)
-  if (!text.trimStart().startsWith('{')) return { sql: text }
-  try {
-    const { sql, params = {} } = JSON.parse(text) as Script
-    const isScalar = (value: unknown) =>
-      value === null || ['string', 'number'].includes(typeof value)
-    if (typeof sql === 'string' && !Array.isArray(params) && Object.values(params).every(isScalar))
-      return { sql, params }
-  } catch {
-    // Reported below.
-  }
+function readScript(body: Buffer): Script {
+  const script = parseScript(String(body))
+  if (script !== undefined) return script
   throw new HttpError(
     400,
-    'send SQL, or {"sql": "...", "params": {"name": string, number or null}}',
+    'send SQL, or {"sql": "...", "params": {"name": string, number or null}}; ' +
+      'send numbers beyond 2^53 or below 2^-52 as strings, and strings without NUL characters',
   )
 }

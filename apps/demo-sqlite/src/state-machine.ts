@@ -12,15 +12,27 @@ export type Result<Value> = { readonly value: Value } | { readonly error: string
 
 /** The application's part. It is created again whenever the database is reopened. */
 export interface Executor<Value> {
-  /** Runs a command inside a transaction. Must be deterministic. An exception rolls it back. */
+  /**
+   * Runs a command inside a transaction. Must be deterministic. An `InvalidCommandError` or an SQL
+   * error rolls the command back and becomes its result. Any other exception stops the member.
+   */
   execute(command: Uint8Array): Value
 }
 
-/** SQLite's codes for local failures, such as a full disk, which other members may not have. */
-const LOCAL_CODES = [5, 7, 8, 10, 11, 13, 14, 15, 26]
-/** The binding omits the code if a statement that returns rows fails. */
-const LOCAL_MESSAGES =
-  /^(database (is locked|or disk is full|disk image is malformed)|disk I\/O error|out of memory|unable to open|attempt to write a readonly|locking protocol|file is not a database)/
+/** Rejects a command for a reason that is the same on every member. */
+export class InvalidCommandError extends Error {}
+
+/**
+ * A connection caches statistics and the settings of virtual tables, which affect results. The pragma
+ * discards them, so that each command runs as it does on a member that has just restarted.
+ */
+export const BEGIN_COMMAND = 'PRAGMA writable_schema = RESET; BEGIN'
+
+/**
+ * SQLite's ERROR, ABORT, LOCKED, TOOBIG, CONSTRAINT, MISMATCH, AUTH and RANGE. Other codes report a
+ * local failure, such as a full disk, which other members may not have.
+ */
+const SQL_ERROR_CODES = [1, 4, 6, 18, 19, 20, 23, 25]
 /** A client can cause this one on every member, by misusing a full-text index. */
 const CORRUPT_VTAB = 267
 
@@ -54,13 +66,13 @@ export class SqliteStateMachine<
 
   apply(commands: readonly Command[]): readonly Result<Value>[] {
     return commands.map(({ index, data }) => {
-      this.#db.exec('BEGIN')
+      this.#db.exec(BEGIN_COMMAND)
       try {
         const value = this.app.execute(data)
         this.#db.exec(`UPDATE _raft SET applied = ${index}; COMMIT`)
         return { value }
       } catch (error) {
-        if (isLocalFailure(error as Error)) throw error
+        if (!isSameOnEveryMember(error as Error)) throw error
         // The index need not advance. A replay of this command fails in the same way.
         if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
         return { error: (error as Error).message }
@@ -144,9 +156,10 @@ function openDatabase(path: string, { isSnapshot = false } = {}): Database {
   return db
 }
 
-function isLocalFailure({ errcode, message }: Error & { errcode?: number }): boolean {
-  if (errcode === undefined) return LOCAL_MESSAGES.test(message)
-  return errcode !== CORRUPT_VTAB && LOCAL_CODES.includes(errcode & 0xff)
+function isSameOnEveryMember(error: Error & { errcode?: number }): boolean {
+  if (error instanceof InvalidCommandError) return true
+  const { errcode = 0 } = error
+  return errcode === CORRUPT_VTAB || SQL_ERROR_CODES.includes(errcode & 0xff)
 }
 
 function hasTable(db: Database, pattern: string): boolean {

@@ -1,11 +1,20 @@
-import { copyFileSync, existsSync, mkdtempSync, rmSync, statSync, truncateSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { StateMachine } from '@coracle/raft-core'
 import { stateMachineConformance } from '@coracle/raft-core/conformance'
 import { DatabaseSync } from '@photostructure/sqlite'
 import { afterAll, describe, expect, test } from 'vitest'
-import { encodeCommand, type Rows, Sql } from '../src/sql.ts'
+import { encodeCommand, type Outcome, Sql } from '../src/sql.ts'
 import { existingDatabase, SqliteStateMachine } from '../src/state-machine.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'demo-sqlite-'))
@@ -18,7 +27,7 @@ afterAll(() => {
 })
 
 /** Records how much of the write-ahead log is synced. These tests never fill the log. */
-class Machine extends SqliteStateMachine<Rows, Sql> {
+class Machine extends SqliteStateMachine<Outcome, Sql> {
   #syncedBytes = 0
   #index = 0
 
@@ -70,7 +79,7 @@ test('random values and the time come from the command', () => {
   const data = Buffer.from(JSON.stringify({ ...command, seed: 's', time: '2001-02-03T04:05:06Z' }))
   const result = new Machine().run('', data)
   expect(result).toEqual(new Machine().run('', data))
-  const [row] = (result as { value: Rows }).value
+  const [row] = (result as { value: Outcome }).value.rows
   expect(row).toMatchObject({ c: expect.stringMatching(/^[\da-f]{8}$/), d: '2001-02-04' })
   expect(row?.['a']).not.toBe(row?.['b'])
 })
@@ -89,10 +98,20 @@ test('statements that are unsafe to replicate are rejected and change nothing', 
     'CREATE TEMP TABLE u (a)',
     'CREATE TABLE temp.u (a)',
     'UPDATE "_RAFT" SET applied = 0',
-    'INSERT INTO t (a) VALUES (1)',
-    'UPDATE t SET b = date(a)',
-    'UPDATE t SET b = unixepoch()',
-    "UPDATE t SET b = timediff(0, 'subsec')",
+    'CREATE VIEW temp.u AS SELECT 1',
+    'CREATE VIRTUAL TABLE temp.u USING fts5(a)',
+    'CREATE TRIGGER temp.u AFTER INSERT ON main.t BEGIN SELECT 1; END',
+    'ANALYZE',
+    'PRAGMA optimize',
+    'PRAGMA case_sensitive_like = ON',
+    'SELECT * FROM pragma_page_count',
+    "UPDATE t SET b = fts5_locale('en', a)",
+    "SELECT fts3_tokenizer('simple')",
+    'SELECT fts5_source_id()',
+    'UPDATE t SET b = changes() + total_changes()',
+    "SELECT randomblob('many')",
+    'SELECT hex(zeroblob(3e8))',
+    'SELECT 1 AS n, 2 AS n',
     'SELECT zeroblob(3e6)',
     "UPDATE t SET b = time(0, 'localtime')",
     'UPDATE t SET b = last_insert_rowid()',
@@ -116,7 +135,7 @@ test('a script can change the schema, and use comments, triggers and full-text s
     ALTER TABLE a ADD n CHECK (n IS NOT 0); ALTER TABLE a RENAME TO b; CREATE INDEX i ON b (date(n));
     INSERT INTO b (text) VALUES ('größe; 😀 raft');;
     SELECT text FROM search('raft'); /* done */`)
-  expect(result).toEqual({ value: [{ text: 'größe; 😀 raft' }] })
+  expect(result).toEqual({ value: { rows: [{ text: 'größe; 😀 raft' }], changes: 1 } })
 })
 
 test.each(['', 'RETURNING n'])('a local failure of INSERT %s is thrown, not returned', (clause) => {
@@ -125,6 +144,87 @@ test.each(['', 'RETURNING n'])('a local failure of INSERT %s is thrown, not retu
   using other = new DatabaseSync(machine.path)
   other.exec('BEGIN IMMEDIATE')
   expect(() => machine.run(`INSERT INTO t VALUES (1) ${clause}`)).toThrow('database is locked')
+})
+
+test.each(['', 'RETURNING 1'])('a full disk during INSERT %s is thrown', (clause) => {
+  using machine = new SqliteStateMachine(`${newPath()}-full${clause}`, (db) => {
+    db.exec('CREATE TABLE t (n); PRAGMA max_page_count = 10')
+    return new Sql(db)
+  })
+  const data = encodeCommand({ sql: `INSERT INTO t VALUES (zeroblob(1e6)) ${clause}` })
+  expect(() => machine.apply([{ index: 1, term: 1, data }])).toThrow('disk is full')
+})
+
+test('corruption that a later row of a SELECT finds is thrown', () => {
+  const machine = new Machine()
+  machine.run('CREATE TABLE t (n); INSERT INTO t VALUES (1), (zeroblob(1e4))')
+  using db = new DatabaseSync(machine.path)
+  db.exec('PRAGMA wal_checkpoint(TRUNCATE)')
+  const path = newPath()
+  // The last two pages hold the end of the second row.
+  writeFileSync(path, readFileSync(machine.path).fill(0xff, statSync(machine.path).size - 2 * 4096))
+  const corrupt = new Machine(path)
+  expect(corrupt.run('SELECT n FROM t LIMIT 1')).toHaveProperty('value')
+  expect(() => corrupt.run('SELECT n FROM t')).toThrow('malformed')
+})
+
+test('a failure without a code that does not recur is thrown', () => {
+  let calls = 0
+  using machine = new SqliteStateMachine(`${newPath()}-transient`, (db) => {
+    db.function('flaky', () => (calls++ === 0 ? '{' : '1'))
+    return new Sql(db)
+  })
+  const data = encodeCommand({ sql: 'SELECT json(flaky())' })
+  expect(() => machine.apply([{ index: 1, term: 1, data }])).toThrow('malformed JSON')
+})
+
+test('an exception of an unknown type is thrown', () => {
+  using machine = new SqliteStateMachine(`${newPath()}-failing`, () => ({
+    execute: () => new ArrayBuffer(Number.MAX_SAFE_INTEGER),
+  }))
+  expect(() => machine.apply([{ index: 1, term: 1, data: Buffer.of() }])).toThrow(RangeError)
+})
+
+test.each([
+  ["INSERT INTO t VALUES ('closed') RETURNING a", 'unable to open'],
+  ["INSERT OR ROLLBACK INTO t VALUES ('1') RETURNING a", 'UNIQUE'],
+  ["INSERT INTO s (s, rowid, a) VALUES ('delete', 1, 'x') RETURNING 1", 'malformed'],
+  ["INSERT INTO t VALUES ('{'); SELECT json(a) FROM t", 'malformed JSON'],
+  [
+    "INSERT INTO t VALUES ('{'); WITH u AS (SELECT a FROM t) SELECT a, json(a) FROM u ORDER BY a",
+    'JSON',
+  ],
+  ["VALUES (1), (json('{'))", 'malformed JSON'],
+  ["INSERT INTO t VALUES ('utc'); SELECT date(0, a) FROM t", 'time zone'],
+])('the SQL error of %s is a result', (sql, message) => {
+  const machine = new Machine()
+  machine.run(`
+    CREATE TABLE t (a UNIQUE); INSERT INTO t VALUES ('1');
+    CREATE VIRTUAL TABLE s USING fts5(a, content = t);
+    CREATE TRIGGER closed BEFORE INSERT ON t WHEN new.a = 'closed'
+      BEGIN SELECT RAISE(ABORT, 'unable to open'); END`)
+  const before = machine.app.digest()
+  expect(machine.run(sql)).toEqual({ error: expect.stringContaining(message) })
+  expect(machine.app.digest()).toBe(before)
+})
+
+test('a restored member plans a join like a member that dropped an analyzed index', async () => {
+  const path = join(directory, 'analyzed.db')
+  using db = new DatabaseSync(path)
+  db.exec(`
+    CREATE TABLE plans (id INTEGER PRIMARY KEY, name TEXT); CREATE INDEX plans_name ON plans (name);
+    CREATE TABLE users (id INTEGER PRIMARY KEY, name TEXT, plan TEXT); CREATE INDEX i ON users (name);
+    INSERT INTO plans (name) VALUES (0), (1), (2);
+    WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 200)
+      INSERT INTO users (name, plan) SELECT i, i % 3 FROM n;
+    ANALYZE`)
+  const [running, restored] = [new Machine(), new Machine()]
+  await running.restore(existingDatabase(path, directory).snapshot())
+  running.run('DROP INDEX plans_name')
+  await restored.restore(running.snapshot())
+  const sql = 'CREATE TABLE t AS SELECT users.name FROM users JOIN plans ON plans.name = users.plan'
+  for (const machine of [running, restored]) expect(machine.run(sql)).toHaveProperty('value')
+  expect(restored.app.digest()).toBe(running.app.digest())
 })
 
 test('an existing database must be imported', async () => {
