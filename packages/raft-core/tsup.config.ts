@@ -7,5 +7,6 @@ export default library({
   checks: 'src/checks.ts',
   log: 'src/log.ts',
   transport: 'src/transport/index.ts',
+  groups: 'src/host/index.ts',
   conformance: 'src/conformance/index.ts',
 })

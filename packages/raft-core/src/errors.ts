@@ -104,6 +104,15 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
+/** A leader has shown that this node once had more entries than it has now. */
+export class LostLogError extends InvariantError {
+  constructor() {
+    super(
+      'this node has lost entries that it acknowledged to the leader: its data was lost or restored from a backup',
+    )
+  }
+}
+
 /**
  * Asserts an invariant. Assertions also run in production, so pass a constant message to keep them
  * cheap.

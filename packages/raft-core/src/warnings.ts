@@ -19,6 +19,11 @@ export function emitWarning(message: string): void {
   else host.process.emitWarning(message, 'CoracleWarning')
 }
 
+/** Prefixes a message, because a process may run thousands of groups. */
+export function inGroup(name: string, message: string): string {
+  return `group ${JSON.stringify(name)}: ${message}`
+}
+
 /**
  * Emits one warning that names every unknown option, and returns the known options. Unknown options
  * are not rejected, because programs may pass one configuration object to several functions.

@@ -59,6 +59,7 @@ export function wrapTransport(
     nodeId: true,
     maxMessageBytes: true,
     reportsPeerStatus: true,
+    raftGroup: true,
     start: true,
     setPeers: true,
     send: true,

@@ -81,6 +81,21 @@ export class Database {
     }
   }
 
+  /** Whether the values in a key range have at least this size. They may be corrupt. */
+  async hasBytes(keys: KeyRange, minBytes: number): Promise<boolean> {
+    const iterator = this.#engine.iterator({ ...keys, highWaterMarkBytes: 1 << 20 })
+    try {
+      for (let bytes = 0; bytes < minBytes;) {
+        const records = await this.#attempt(() => iterator.nextv(1_000))
+        if (records.length === 0) return false
+        for (const [key, value] of records) bytes += key.length + value.length
+      }
+      return true
+    } finally {
+      await iterator.close()
+    }
+  }
+
   /** Lists the keys in a range, with an optional limit and reverse order. */
   keys(
     range: KeyRange,

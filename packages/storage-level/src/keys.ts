@@ -24,12 +24,15 @@ import type { LogIndex } from '@coracle/raft-core'
  * |---|---|
  * | `n` | metadata: the number of groups that were ever created |
  * | `g` group | the name and state of the group with this number |
+ * | `p` | metadata: the group host's record of the process |
+ * | `a` group | the group host's record of the group with this number |
  * | `d` group key | one of the above records of that group, except `f` |
  */
 export const FORMAT_VERSION = 1
 /** The upper half marks the kind of directory. Releases without groups reject it as a newer format. */
 export const SHARED_FORMAT_VERSION = 0x1_00_01
 
+const ANNOTATION = letter('a')
 const BOUNDS = letter('b')
 const CHUNK = letter('c')
 const DATA = letter('d')
@@ -41,6 +44,7 @@ export const GROUP_COUNT_KEY: Uint8Array = Uint8Array.of(letter('n'))
 export const HARD_STATE_KEY: Uint8Array = Uint8Array.of(letter('h'))
 export const MEMBERSHIPS_KEY: Uint8Array = Uint8Array.of(letter('m'))
 export const OWNER_KEY: Uint8Array = Uint8Array.of(letter('o'))
+export const PROCESS_KEY: Uint8Array = Uint8Array.of(letter('p'))
 export const SNAPSHOT_KEY: Uint8Array = Uint8Array.of(letter('s'))
 export const TERM_RUNS_KEY: Uint8Array = Uint8Array.of(letter('t'))
 
@@ -53,6 +57,15 @@ export interface KeyRange {
 export const BOUNDS_KEYS: KeyRange = { gte: Uint8Array.of(BOUNDS), lt: Uint8Array.of(BOUNDS + 1) }
 export const CHUNK_KEYS: KeyRange = { gte: Uint8Array.of(CHUNK), lt: Uint8Array.of(CHUNK + 1) }
 export const GROUP_KEYS: KeyRange = { gte: Uint8Array.of(GROUP), lt: Uint8Array.of(GROUP + 1) }
+
+export const ANNOTATION_KEYS: KeyRange = {
+  gte: Uint8Array.of(ANNOTATION),
+  lt: Uint8Array.of(ANNOTATION + 1),
+}
+
+export function annotationKey(group: number): Uint8Array {
+  return numbered(ANNOTATION, group)
+}
 
 export function groupKey(group: number): Uint8Array {
   return numbered(GROUP, group)

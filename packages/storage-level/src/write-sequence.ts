@@ -52,6 +52,11 @@ export class WriteSequence {
     batch.put(boundsKey(0), (writer) => writeHeader(writer, header))
   }
 
+  /** The sequence number of the last durable write. */
+  get number(): number {
+    return this.#number
+  }
+
   get bounds(): Bounds {
     return this.#bounds
   }

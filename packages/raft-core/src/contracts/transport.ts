@@ -1,5 +1,6 @@
 import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId, Peer } from '../types.ts'
+import type { GroupContext } from './group-context.ts'
 
 /**
  * Sends messages between nodes. Each node has its own transport.
@@ -25,6 +26,13 @@ export interface Transport extends AsyncDisposable {
    * still connecting to an initial member, which may already belong to a cluster.
    */
   readonly reportsPeerStatus?: boolean
+
+  /**
+   * Set only by the groups of a shared transport.
+   *
+   * @internal
+   */
+  readonly raftGroup?: GroupContext
 
   /**
    * Starts listening and delivers incoming messages to `handlers`. Called once. Resolves when peers

@@ -6,8 +6,17 @@ import { RaftError } from '../errors.ts'
 import type { InstallSnapshot, Message } from '../messages.ts'
 import type { NodeId } from '../types.ts'
 import type { Warn } from '../warnings.ts'
-import type { GroupHost } from './group-transport.ts'
-import { decodeRecords, encodeRecord, type GroupRecord, Kind } from './records.ts'
+import type { GroupTransport, SharedState } from './group-transport.ts'
+import { checkPaused, type Link, sendHeartbeat, sendHello } from './links.ts'
+import {
+  decodeRecords,
+  encodeRecord,
+  type GroupRecord,
+  Kind,
+  NO_STAMP,
+  readTrailer,
+} from './records.ts'
+import { formatReplicaId } from './replica-id.ts'
 
 /** A group that a peer has contacted, and that is not running in this process. */
 export interface StoppedGroup {
@@ -21,112 +30,171 @@ export interface StoppedGroup {
   readonly mayCreate: boolean
 }
 
+/** A leader or candidate has contacted a replica that is not running in this process. */
+export interface Contact extends StoppedGroup {
+  readonly generation: number
+  /** True if the sender is a leader to which that replica has acknowledged entries. */
+  readonly hadEntries: boolean
+}
+
+/** The application or the group host. */
+export interface Listener {
+  onContact(contact: Contact): void
+  /** Returns false to drop an envelope with this stamp. */
+  checkStamp?(from: NodeId, stamp: Uint8Array): boolean
+  onHostRecord?(from: NodeId, group: string, body: Uint8Array): void
+}
+
 const REPORT_INTERVAL_MS = 1_000
 /** Limits the stopped groups that are reported per interval, and the peers that are warned about. */
 const MAX_REMEMBERED = 10_000
 
 export class Dispatcher implements TransportHandlers {
   readonly acceptsReordering = true
-  readonly #host: GroupHost
-  readonly #onStoppedGroup: (group: StoppedGroup) => void
+  readonly #shared: SharedState
+  readonly #listener: Listener
   readonly #warn: Warn
   readonly #reported = new Set<string>()
   #reportedSinceMs = -Infinity
   readonly #warned = new Set<NodeId>()
 
-  constructor(host: GroupHost, onStoppedGroup: (group: StoppedGroup) => void, warn: Warn) {
-    this.#host = host
-    this.#onStoppedGroup = onStoppedGroup
+  constructor(shared: SharedState, listener: Listener, warn: Warn) {
+    this.#shared = shared
+    this.#listener = listener
     this.#warn = warn
   }
 
   readonly onMessage = (message: Message): void => {
+    const { from } = message
     if (message.type !== 'propose' || message.groups === undefined)
       return this.#warnOnce(
-        message.from,
+        from,
         'it runs a node without groups. Check its address, or give it a shared transport',
       )
-    const link = this.#host.links.get(message.from)
-    if (link !== undefined) link.isDown = false
     try {
-      for (const record of decodeRecords(message.groups)) this.#receive(record, message)
+      const records = decodeRecords(message.groups)
+      const trailer = readTrailer(records)
+      if (this.#listener.checkStamp?.(from, trailer?.stamp ?? NO_STAMP) === false) return
+      const link = this.#shared.links.get(from)
+      if (link?.monitor.noteSession(trailer)) checkPaused(link)
+      for (const record of records) this.#receive(record, from, link)
+      if (trailer && message.urgent && link?.monitor.noteWakes(trailer.wakes)) checkPaused(link)
     } catch (error) {
       if (!(error instanceof CodecError)) throw error
-      this.#warnOnce(message.from, error.message)
+      this.#warnOnce(from, error.message)
     }
   }
 
   readonly onSnapshot = async (offer: InstallSnapshot, open: OpenSnapshot): Promise<void> => {
     const [record] = decodeRecords(offer.groups ?? new Uint8Array())
-    const message = record && decodeMessage(record.body, { from: offer.from, to: offer.to })
-    const group = record && this.#host.running.get(record.group)
+    const message = record && decodeMessage(record.body, this.#endsOf(record, offer.from))
+    const group = record && this.#receiverOf(record)
     if (group === undefined || message?.type !== 'install-snapshot')
       throw new RaftError('UNAVAILABLE', 'the snapshot does not belong to a running group')
     await group.receiveSnapshot(message, open)
   }
 
+  // Paused groups are not told of the following events, because they must wake at a limited rate.
+
   readonly onUnreachable = (peer: NodeId): void => {
-    const link = this.#host.links.get(peer)
+    const link = this.#shared.links.get(peer)
     if (link === undefined) return
     link.outbox.acknowledge()
-    this.#host.links.switchAddress(link)
+    this.#shared.links.switchAddress(link)
+    if (!link.hasSent) return
+    link.hasSent = false
     for (const route of link.routes) {
-      if (route.hasSent) route.handlers.onUnreachable(peer)
+      if (route.hasSent && !route.pausing?.isPaused) route.handlers.onUnreachable(route.id)
       route.hasSent = false
     }
   }
 
   readonly onDown = (peer: NodeId): void => {
-    const link = this.#host.links.get(peer)
+    const link = this.#shared.links.get(peer)
     if (link === undefined) return
-    link.isDown = true
     link.outbox.acknowledge()
-    for (const { handlers } of link.routes) handlers.onDown?.(peer)
-    this.#host.links.switchAddress(link)
+    for (const { id, handlers, pausing } of link.routes)
+      if (!pausing?.isPaused) handlers.onDown?.(id)
+    if (link.monitor.noteDown()) checkPaused(link)
+    this.#shared.links.switchAddress(link)
   }
 
   readonly onUp = (peer: NodeId): void => {
-    const link = this.#host.links.get(peer)
+    const link = this.#shared.links.get(peer)
     if (link === undefined) return
-    link.isDown = false
+    link.monitor.isDown = false
     link.failingSinceMs = null
     link.outbox.acknowledge()
-    for (const { group } of link.routes) link.outbox.sendControl(encodeRecord(Kind.hello, group))
+    sendHeartbeat(link)
+    for (const route of link.routes) if (!route.pausing?.isPaused) sendHello(route)
   }
 
-  #receive({ kind, group, body }: GroupRecord, { from, to }: Ends): void {
-    const outbox = this.#host.links.get(from)?.outbox
+  #receive(record: GroupRecord, from: NodeId, link: Link | undefined): void {
+    const { kind, group, body } = record
     if (kind === Kind.mark)
-      return outbox?.sendControl(encodeRecord(Kind.echo, '', new Reader(body).u64()))
-    if (kind === Kind.echo) return outbox?.acknowledge(new Reader(body).u64())
-    const handlers = this.#host.running.get(group)?.handlers ?? null
-    if (handlers === null && (kind === Kind.message || kind === Kind.hello))
-      outbox?.sendControl(encodeRecord(Kind.absent, group))
+      return link?.outbox.sendControl(encodeRecord(Kind.echo, '', new Reader(body).u64()))
+    if (kind === Kind.echo) {
+      if (link?.monitor.noteReply()) checkPaused(link)
+      return link?.outbox.acknowledge(new Reader(body).u64())
+    }
+    if (kind === Kind.host) return this.#listener.onHostRecord?.(from, group, body)
+    if (kind === Kind.wake && link !== undefined) link.monitor.wakesReceived += 1
+    if (kind !== Kind.trailer) this.#deliver(record, from, link)
+  }
+
+  #deliver(record: GroupRecord, process: NodeId, link: Link | undefined): void {
+    const { kind, group, body, generations } = record
+    const reply = (answer: Kind): void =>
+      link?.outbox.sendControl(
+        encodeRecord(answer, group, undefined, { from: generations.to, to: generations.from }),
+      )
+    const ends = this.#endsOf(record, process)
+    const { from } = ends
+    const receiver = this.#receiverOf(record)
+    const handlers = receiver?.handlers ?? null
+    if (handlers === null && (kind === Kind.message || kind === Kind.hello)) reply(Kind.absent)
     if (kind === Kind.message) {
-      const message = decodeOwned(body, { from, to })
+      const message = decodeOwned(body, ends)
       if (message === null || message.type === 'install-snapshot') return
-      if (handlers === null) this.#reportStopped(group, message)
-      else handlers.onMessage(message)
+      if (handlers === null) return this.#reportStopped(record, process, message)
+      receiver?.pausing?.noteMessage(message)
+      handlers.onMessage(message)
     } else if (kind === Kind.absent) {
       handlers?.onUnreachable(from)
       handlers?.onDown?.(from)
-    } else if (handlers !== null && (kind === Kind.hello || kind === Kind.present)) {
-      if (kind === Kind.hello) outbox?.sendControl(encodeRecord(Kind.present, group))
-      handlers.onUp?.(from)
+    } else if (kind === Kind.hello || kind === Kind.present) {
+      if (kind === Kind.hello && handlers !== null) reply(Kind.present)
+      handlers?.onUp?.(from)
+    } else if (kind === Kind.pause || kind === Kind.paused || kind === Kind.wake) {
+      const route = receiver?.routeTo(from)
+      if (route !== undefined) receiver?.pausing?.handleRecord(route, kind, body)
     }
   }
 
-  #reportStopped(name: string, message: Message): void {
+  /** A record for an earlier or later generation never reaches the running replica. */
+  #receiverOf({ group, generations }: GroupRecord): GroupTransport | undefined {
+    const running = this.#shared.running.get(group)
+    return (running?.generation ?? 0) === generations.to ? running : undefined
+  }
+
+  #endsOf({ generations }: GroupRecord, from: NodeId): Ends {
+    const to = formatReplicaId(this.#shared.id, generations.to)
+    return { from: formatReplicaId(from, generations.from), to }
+  }
+
+  #reportStopped({ group: name, generations }: GroupRecord, from: NodeId, message: Message): void {
     const mayCreate = allowsCreation(message)
     if (mayCreate === null) return
-    const nowMs = this.#host.environment.now()
+    const nowMs = this.#shared.environment.now()
     if (nowMs - this.#reportedSinceMs >= REPORT_INTERVAL_MS) {
       this.#reported.clear()
       this.#reportedSinceMs = nowMs
     }
-    if (this.#reported.has(name) || this.#reported.size >= MAX_REMEMBERED) return
-    this.#reported.add(name)
-    this.#onStoppedGroup({ name, from: message.from, mayCreate })
+    const key = `${generations.to} ${name}`
+    if (this.#reported.has(key) || this.#reported.size >= MAX_REMEMBERED) return
+    this.#reported.add(key)
+    const hadEntries = message.type === 'heartbeat' && !mayCreate
+    this.#listener.onContact({ name, from, mayCreate, generation: generations.to, hadEntries })
   }
 
   #warnOnce(peer: NodeId, reason: string): void {

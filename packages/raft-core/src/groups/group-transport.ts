@@ -1,5 +1,6 @@
 import { checkMethods } from '../checks.ts'
 import type { Closable } from '../contracts/closable.ts'
+import type { GroupContext, GroupMember, TransferRequest } from '../contracts/group-context.ts'
 import type { OpenSnapshot, Transport, TransportHandlers } from '../contracts/transport.ts'
 import type { Environment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
@@ -8,18 +9,31 @@ import { watchFailure } from '../node/snapshots/snapshot-stream.ts'
 import { isBulkMessage } from '../transport/bulk.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { AbortScope, unlessAborted } from '../waiting.ts'
-import type { Links, Listing, Route } from './links.ts'
+import { type Links, type Listing, type Route, sendHello } from './links.ts'
+import type { Pacer } from './pacer.ts'
+import { Pausing } from './pausing.ts'
 import { checkGroupName, encodeRecord, Kind, OVERHEAD_BYTES, snapshotEnvelope } from './records.ts'
+import { formatReplicaId, parseReplicaId } from './replica-id.ts'
+import { type Slot, SnapshotScheduler } from './snapshot-scheduler.ts'
+
+/**
+ * A new group does not wait for an initial member whose process has been silent for this long. With the
+ * default options, it would give up after the same time (protocol/bootstrap.ts).
+ */
+const BOOTSTRAP_WAIT_MS = 4_000
 
 /** What the groups of a process share. */
-export interface GroupHost {
+export interface SharedState {
   readonly transport: Transport
   readonly environment: Environment
   readonly links: Links
+  readonly pacer: Pacer
   /** The groups that have started and are not closed. */
   readonly running: Map<string, GroupTransport>
   readonly id: NodeId
   start(): Promise<void>
+  /** Called after `running` has changed. */
+  onGroupsChanged(): void
 }
 
 /** The transport of one group. Its peers are up only while they run the same group. */
@@ -27,23 +41,39 @@ export class GroupTransport implements Transport, Closable {
   readonly nodeId: NodeId
   declare readonly maxMessageBytes?: number
   readonly reportsPeerStatus: boolean
+  readonly raftGroup: GroupContext
+  /** Null outside a group host, where every node id is the id of a process. */
+  readonly generation: number | null
+  /** The node that uses this transport, if any. */
+  member: GroupMember | null = null
+  pausing: Pausing | null = null
   readonly #name: string
-  readonly #host: GroupHost
+  readonly #shared: SharedState
   readonly #routes = new Map<NodeId, Route>()
   readonly #closed = new AbortController()
   #handlers: TransportHandlers | null = null
   #isStarted = false
   #peers: readonly [readonly Peer[], readonly NodeId[]] = [[], []]
 
-  constructor(name: string, host: GroupHost) {
+  constructor(name: string, shared: SharedState, generation: number | null = null) {
     const nameBytes = checkGroupName(name)
-    const { maxMessageBytes, reportsPeerStatus = false } = host.transport
+    const { maxMessageBytes, reportsPeerStatus = false } = shared.transport
     this.#name = name
-    this.#host = host
+    this.#shared = shared
+    this.generation = generation
     this.reportsPeerStatus = reportsPeerStatus
-    this.nodeId = host.id
+    this.nodeId = formatReplicaId(shared.id, generation ?? 0)
     if (maxMessageBytes !== undefined)
       this.maxMessageBytes = maxMessageBytes - OVERHEAD_BYTES - nameBytes
+    this.raftGroup = {
+      name,
+      queueTransfer: (to, request) => this.#queueTransfer(to, request),
+      attach: (member) => this.#attach(member),
+    }
+  }
+
+  routeTo(id: NodeId): Route | undefined {
+    return this.#routes.get(id)
   }
 
   get handlers(): TransportHandlers | null {
@@ -56,20 +86,21 @@ export class GroupTransport implements Transport, Closable {
     if (this.#isStarted) throw new TypeError('a transport can be started only once')
     checkMethods('handlers', handlers, ['onMessage', 'onSnapshot', 'onUnreachable'])
     this.#isStarted = true
-    await this.#host.start()
+    await this.#shared.start()
     signal.throwIfAborted()
-    if (this.#host.running.has(this.#name))
+    if (this.#shared.running.has(this.#name))
       throw new TypeError(
         `the group ${JSON.stringify(this.#name)} is already running: close its transport first`,
       )
-    this.#host.running.set(this.#name, this)
+    this.#shared.running.set(this.#name, this)
+    this.#shared.onGroupsChanged()
     this.#handlers = handlers
     this.setPeers(...this.#peers)
   }
 
   setPeers(peers: readonly Peer[], untrusted: readonly NodeId[] = []): void {
     this.#peers = [peers, untrusted]
-    const { links } = this.#host
+    const { links } = this.#shared
     if (this.#handlers === null) return
     const wanted = new Map(peers.map(({ id, address }) => [id, address]))
     for (const [id, route] of this.#routes) if (!wanted.has(id)) this.#remove(route)
@@ -80,11 +111,11 @@ export class GroupTransport implements Transport, Closable {
 
   send(message: Message): void {
     const route = this.#routes.get(message.to)
-    if (route === undefined || message.to === this.#host.id) return
-    route.hasSent = true
+    if (route === undefined || route.link.id === this.#shared.id) return
+    route.hasSent = route.link.hasSent = true
     let record: Uint8Array
     try {
-      record = encodeRecord(Kind.message, this.#name, message)
+      record = encodeRecord(Kind.message, this.#name, message, route.generations)
     } catch {
       // As in the network transports, an invalid message counts as lost.
       return route.onLost()
@@ -106,13 +137,24 @@ export class GroupTransport implements Transport, Closable {
         'UNAVAILABLE',
         `a snapshot transfer to node ${message.to} is already in progress`,
       )
-    const offer = snapshotEnvelope(this.#name, message)
+    const { link, generations } = route
+    const ends = { from: this.#shared.id, to: link.id, generations }
+    const offer = snapshotEnvelope(this.#name, message, ends)
     const send = (opening: OpenSnapshot, signal: AbortSignal): Promise<void> =>
-      this.#host.transport.sendSnapshot(offer, opening, { signal })
+      this.#shared.transport.sendSnapshot(offer, opening, { signal })
     route.isSendingSnapshot = true
+    let { slot } = route
     try {
-      await route.link.snapshots.run(route, send, open, scope.signal)
+      // A node has taken its slot already, unless a wrapper has hidden `raftGroup` from it.
+      if (slot?.state !== 'granted') {
+        const granted = new Promise<void>((onGranted) => {
+          slot = this.#queueTransfer(message.to, { needsCopy: false, onGranted })
+        })
+        await unlessAborted(granted, scope.signal)
+      }
+      await link.snapshots.run(slot as Slot, send, open, scope.signal)
     } finally {
+      slot?.release()
       route.isSendingSnapshot = false
     }
   }
@@ -136,15 +178,46 @@ export class GroupTransport implements Transport, Closable {
   async close(): Promise<void> {
     this.#closed.abort(new RaftError('STOPPED', 'the transport was disposed'))
     if (this.#handlers === null) return
+    this.pausing?.wake()
     for (const route of this.#routes.values()) {
       // The process stays connected, so only this record lets the peers fail over immediately.
-      if (route.link.id !== this.#host.id)
-        this.#send(route, encodeRecord(Kind.absent, this.#name), false)
+      if (route.link.id !== this.#shared.id)
+        this.#send(
+          route,
+          encodeRecord(Kind.absent, this.#name, undefined, route.generations),
+          false,
+        )
       this.#remove(route)
     }
     this.#handlers = null
-    this.#host.running.delete(this.#name)
-    this.#host.links.announce()
+    this.#shared.running.delete(this.#name)
+    this.#shared.pacer.release(this.#name)
+    this.#shared.onGroupsChanged()
+    this.#shared.links.announce()
+  }
+
+  #attach(member: GroupMember): Pausing {
+    const name = this.#name
+    this.member = member
+    this.pausing = new Pausing({
+      name,
+      member,
+      pacer: this.#shared.pacer,
+      routeTo: (id) => this.#routes.get(id),
+      send: ({ link, generations }, kind, body) =>
+        link.outbox.sendControl(encodeRecord(kind, name, body, generations)),
+    })
+    return this.pausing
+  }
+
+  /** Without a route, the slot is granted, so that the transfer fails and is retried. */
+  #queueTransfer(to: NodeId, request: TransferRequest): Slot {
+    const route = this.#routes.get(to)
+    const history = route ?? { wastedSlices: 0, wasInterrupted: false }
+    const scheduler = route?.link.snapshots ?? new SnapshotScheduler(this.#shared.environment)
+    const slot = scheduler.queue(history, request)
+    if (route !== undefined) route.slot = slot
+    return slot
   }
 
   /** A group's members are alike, so the local handlers show whether the peer accepts reordering. */
@@ -155,11 +228,12 @@ export class GroupTransport implements Transport, Closable {
   }
 
   #list(id: NodeId, listing: Listing, handlers: TransportHandlers): void {
-    const { links, environment } = this.#host
-    const link = links.list(id, listing)
+    const { links, environment } = this.#shared
+    const peer = this.generation === null ? { process: id, generation: 0 } : parseReplicaId(id)
+    const link = links.list(peer.process, listing)
     const known = this.#routes.get(id)
     if (known !== undefined) {
-      links.unlist(id, known.listing)
+      links.unlist(link.id, known.listing)
       known.listing = listing
       return
     }
@@ -169,29 +243,34 @@ export class GroupTransport implements Transport, Closable {
       })
     const route: Route = {
       group: this.#name,
+      id,
+      generations: { from: this.generation ?? 0, to: peer.generation },
       link,
+      pausing: this.pausing,
       handlers,
       listing,
       records: [],
       bytes: 0,
       onLost: () => later(() => handlers.onUnreachable(id)),
       hasSent: false,
+      slot: null,
       isSendingSnapshot: false,
       wastedSlices: 0,
       wasInterrupted: false,
     }
     this.#routes.set(id, route)
-    if (id === this.#host.id) return
+    if (link.id === this.#shared.id) return
     link.routes.add(route)
-    if (link.isDown) later(() => handlers.onDown?.(id))
-    else link.outbox.sendControl(encodeRecord(Kind.hello, this.#name))
+    if (link.monitor.isLost(BOOTSTRAP_WAIT_MS)) later(() => handlers.onDown?.(id))
+    if (!link.monitor.isDown) sendHello(route)
   }
 
   #remove(route: Route): void {
-    const { links } = this.#host
+    const { links } = this.#shared
     links.budget.clear(route)
     route.link.routes.delete(route)
-    this.#routes.delete(route.link.id)
+    if (!route.isSendingSnapshot) route.slot?.release()
+    this.#routes.delete(route.id)
     links.unlist(route.link.id, route.listing)
   }
 }

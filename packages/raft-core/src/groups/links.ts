@@ -3,8 +3,10 @@ import type { Transport, TransportHandlers } from '../contracts/transport.ts'
 import type { Environment } from '../environment.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { type Backlog, BacklogBudget, Outbox } from './outbox.ts'
-import { envelope } from './records.ts'
-import { SnapshotScheduler, type TransferHistory } from './snapshot-scheduler.ts'
+import type { Pausing } from './pausing.ts'
+import { PeerMonitor } from './peer-monitor.ts'
+import { encodeRecord, envelope, type Generations, Kind, writeTrailer } from './records.ts'
+import { type Slot, SnapshotScheduler, type TransferHistory } from './snapshot-scheduler.ts'
 
 /** How long an address must fail before the next one is tried, if groups disagree about it. */
 const ADDRESS_MS = 2_000
@@ -18,14 +20,21 @@ export interface Listing {
 /** The path from a running group to one of its peers. */
 export interface Route extends Backlog, TransferHistory {
   readonly group: string
+  /** The peer's node id. */
+  readonly id: NodeId
+  readonly generations: Generations
   readonly link: Link
+  /** Null if the transport is used without a node. */
+  readonly pausing: Pausing | null
   readonly handlers: TransportHandlers
   listing: Listing
   /** Whether the group has sent a message since it was last told of a loss. */
   hasSent: boolean
+  slot: Slot | null
   isSendingSnapshot: boolean
 }
 
+/** The connection to another process. */
 export interface Link {
   readonly id: NodeId
   readonly outbox: Outbox
@@ -36,8 +45,9 @@ export interface Link {
   address: string
   /** When `address` first failed since it was chosen or last connected. */
   failingSinceMs: number | null
-  /** True from `onDown` until the peer is connected or heard again. */
-  isDown: boolean
+  readonly monitor: PeerMonitor
+  /** Whether any route has `hasSent` set. */
+  hasSent: boolean
 }
 
 interface Dependencies {
@@ -46,6 +56,23 @@ interface Dependencies {
   readonly maxQueuedBytes: number
   readonly maxInflightBytes: number
   readonly ownId: NodeId
+  /** Returns the `stamp` of the next trailer for a peer. */
+  readonly stampFor: (peer: NodeId) => Uint8Array
+}
+
+/** The heartbeat between processes is a `mark`, which release 0.7 also answers. */
+export function sendHeartbeat({ outbox }: Link): void {
+  outbox.sendControl(encodeRecord(Kind.mark, '', 0))
+}
+
+/** Asks whether the peer runs the group. */
+export function sendHello({ link, group, generations }: Route): void {
+  link.outbox.sendControl(encodeRecord(Kind.hello, group, undefined, generations))
+}
+
+/** Lets the paused groups react to a change of the link's monitor. */
+export function checkPaused({ routes }: Link): void {
+  for (const { pausing } of routes) pausing?.checkLinks()
 }
 
 /**
@@ -65,6 +92,15 @@ export class Links {
 
   get(id: NodeId): Link | undefined {
     return this.#links.get(id)
+  }
+
+  /** Sends the heartbeat of each link. */
+  beat(): void {
+    for (const link of this.#links.values()) {
+      if (link.id === this.#parts.ownId) continue
+      if (link.monitor.noteBeat()) checkPaused(link)
+      sendHeartbeat(link)
+    }
   }
 
   /** Adds a listing. Like `unlist`, it takes effect in `announce`. */
@@ -120,18 +156,23 @@ export class Links {
   #use(link: Link, address: string): void {
     link.address = address
     link.failingSinceMs = null
-    link.isDown = false
+    link.monitor.isDown = false
     this.#isChanged = true
   }
 
   #create(id: NodeId, address: string): Link {
-    const { transport, environment, maxInflightBytes, ownId } = this.#parts
+    const { transport, environment, maxInflightBytes, ownId, stampFor } = this.#parts
+    const monitor = new PeerMonitor(Math.floor(environment.random() * Number.MAX_SAFE_INTEGER))
     const outbox = new Outbox({
       environment,
       budget: this.budget,
       windowBytes: maxInflightBytes,
       maxMessageBytes: transport.maxMessageBytes ?? Infinity,
-      send: (records, isBulk) => transport.send(envelope(ownId, id, records, isBulk)),
+      send(records, isBulk) {
+        const { session, wakesSent: wakes } = monitor
+        writeTrailer(records, { session, wakes, stamp: stampFor(id) })
+        transport.send(envelope(ownId, id, records.finish(), isBulk))
+      },
     })
     const link: Link = {
       id,
@@ -141,7 +182,8 @@ export class Links {
       listings: new Map(),
       address,
       failingSinceMs: null,
-      isDown: false,
+      monitor,
+      hasSent: false,
     }
     this.#links.set(id, link)
     this.#isChanged = true

@@ -27,6 +27,10 @@ export class BacklogBudget {
     this.#maxBytes = maxBytes
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** At the limit, drops the largest backlog, so that a flooding group loses only its own messages. */
   push(backlog: Backlog, record: Uint8Array): void {
     while (this.#bytes > 0 && this.#bytes + record.length > this.#maxBytes) {
@@ -62,7 +66,7 @@ interface Dependencies {
   readonly budget: BacklogBudget
   readonly windowBytes: number
   readonly maxMessageBytes: number
-  readonly send: (records: Uint8Array, isBulk: boolean) => void
+  readonly send: (records: Writer, isBulk: boolean) => void
 }
 
 /**
@@ -164,9 +168,9 @@ export class Outbox {
   }
 
   #flush(lane: 'control' | 'bulk'): void {
-    const records = this.#pending[lane].finish()
+    const records = this.#pending[lane]
     if (records.length === 0) return
-    this.#pending[lane] = new Writer(Math.min(records.length, this.#envelopeBytes))
+    this.#pending[lane] = new Writer(Math.min(records.length, this.#envelopeBytes) + OVERHEAD_BYTES)
     this.#parts.send(records, lane === 'bulk')
   }
 }

@@ -4,7 +4,7 @@
  */
 import { checkString } from '../checks.ts'
 import { Reader, Writer } from '../codec/bytes.ts'
-import { writeMessage } from '../codec/messages.ts'
+import { type Ends, writeMessage } from '../codec/messages.ts'
 import type { InstallSnapshot, Message, Propose } from '../messages.ts'
 import { bootstrapMembership, type NodeId, ORIGIN } from '../types.ts'
 
@@ -18,6 +18,14 @@ export const Kind = {
   /** The body is the number of bulk bytes that the sender has sent. It asks for an `echo`. */
   mark: 4,
   echo: 5,
+  /** The last record of each envelope, except from release 0.7. See {@link Trailer}. */
+  trailer: 6,
+  /** The bodies of `pause` and `paused` are a term and an index. See pausing.ts. */
+  pause: 7,
+  paused: 8,
+  wake: 9,
+  /** The body is a request or a reply between two group hosts. */
+  host: 10,
 } as const
 export type Kind = (typeof Kind)[keyof typeof Kind]
 
@@ -25,11 +33,37 @@ export interface GroupRecord {
   readonly kind: number
   readonly group: string
   readonly body: Uint8Array
+  readonly generations: Generations
 }
 
+/** The generations of the sending and the receiving replica (replica-id.ts). */
+export interface Generations {
+  readonly from: number
+  readonly to: number
+}
+
+export const FIRST_GENERATIONS: Generations = { from: 0, to: 0 }
+/**
+ * Added to the kind if a generation is not 0. The body then starts with a zero byte, which release 0.7
+ * rejects as a message, and the two generations.
+ */
+const HAS_GENERATIONS = 0x80
+
+/** Describes the sending process. */
+export interface Trailer {
+  /** Identifies the sender's link to this process. It changes at a restart. */
+  readonly session: number
+  /** The number of `wake` records in this session so far. */
+  readonly wakes: number
+  /** Empty unless the sender is a group host (host/rollback-check.ts). */
+  readonly stamp: Uint8Array
+}
+
+export const NO_STAMP: Uint8Array = new Uint8Array()
+
 const MAX_NAME_BYTES = 255
-/** An upper bound on the headers of a record and its envelope, without the group name. */
-export const OVERHEAD_BYTES = 64
+/** An upper bound on the headers of a record, its envelope and its trailer, without the group name. */
+export const OVERHEAD_BYTES = 160
 /** A larger buffer is not reused, so that one large message does not occupy memory permanently. */
 const MAX_REUSED_BYTES = 1 << 20
 
@@ -50,14 +84,25 @@ export function checkGroupName(name: string): number {
 let scratch = new Writer()
 
 /** The result is valid until the next call. Throws a RangeError if the message is invalid. */
-export function encodeRecord(kind: Kind, group: string, body?: Message | number): Uint8Array {
+export function encodeRecord(
+  kind: Kind,
+  group: string,
+  body?: Message | Uint8Array | number,
+  { from, to }: Generations = FIRST_GENERATIONS,
+): Uint8Array {
   if (scratch.length > MAX_REUSED_BYTES) scratch = new Writer()
   scratch.reset()
-  scratch.u8(kind)
+  scratch.u8(from + to === 0 ? kind : kind + HAS_GENERATIONS)
   scratch.shortString(group)
   scratch.u32(0)
   const start = scratch.length
+  if (from + to > 0) {
+    scratch.u8(0)
+    scratch.u32(from)
+    scratch.u32(to)
+  }
   if (typeof body === 'number') scratch.u64(body)
+  else if (body instanceof Uint8Array) scratch.raw(body)
   else if (body !== undefined) writeMessage(scratch, body)
   scratch.patchU32(start - 4, scratch.length - start)
   return scratch.finish()
@@ -67,9 +112,35 @@ export function encodeRecord(kind: Kind, group: string, body?: Message | number)
 export function decodeRecords(bytes: Uint8Array): readonly GroupRecord[] {
   const reader = new Reader(bytes)
   const records: GroupRecord[] = []
-  while (reader.remaining > 0)
-    records.push({ kind: reader.u8(), group: reader.shortString(), body: reader.bytes() })
+  while (reader.remaining > 0) records.push(readRecord(reader))
   return records
+}
+
+function readRecord(reader: Reader): GroupRecord {
+  const kind = reader.u8()
+  const group = reader.shortString()
+  const body = reader.bytes()
+  if (kind < HAS_GENERATIONS) return { kind, group, body, generations: FIRST_GENERATIONS }
+  const prefix = new Reader(body.subarray(1))
+  const generations = { from: prefix.u32(), to: prefix.u32() }
+  return { kind: kind - HAS_GENERATIONS, group, body: prefix.raw(prefix.remaining), generations }
+}
+
+export function writeTrailer(writer: Writer, { session, wakes, stamp }: Trailer): void {
+  writer.u8(Kind.trailer)
+  writer.shortString('')
+  writer.u32(16 + stamp.length)
+  writer.u64(session)
+  writer.u64(wakes)
+  writer.raw(stamp)
+}
+
+/** Returns null if the envelope has no trailer. Throws a CodecError on invalid input. */
+export function readTrailer(records: readonly GroupRecord[]): Trailer | null {
+  const last = records.at(-1)
+  if (last?.kind !== Kind.trailer) return null
+  const reader = new Reader(last.body)
+  return { session: reader.u64(), wakes: reader.u64(), stamp: reader.raw(reader.remaining) }
 }
 
 /**
@@ -82,9 +153,13 @@ export function envelope(from: NodeId, to: NodeId, groups: Uint8Array, isBulk: b
 }
 
 /** Wraps a group's snapshot offer in the offer of an empty log, which no node accepts. */
-export function snapshotEnvelope(group: string, offer: InstallSnapshot): InstallSnapshot {
+export function snapshotEnvelope(
+  group: string,
+  offer: InstallSnapshot,
+  { from, to, generations }: Ends & { readonly generations: Generations },
+): InstallSnapshot {
   const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
-  const groups = encodeRecord(Kind.message, group, offer).slice()
-  const { type, from, to, incremental } = offer
+  const groups = encodeRecord(Kind.message, group, offer, generations).slice()
+  const { type, incremental } = offer
   return { type, from, to, term: 0, meta, groups, ...(incremental && { incremental }) }
 }

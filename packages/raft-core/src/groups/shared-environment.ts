@@ -9,10 +9,21 @@ export function shareEnvironment(base: Environment): Environment {
   const timers = new Map<number, { readonly beats: Set<() => void>; readonly stop: () => void }>()
   let scheduled: (() => void)[] = []
 
+  /** Rethrows an exception in a task of its own, so that the other groups' callbacks still run. */
+  function isolate(callback: () => void): void {
+    try {
+      callback()
+    } catch (error) {
+      base.schedule(() => {
+        throw error
+      })
+    }
+  }
+
   function startTimer(intervalMs: number): NonNullable<ReturnType<typeof timers.get>> {
     const beats = new Set<() => void>()
     const stop = base.every(intervalMs, () => {
-      for (const beat of Array.from(beats)) if (beats.has(beat)) beat()
+      for (const beat of Array.from(beats)) if (beats.has(beat)) isolate(beat)
     })
     timers.set(intervalMs, { beats, stop })
     return { beats, stop }
@@ -21,7 +32,7 @@ export function shareEnvironment(base: Environment): Environment {
   function runScheduled(): void {
     const due = scheduled
     scheduled = []
-    for (const callback of due) callback()
+    for (const callback of due) isolate(callback)
   }
 
   return {

@@ -7,14 +7,17 @@ import { type Environment, systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import { idFrom, peersFrom } from '../node/arguments.ts'
 import type { StartOptions } from '../node/node.ts'
-import { SharedBudget } from '../node/shared-budget.ts'
+import { SharedBudget, type SharedBudgets } from '../node/shared-budget.ts'
 import type { NodeOptions } from '../options.ts'
 import { resolveNumbers } from '../transport/options.ts'
 import type { NodeId, Peer } from '../types.ts'
-import { emitWarning, warnUnknownOptions } from '../warnings.ts'
-import { Dispatcher, type StoppedGroup } from './dispatcher.ts'
-import { type GroupHost, GroupTransport } from './group-transport.ts'
+import { emitWarning, type Warn, warnUnknownOptions } from '../warnings.ts'
+import { Dispatcher, type Listener, type StoppedGroup } from './dispatcher.ts'
+import { GroupTransport, type SharedState } from './group-transport.ts'
 import { Links } from './links.ts'
+import { Pacer } from './pacer.ts'
+import { HEARTBEAT_MS } from './peer-monitor.ts'
+import { NO_STAMP } from './records.ts'
 import { shareEnvironment } from './shared-environment.ts'
 
 export interface SharedTransportOptions {
@@ -34,7 +37,8 @@ export interface SharedTransportOptions {
   /**
    * The limit on each of three queues, for all groups together, in bytes: entries that wait to be sent,
    * and, with `nodeOptions`, pending proposals and entries that wait to be written. At the limit, the
-   * groups with the longest queues lose messages or reject proposals. Default 64 MiB.
+   * groups with the longest queues lose messages or reject proposals. The other groups may fill the last
+   * two queues up to twice the limit. Default 64 MiB.
    */
   readonly maxQueuedBytes?: number
   /**
@@ -115,22 +119,54 @@ export function sharedTransport(
   checkOptional(options, { onStoppedGroup: 'function', onWarning: 'function' })
   const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
   warnUnknownOptions('sharedTransport', options, OPTIONS, warn)
+  const onStopped = guardCallback(options.onStoppedGroup ?? (() => {}), (error) =>
+    warn(`the onStoppedGroup callback failed: ${String(error)}`),
+  )
+  const onContact: Listener['onContact'] = ({ name, from, mayCreate, generation }) => {
+    if (generation === 0) onStopped({ name, from, mayCreate })
+  }
+  return share(transport, options, { onContact }, warn).network
+}
+
+/** A shared transport, and the internals that a group host uses. */
+export interface Sharing {
+  readonly network: SharedTransport
+  readonly state: SharedState
+  readonly budgets: SharedBudgets
+}
+
+export function share(
+  transport: Transport,
+  options: Omit<SharedTransportOptions, 'onStoppedGroup' | 'onWarning'>,
+  listener: Listener & { stampFor?(peer: NodeId): Uint8Array },
+  warn: Warn,
+): Sharing {
   const id = resolveId(transport, options)
-  const { environment = systemEnvironment(), onStoppedGroup = (): void => {} } = options
+  const { environment = systemEnvironment() } = options
   const limits = resolveNumbers(options, LIMITS)
-  const links = new Links({ ...limits, transport, environment, ownId: id })
+  const stampFor = (peer: NodeId): Uint8Array => listener.stampFor?.(peer) ?? NO_STAMP
+  const links = new Links({ ...limits, transport, environment, ownId: id, stampFor })
+  const sharedEnvironment = shareEnvironment(environment)
+  const pacer = new Pacer(sharedEnvironment)
   const running = new Map<string, GroupTransport>()
   let listed: readonly Peer[] = []
   let starting: Promise<void> | null = null
   let closing: Promise<void> | null = null
+  let stopHeartbeats: (() => void) | null = null
 
   async function start(): Promise<void> {
     if (closing !== null) throw new RaftError('STOPPED', 'the shared transport was disposed')
-    const onStopped = guardCallback(onStoppedGroup, (error) =>
-      warn(`the onStoppedGroup callback failed: ${String(error)}`),
-    )
-    await (starting ??= transport.start(new Dispatcher(host, onStopped, warn)))
+    await (starting ??= transport.start(new Dispatcher(state, listener, warn)))
     if (closing !== null) throw new RaftError('STOPPED', 'the shared transport was disposed')
+    updateHeartbeats()
+  }
+
+  /** Without groups or a host, nothing needs the timer, which would keep the process alive. */
+  function updateHeartbeats(): void {
+    if (closing === null && (running.size > 0 || listener.onHostRecord !== undefined))
+      return void (stopHeartbeats ??= sharedEnvironment.every(HEARTBEAT_MS, () => links.beat()))
+    stopHeartbeats?.()
+    stopHeartbeats = null
   }
 
   function setPeers(peers: readonly Peer[]): void {
@@ -143,31 +179,44 @@ export function sharedTransport(
 
   async function dispose(): Promise<void> {
     await Promise.all(Array.from(running.values(), (group) => group.close()))
+    updateHeartbeats()
+    pacer.close()
     setPeers([])
     await transport[Symbol.asyncDispose]()
   }
 
-  const host: GroupHost = { id, transport, environment, links, running, start }
+  const state: SharedState = {
+    id,
+    transport,
+    environment,
+    links,
+    pacer,
+    running,
+    start,
+    onGroupsChanged: updateHeartbeats,
+  }
   const close = (): Promise<void> => (closing ??= dispose())
   setPeers(options.peers ?? [])
+  const budgets = {
+    proposals: new SharedBudget(limits.maxQueuedBytes),
+    entries: new SharedBudget(limits.maxQueuedBytes),
+  }
   const nodeOptions = {
     ...NODE_LIMITS,
     id,
-    environment: shareEnvironment(environment),
+    environment: sharedEnvironment,
     handOver: options.environment === undefined,
-    budgets: {
-      proposals: new SharedBudget(limits.maxQueuedBytes),
-      entries: new SharedBudget(limits.maxQueuedBytes),
-    },
+    budgets,
   }
-  return {
+  const network: SharedTransport = {
     nodeOptions,
-    group: (name) => new GroupTransport(name, host),
+    group: (name) => new GroupTransport(name, state),
     start,
     setPeers,
     close,
     [Symbol.asyncDispose]: close,
   }
+  return { network, state, budgets }
 }
 
 function resolveId({ nodeId }: Transport, { id = nodeId }: SharedTransportOptions): NodeId {

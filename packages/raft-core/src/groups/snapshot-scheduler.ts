@@ -1,10 +1,15 @@
+import type { TransferRequest, TransferSlot } from '../contracts/group-context.ts'
 import type { OpenSnapshot } from '../contracts/transport.ts'
 import { type Environment, runAfter } from '../environment.ts'
 import { RaftError } from '../errors.ts'
-import { AbortScope, unlessAborted } from '../waiting.ts'
+import { AbortScope } from '../waiting.ts'
 
 /** How long a transfer may continue while others are waiting. */
 const SLICE_MS = 5_000
+/** How long a group may take to copy or open its snapshot while others are waiting. */
+const MAX_PREPARATION_MS = 40_000
+/** No further database is copied while this many interrupted transfers still need their copies. */
+const MAX_INTERRUPTED = 2
 
 /** Starts a transfer on the underlying transport. */
 type Send = (open: OpenSnapshot, signal: AbortSignal) => Promise<void>
@@ -16,83 +21,93 @@ export interface TransferHistory {
   wasInterrupted: boolean
 }
 
+export interface Slot extends TransferSlot, TransferRequest {
+  state: TransferSlot['state']
+  readonly history: TransferHistory
+}
+
 /**
- * Runs the snapshot transfers to one peer, one at a time. A long transfer is interrupted if others are
- * waiting. Its node retries, and resumes it at the same offset.
+ * Runs the snapshot transfers to one peer, one at a time. A node takes its slot before it chooses or
+ * copies a snapshot, which could otherwise be outdated when it is sent. A long transfer is interrupted
+ * if others are waiting. Its node retries, and resumes it at the same offset.
  */
 export class SnapshotScheduler {
   readonly #environment: Environment
-  #last: Promise<unknown> = Promise.resolve()
-  #waiting = 0
+  readonly #waiting = new Set<Slot>()
+  #current: Slot | null = null
+  #stopTimer = (): void => {}
 
   constructor(environment: Environment) {
     this.#environment = environment
   }
 
-  async run(
-    history: TransferHistory,
-    send: Send,
-    open: OpenSnapshot,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const previous = this.#last
-    const transfer = this.#waitFor(previous, signal).then(() =>
-      this.#runSlice(history, send, open, signal),
-    )
-    // Discard the results, or each link of this chain would retain the previous one.
-    this.#last = Promise.allSettled([previous, transfer]).then(() => null)
-    await transfer
+  /** The slot may be granted immediately, in which case `onGranted` is called before this returns. */
+  queue(history: TransferHistory, request: TransferRequest): Slot {
+    const slot: Slot = { ...request, history, state: 'waiting', release: () => this.#release(slot) }
+    this.#waiting.add(slot)
+    this.#grantNext()
+    return slot
   }
 
-  async #waitFor(previous: Promise<unknown>, signal: AbortSignal): Promise<void> {
-    this.#waiting += 1
-    try {
-      await unlessAborted(previous, signal)
-    } finally {
-      this.#waiting -= 1
-    }
-  }
-
-  async #runSlice(
-    history: TransferHistory,
-    send: Send,
-    open: OpenSnapshot,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Runs a transfer in a granted slot. */
+  async run({ history }: Slot, send: Send, open: OpenSnapshot, signal: AbortSignal): Promise<void> {
     using scope = new AbortScope(signal)
+    const sliceMs = (): number => SLICE_MS * 2 ** history.wastedSlices
+    const interrupt = (): void =>
+      scope.abort(
+        new RaftError('UNAVAILABLE', "the transfer was paused for another group's transfer"),
+      )
     let isOpening = false
-    let stopTimer = (): void => {}
-    const startTimer = (): void => {
-      if (scope.signal.aborted) return
-      stopTimer = runAfter(this.#environment, SLICE_MS * 2 ** history.wastedSlices, () => {
-        if (this.#waiting === 0) return startTimer()
-        if (isOpening) history.wastedSlices += 1
-        else history.wasInterrupted = true
-        scope.abort(
-          new RaftError('UNAVAILABLE', "the transfer was paused for another group's transfer"),
-        )
-      })
-    }
+    this.#limit(Math.min(sliceMs(), MAX_PREPARATION_MS), () => {
+      if (isOpening && sliceMs() < MAX_PREPARATION_MS) history.wastedSlices += 1
+      interrupt()
+    })
     // Resuming reads all earlier data again, so the time slice restarts afterwards. A transfer that
-    // cannot resume, or not within one slice, gets longer slices. Otherwise, it would never advance.
-    // The node's stall timeout ends a transfer whose snapshot never opens.
+    // cannot resume gets longer slices. Otherwise, it would never advance.
     const openInSlice: OpenSnapshot = async (held) => {
       isOpening = true
       const rest = await open(held)
       scope.signal.throwIfAborted()
-      isOpening = false
       if (history.wasInterrupted && rest.offset === 0) history.wastedSlices += 1
       history.wasInterrupted = false
-      stopTimer()
-      startTimer()
+      this.#limit(sliceMs(), () => {
+        history.wasInterrupted = true
+        interrupt()
+      })
       return rest
     }
-    startTimer()
-    try {
-      await send(openInSlice, scope.signal)
-      history.wastedSlices = 0
-    } finally {
-      stopTimer()
-    }
+    await send(openInSlice, scope.signal)
+    history.wastedSlices = 0
+  }
+
+  /** Calls `expire` after the first period of `ms` at whose end another group is waiting. */
+  #limit(ms: number, expire: () => void): void {
+    this.#stopTimer()
+    this.#stopTimer = runAfter(this.#environment, ms, () =>
+      this.#waiting.size > 0 ? expire() : this.#limit(ms, expire),
+    )
+  }
+
+  #release(slot: Slot): void {
+    slot.state = 'ended'
+    this.#waiting.delete(slot)
+    if (this.#current !== slot) return
+    this.#stopTimer()
+    this.#current = null
+    this.#grantNext()
+  }
+
+  #grantNext(): void {
+    if (this.#current !== null) return
+    const waiting = [...this.#waiting]
+    const interrupted = waiting.filter(({ history }) => history.wasInterrupted).length
+    const slot =
+      waiting.find(({ needsCopy }) => !needsCopy || interrupted < MAX_INTERRUPTED) ?? waiting[0]
+    if (slot === undefined) return
+    this.#waiting.delete(slot)
+    this.#current = slot
+    slot.state = 'granted'
+    this.#limit(MAX_PREPARATION_MS, slot.release)
+    slot.onGranted()
   }
 }

@@ -5,9 +5,10 @@ import type { Storage } from '../contracts/storage.ts'
 import { type Environment, systemEnvironment } from '../environment.ts'
 import { RaftError } from '../errors.ts'
 import { CLUSTER_ID_INDEX, drawClusterId } from '../protocol/cluster-id.ts'
-import { bootstrapMembership, type NodeId } from '../types.ts'
+import { bootstrapMembership, type NodeId, type Peer, type Position } from '../types.ts'
 import { warnUnknownOptions } from '../warnings.ts'
 import { checkStorage, checkWaiting, idFrom, textFrom } from './arguments.ts'
+import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
 import { checkComplete, INCOMPLETE_COPY } from './owner.ts'
 import type { Waiting } from './requests.ts'
 import { measured, untilAborted } from './snapshots/snapshot-stream.ts'
@@ -60,21 +61,45 @@ export async function bootstrapFromState(
   // The log starts after the snapshot, so no member can catch up without it. A state that was
   // replicated before still contains its `durableIndex`, which the new log must not precede.
   const position = { term: 1, index: Math.max(CLUSTER_ID_INDEX, durableIndex) }
-  const membership = bootstrapMembership([peer])
-  const owner = { node: peer.id, cluster: drawClusterId(() => environment.random()) }
-  const hardState = { term: position.term, votedFor: null, commitIndex: position.index }
   try {
-    const incomplete = { ...hardState, commitIndex: INCOMPLETE_COPY }
-    await storage.append({ reset: null, entries: [], hardState: incomplete, owner })
-    const meta = { position, membership, membershipIndex: position.index }
-    await storage.writeSnapshot(meta, measured(untilAborted(chunks, signal), { bytes: 0 }))
-    await storage.append({ reset: position, entries: [], hardState })
+    const measuredChunks = measured(untilAborted(chunks, signal), { bytes: 0 })
+    await importSnapshot(storage, measuredChunks, { peer, position, environment })
   } catch (cause) {
     throw new Error(
       `the import failed (${String(cause)}). The state is unchanged: delete the storage, and try again`,
       { cause },
     )
   }
+}
+
+interface Import {
+  readonly peer: Peer
+  readonly position: Position
+  readonly environment: Environment
+  readonly firstCommands?: FirstCommands | undefined
+}
+
+/** Starts a new cluster's log after a snapshot. The storage is marked as incomplete until the last write. */
+export async function importSnapshot(
+  storage: Storage,
+  chunks: AsyncIterable<Uint8Array>,
+  { peer, position, environment, firstCommands }: Import,
+): Promise<void> {
+  const owner = { node: peer.id, cluster: drawClusterId(() => environment.random()) }
+  const hardState = { term: position.term, votedFor: null, commitIndex: position.index }
+  const incomplete = { ...hardState, commitIndex: INCOMPLETE_COPY }
+  await storage.append({ reset: null, entries: [], hardState: incomplete, owner })
+  const membership = bootstrapMembership([peer])
+  const snapshot = { position, membership, membershipIndex: position.index }
+  await storage.writeSnapshot(snapshot, chunks)
+  await storage.append({
+    reset: position,
+    entries: [],
+    hardState: firstCommands ? incomplete : hardState,
+  })
+  if (!firstCommands) return
+  const data = { storage, snapshot, last: position, stateMachine: undefined, appliedIndex: 0 }
+  await commitFirstCommands(firstCommands, data, { hardState, owner })
 }
 
 async function checkEmpty(storage: Storage): Promise<void> {

@@ -65,6 +65,10 @@ export class Reads {
     this.#requestId = firstId
   }
 
+  get isIdle(): boolean {
+    return this.#count === 0
+  }
+
   get needsRequest(): boolean {
     return this.#unsent.length > 0 || (this.#isRetryDue && this.#requests.length > 0)
   }

@@ -1,4 +1,5 @@
 import { bindContext } from '../async-context.ts'
+import type { ActivityListener } from '../contracts/group-context.ts'
 import type { StateMachine } from '../contracts/state-machine.ts'
 import type { AppendBatch, Storage } from '../contracts/storage.ts'
 import type { Transport } from '../contracts/transport.ts'
@@ -7,6 +8,7 @@ import { RaftError } from '../errors.ts'
 import type { Message } from '../messages.ts'
 import type { NodeOptions } from '../options.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
+import { entryBytes } from '../protocol/entry-window.ts'
 import type { Effects, FetchWork, Raft } from '../protocol/raft.ts'
 import type { Trace } from '../trace.ts'
 import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types.ts'
@@ -89,6 +91,8 @@ export class RunLoop<Result> {
   readonly #snapshots: Snapshots
   readonly #watchers: Watchers
   readonly #conflicts: ConflictWarnings
+  /** Decides when the node of a group pauses. Null outside a shared transport. */
+  readonly #activity: ActivityListener | null
   /** The commit index that was persisted before this node started. Reads never precede it. */
   readonly #commitIndexAtStart: LogIndex
 
@@ -97,6 +101,7 @@ export class RunLoop<Result> {
   /** Whether the last write was synchronous, so that the next one probably is too. */
   #storageBlocks = false
   #closed: Promise<void> | null = null
+  #isPaused = false
 
   constructor(parts: RunLoopDependencies<Result>) {
     const { raft, storage, transport, environment, options, trace } = parts
@@ -136,6 +141,28 @@ export class RunLoop<Result> {
     this.#watchers = new Watchers(raft)
     this.#conflicts = new ConflictWarnings(raft, options, parts.warn)
     this.#commitIndexAtStart = raft.applicableIndex
+    this.#activity =
+      transport.raftGroup?.attach({
+        raft,
+        options,
+        isIdle: () => this.#isIdle(),
+        stopTimers: () => this.#setPaused(true),
+        startTimers: () => this.#setPaused(false),
+        readSnapshot: () => snapshots.read(),
+      }) ?? null
+  }
+
+  #isIdle(): boolean {
+    if (this.#proposals.size > 0 || !this.#reads.isIdle || !this.#raft.isIdle) return false
+    return this.isOpen && this.#scheduler.isIdle && this.#snapshots.isIdle
+  }
+
+  #setPaused(isPaused: boolean): void {
+    if (this.lifetime.isOver) return
+    this.#isPaused = isPaused
+    this.#raft.passIdleTime(this.#environment.now())
+    if (isPaused) this.#ticker.stop()
+    else this.#ticker.start()
   }
 
   /** `configured` lists the addresses to try if the stored addresses do not work. */
@@ -189,7 +216,8 @@ export class RunLoop<Result> {
   }
 
   status(): NodeStatus {
-    return statusOf(this.#raft, this.#snapshots, this.#applier)
+    const status = statusOf(this.#raft, this.#snapshots, this.#applier)
+    return this.#isPaused ? { ...status, isPaused: true } : status
   }
 
   watch(waiting: Waiting): AsyncIterable<NodeStatus> {
@@ -245,6 +273,8 @@ export class RunLoop<Result> {
 
   #end(refusal: RaftError): void {
     this.#ticker.stop()
+    // Paused followers rely on being told.
+    this.#activity?.afterIteration(false, true)
     this.#scheduler.stop(refusal)
     this.#proposals.stop(refusal)
     this.#reads.stop(refusal)
@@ -262,11 +292,13 @@ export class RunLoop<Result> {
   }
 
   #iterate(): void {
-    this.#raft.clock(this.#environment.now())
+    if (this.#isPaused) this.#raft.passIdleTime(this.#environment.now())
+    else this.#raft.clock(this.#environment.now())
     this.#stepMessages()
     this.#stepPeerEvents()
-    this.#scheduler.runJobs()
-    this.#tick()
+    const hasWorked = this.#scheduler.runJobs()
+    const hasTicked = this.#ticker.take()
+    if (hasTicked) this.#tick()
     this.#handleLeaderChange()
     this.#sendProposals()
     if (this.#reads.needsRequest) this.#requestReadIndex()
@@ -277,6 +309,7 @@ export class RunLoop<Result> {
     this.#watchers.notifyIfChanged(this.#raft)
     this.#scheduler.runAttempts()
     this.#updateBudgets()
+    this.#activity?.afterIteration(hasTicked, hasWorked)
     if (this.#raft.isRemoved) this.#stopIfRemoved()
   }
 
@@ -301,7 +334,8 @@ export class RunLoop<Result> {
   /** A follower drops entries if the process has too many to write. The leader sends them again. */
   #hasCapacityFor(message: Message): boolean {
     if (this.#budgets === undefined || message.type !== 'append-entries') return true
-    return this.#budgets.entries.hasCapacity(this, this.#raft.unwrittenBytes)
+    const bytes = message.entries.reduce((sum, { data }) => sum + entryBytes(data), 0)
+    return this.#budgets.entries.hasCapacity(this, this.#raft.unwrittenBytes, bytes)
   }
 
   #updateBudgets(): void {
@@ -333,7 +367,6 @@ export class RunLoop<Result> {
   }
 
   #tick(): void {
-    if (!this.#ticker.take()) return
     this.#raft.probeInitialMembers()
     this.#raft.tick()
     // After a crash, only a cluster id that is known to be committed protects the log.

@@ -117,13 +117,20 @@ export class Scheduler {
     })
   }
 
-  runJobs(): void {
-    if (this.#jobs.length === 0) return
+  /** Whether no job is queued, and no `waitFor` is pending. */
+  get isIdle(): boolean {
+    return this.#jobs.length + this.#attempts.length === 0
+  }
+
+  /** Returns false if there was no job. */
+  runJobs(): boolean {
+    if (this.#jobs.length === 0) return false
     // Leave the jobs in the queue while they run. If a job throws, `stop` can then cancel the
     // remaining jobs.
     const { length } = this.#jobs
     for (let at = 0; at < length; at++) this.#jobs[at]?.run()
     this.#jobs = this.#jobs.slice(length)
+    return true
   }
 
   runAttempts(): void {

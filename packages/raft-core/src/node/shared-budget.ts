@@ -12,7 +12,8 @@ export interface SharedBudgets {
 
 /**
  * Limits the bytes that many nodes hold together. At the limit, only the nodes that hold more than an
- * equal share must wait, so that flooding groups cannot exclude the others.
+ * equal share must wait, so that flooding groups cannot exclude the others. The total never exceeds
+ * twice the limit, or the limit and one item if that is more.
  *
  * @internal
  */
@@ -25,6 +26,10 @@ export class SharedBudget {
     this.#maxBytes = maxBytes
   }
 
+  get totalBytes(): number {
+    return this.#totalBytes
+  }
+
   /** Records that `holder` now holds `bytes`. */
   hold(holder: object, bytes: number): void {
     this.#totalBytes += bytes - (this.#held.get(holder) ?? 0)
@@ -32,9 +37,14 @@ export class SharedBudget {
     else this.#held.delete(holder)
   }
 
-  /** Records the bytes like `hold`, and returns whether `holder` may take more. */
-  hasCapacity(holder: object, bytes: number): boolean {
+  /** Records the bytes like `hold`, and returns whether `holder` may take `addedBytes` more. */
+  hasCapacity(holder: object, bytes: number, addedBytes: number): boolean {
     this.hold(holder, bytes)
-    return this.#totalBytes < this.#maxBytes || bytes * this.#held.size < this.#maxBytes
+    const share = this.#maxBytes / Math.max(1, this.#held.size)
+    const isAdmitted =
+      this.#totalBytes < this.#maxBytes ||
+      (bytes + addedBytes <= share && this.#totalBytes + addedBytes <= 2 * this.#maxBytes)
+    if (isAdmitted) this.hold(holder, bytes + addedBytes)
+    return isAdmitted
   }
 }

@@ -36,6 +36,8 @@ export interface NodeStatus {
   readonly snapshotFailure?: string
   /** True while the state machine is being restored from a leader's snapshot. All reads wait. */
   readonly isRestoring?: true
+  /** True while the timers of an idle group are stopped. Any request or failure restarts them. */
+  readonly isPaused?: true
   /** The latest membership in this node's log, which may not be committed yet (§6). */
   readonly membership: Membership
   /** The index of the log entry that contains `membership`. */

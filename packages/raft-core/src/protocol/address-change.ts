@@ -38,7 +38,7 @@ function move(raft: RaftState, id: NodeId, address: string): void {
 }
 
 /** Whether the membership lists a different address for this member. */
-function hasOtherAddress(raft: RaftState, id: NodeId, address: string): boolean {
+export function hasOtherAddress(raft: RaftState, id: NodeId, address: string): boolean {
   const known = membership(raft).peers.find((peer) => peer.id === id)
   return known !== undefined && known.address !== address
 }

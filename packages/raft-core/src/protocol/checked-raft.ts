@@ -41,6 +41,10 @@ export class CheckedRaft extends Raft {
     this.#checked(super.clock(now))
   }
 
+  override passIdleTime(now: number): void {
+    this.#checked(super.passIdleTime(now))
+  }
+
   override tick(): void {
     this.#checked(super.tick())
   }

@@ -1,4 +1,4 @@
-import { assert } from '../errors.ts'
+import { assert, LostLogError } from '../errors.ts'
 import type { Commit, Heartbeat } from '../messages.ts'
 import type { LogIndex } from '../types.ts'
 import { send } from './effects.ts'
@@ -63,10 +63,7 @@ export function commitIndexFor(raft: RaftState, peer: Progress): LogIndex {
  * because the leader never sends an index beyond this follower's last acknowledged entry.
  */
 export function adoptCommitIndex(raft: RaftState, { commitIndex }: Commit | Heartbeat): void {
-  assert(
-    commitIndex <= raft.log.lastIndex,
-    'this node has lost entries that it acknowledged to the leader: its data was lost or restored from a backup',
-  )
+  if (commitIndex > raft.log.lastIndex) throw new LostLogError()
   commitUpTo(raft, commitIndex)
 }
 

@@ -20,6 +20,7 @@ import { isRecentlyActive } from './check-quorum.ts'
 import { advanceCommitIndex, sendCommitIndex } from './commit.ts'
 import { type Effects, finishWrite, isUnsaved, takeEffects, takeFinalWrite } from './effects.ts'
 import { broadcastHeartbeat } from './heartbeat.ts'
+import { isIdle, passIdleTime } from './idle.ts'
 import {
   announceSnapshot,
   compactableIndex,
@@ -109,6 +110,15 @@ export class Raft {
   /** Updates the monotonic time, in milliseconds. Used for leases and to detect process pauses. */
   clock(now: number): void {
     advanceClock(this.#raft, now)
+  }
+
+  /**
+   * Replaces `clock` while the caller has stopped the ticks of an idle node.
+   *
+   * @internal
+   */
+  passIdleTime(now: number): void {
+    passIdleTime(this.#raft, now)
   }
 
   /** Advances the logical clock by one tick. */
@@ -441,6 +451,15 @@ export class Raft {
    */
   get isSaved(): boolean {
     return this.#raft.effects.writing === null && !isUnsaved(this.#raft)
+  }
+
+  /**
+   * Whether ticks would only send and await heartbeats.
+   *
+   * @internal
+   */
+  get isIdle(): boolean {
+    return isIdle(this.#raft)
   }
 
   /** Whether a leadership transfer is in progress, during which proposals are rejected. */

@@ -32,6 +32,8 @@ interface Process {
 
 interface Cluster extends Readonly<Record<'a' | 'b' | 'c', Process>> {
   readonly network: Network
+  /** By process and group, such as `a room`. */
+  readonly storages: Map<string, TestStorage>
   readonly events: (RaftEvent & { group: string })[]
   readonly startProcess: (id: string) => Process
   readonly startGroup: (group: string, own?: (id: string) => Options) => Promise<void>
@@ -98,6 +100,7 @@ export function createCluster(
 ): Cluster {
   const network = new Network()
   const events: (RaftEvent & { group: string })[] = []
+  const storages = new Map<string, TestStorage>()
   const disks = new Map<string, Disk>()
 
   function startProcess(id: string): Process {
@@ -121,6 +124,7 @@ export function createCluster(
       const disk = disks.get(`${id} ${group}`) ?? new Disk()
       disks.set(`${id} ${group}`, disk)
       const [storage, transport] = [new TestStorage(disk), shared.group(group)]
+      storages.set(`${id} ${group}`, storage)
       const node = await startNode({
         ...shared.nodeOptions,
         storage,
@@ -155,5 +159,5 @@ export function createCluster(
     await processes[0]!.node(group).read()
   }
   const [a, b, c] = [processes[0]!, processes[1]!, processes[2]!]
-  return { network, events, startProcess, startGroup, a, b, c }
+  return { network, storages, events, startProcess, startGroup, a, b, c }
 }

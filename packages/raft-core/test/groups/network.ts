@@ -59,14 +59,28 @@ export class Network {
   readonly sent: Message[] = []
   readonly handlers: Map<string, TransportHandlers> = new Map()
 
+  /** Drops matching messages silently. */
+  loses: (message: Message) => boolean = () => false
+
+  /** Separates the processes whose ids are the letters of `side` from the others. */
+  partition(side: string): void {
+    this.loses = ({ from, to }) => side.includes(from) !== side.includes(to)
+  }
+
+  heal(): void {
+    this.loses = () => false
+  }
+
   transport(id: string): Transport {
     const { handlers, sent } = this
+    const isLost = (message: Message): boolean => this.loses(message)
     const time = virtualTime()
     return {
       start: async (own) => void handlers.set(id, own),
       setPeers() {},
       send(message) {
         sent.push(message)
+        if (isLost(message)) return
         time.schedule(() => {
           if (handlers.has(message.to)) handlers.get(message.to)?.onMessage(message)
           else handlers.get(id)?.onUnreachable(message.to)
@@ -74,7 +88,8 @@ export class Network {
       },
       async sendSnapshot(message, open, { signal }) {
         const receiver = handlers.get(message.to)
-        if (receiver === undefined) throw new RaftError('UNAVAILABLE', 'the peer is down')
+        if (receiver === undefined || isLost(message))
+          throw new RaftError('UNAVAILABLE', 'the peer is down')
         const receiving = receiver.onSnapshot(message, async (held) => {
           const { offset, chunks } = await open(held)
           return { offset, chunks: untilAborted(chunks, signal) }
@@ -83,7 +98,9 @@ export class Network {
       },
       async [Symbol.asyncDispose]() {
         handlers.delete(id)
-        for (const other of handlers.values()) time.schedule(() => other.onDown?.(id))
+        for (const [to, other] of handlers)
+          if (!isLost({ type: 'timeout-now', from: id, to, term: 0 }))
+            time.schedule(() => other.onDown?.(id))
       },
     }
   }

@@ -1,14 +1,35 @@
-import { RaftError, StorageError } from '@coracle/raft-core'
-import type { Reader } from '@coracle/raft-core/codec'
+import { type GroupCatalog, INCOMPLETE_COPY, RaftError, StorageError } from '@coracle/raft-core'
+import { type Reader, readHardState } from '@coracle/raft-core/codec'
 import type { Batch, Keyspace } from '../database.ts'
 import { GarbageCollector } from '../garbage-collector.ts'
-import { dataKeys, GROUP_COUNT_KEY, GROUP_KEYS, groupKey } from '../keys.ts'
+import {
+  ANNOTATION_KEYS,
+  annotationKey,
+  dataKeys,
+  GROUP_COUNT_KEY,
+  GROUP_KEYS,
+  groupKey,
+  HARD_STATE_KEY,
+  type KeyRange,
+  PROCESS_KEY,
+} from '../keys.ts'
 import { WriteSequence } from '../write-sequence.ts'
 import { GroupCommit } from './group-commit.ts'
 import { GroupKeyspace, prefixed } from './group-keyspace.ts'
 
-/** The index is the code on disk. The record of a deleted group stays, so that it cannot return. */
-const STATES = ['live', 'deleting', 'deleted'] as const
+/**
+ * The index is the code on disk. The record of a deleted group stays, so that it cannot return. An
+ * incomplete import has never run, so it is `discarding` and then `unused`, and its name stays available.
+ * Release 0.7 reads those two as `deleted`.
+ */
+const STATES = ['live', 'deleting', 'deleted', 'discarding', 'unused'] as const
+const PURGED = { deleting: 'deleted', discarding: 'unused' } as const
+
+/**
+ * A smaller group's space is left to the engine's own compactions. Forcing them would rewrite many times
+ * as much data of other groups.
+ */
+const MIN_RECLAIMED_BYTES = 4 << 20
 
 interface Group {
   readonly number: number
@@ -20,7 +41,8 @@ interface Group {
 }
 
 /** An open shared directory: its list of groups, and their creation and deletion. */
-export class SharedDirectory {
+export class SharedDirectory implements GroupCatalog {
+  readonly #writes: WriteSequence
   readonly #database: Keyspace
   readonly #commits: GroupCommit
   readonly #groups: Map<string, Group>
@@ -33,6 +55,7 @@ export class SharedDirectory {
 
   private constructor(database: Keyspace, writes: WriteSequence, groups: readonly Group[]) {
     this.#database = database
+    this.#writes = writes
     this.#commits = new GroupCommit(writes)
     this.#groups = new Map(groups.map((group) => [group.name, group]))
     this.#root = this.#keyspace('', new Uint8Array(), () => {})
@@ -66,14 +89,19 @@ export class SharedDirectory {
     const { location } = this.#database
     const label = `the group ${JSON.stringify(name)}`
     const known = this.#groups.get(name)
-    if (known === undefined && !createIfMissing)
+    const isUnused = known === undefined || known.state === 'unused' || known.state === 'discarding'
+    if (isUnused && !createIfMissing)
       throw new RaftError(
         'STATE_MISSING',
         `${location} has no data of ${label}, which was not created. If the directory is intact, the group can be created. If it was lost, replace this process with one that has a new id`,
       )
-    const group = known ?? this.#add(name, 'live')
+    if (known?.state === 'discarding') await this.#purge()
+    const group = known === undefined || known.state === 'unused' ? this.#save(name, 'live') : known
     if (group.state !== 'live')
-      throw new RaftError('REMOVED', `${label} was deleted, and its name cannot be reused`)
+      throw new RaftError(
+        'REMOVED',
+        `${label} was deleted, and only a group host can use its name again`,
+      )
     if (group.isOpen)
       throw new StorageError('LOCKED', `already has ${label} open; close its storage first`, {
         location,
@@ -85,14 +113,80 @@ export class SharedDirectory {
 
   /** One write deletes the group. Its records are removed afterwards, or after a crash at the next start. */
   async delete(name: string): Promise<void> {
-    const group = this.#groups.get(name) ?? this.#add(name, 'deleted')
+    const group = this.#groups.get(name) ?? this.#save(name, 'deleted')
     if (group.isOpen) {
       const message = `is in use by the group ${JSON.stringify(name)}, which was not deleted; close its storage first`
       throw new StorageError('LOCKED', message, { location: this.#database.location })
     }
-    if (group.state === 'live') this.#save(group, 'deleting')
+    if (group.state === 'live') {
+      // Block the name first, because the following read takes time.
+      group.state = 'deleting'
+      group.saved = this.#isIncomplete(group).then((isIncomplete) => {
+        group.state = isIncomplete ? 'discarding' : 'deleting'
+        return this.#commits.write(0, (batch) => putGroup(batch, group))
+      })
+    }
     await group.saved
-    if (group.state === 'deleting') await this.#purge()
+    if (group.state in PURGED) await this.#purge()
+  }
+
+  /** A corrupt group must be deletable, and counts as one that has run. */
+  async #isIncomplete({ number }: Group): Promise<boolean> {
+    const key = prefixed(dataKeys(number).gte, HARD_STATE_KEY)
+    const read = (reader: Reader): number => (reader.u64(), readHardState(reader).commitIndex)
+    return (await this.#database.read(key, read).catch(() => null)) === INCOMPLETE_COPY
+  }
+
+  get writes(): number {
+    return this.#commits.lastCounted
+  }
+
+  async load(): ReturnType<GroupCatalog['load']> {
+    const records = new Map<number, string>()
+    await this.#database.visit(ANNOTATION_KEYS, {
+      decode: (reader) => records.set(reader.u64(), reader.string()),
+      wantsMore: () => true,
+      maxBytes: Infinity,
+    })
+    const groups = [...this.#groups.values()]
+      .filter(
+        ({ number, state }) =>
+          records.has(number) || (state !== 'unused' && state !== 'discarding'),
+      )
+      .map(({ name, number, state }) => ({
+        name,
+        hasStorage: state === 'live',
+        record: records.get(number) ?? null,
+      }))
+    const record = await this.#writes.readRecord(PROCESS_KEY, (reader) => reader.string())
+    return { record: record ?? null, groups }
+  }
+
+  saveProcess(record: string): Promise<void> {
+    return this.#commits.write(
+      0,
+      (batch) => batch.putRecord(PROCESS_KEY, (writer) => writer.string(record)),
+      false,
+    )
+  }
+
+  async saveGroup(name: string, record: string): Promise<void> {
+    const known = this.#groups.get(name)
+    if (known === undefined) return await this.#save(name, 'deleted', record).saved
+    await this.#commits.write(0, (batch) => putAnnotation(batch, known.number, record))
+  }
+
+  /** The group keeps its number, so none of its earlier records may be left. */
+  async createGroup(name: string, record: string): Promise<void> {
+    const known = this.#groups.get(name)
+    if (known !== undefined && known.state in PURGED) await this.#purge()
+    if (this.#isClosed) throw new RaftError('STOPPED', 'the shared storage was disposed')
+    if (known?.state === 'live')
+      throw new RaftError(
+        'WRONG_STORAGE',
+        `the group ${JSON.stringify(name)} was created without the host, which must be restarted to open it`,
+      )
+    await this.#save(name, 'live', record).saved
   }
 
   defragment(): Promise<void> {
@@ -107,23 +201,21 @@ export class SharedDirectory {
     await this.#database.close()
   }
 
-  #add(name: string, state: Group['state']): Group {
-    const number = this.#groups.size
-    const saved = this.#commits.write(0, (batch) => {
-      batch.putRecord(GROUP_COUNT_KEY, (writer) => writer.u64(number + 1))
+  /** Adds a group or changes its state. A group that becomes live starts with an empty storage. */
+  #save(name: string, state: Group['state'], record?: string): Group {
+    const number = this.#groups.get(name)?.number ?? this.#groups.size
+    const group = this.#groups.get(name) ?? { number, name, state, saved: SAVED, isOpen: false }
+    const count = this.#groups.set(name, group).size
+    group.state = state
+    group.saved = this.#commits.write(0, (batch) => {
+      batch.putRecord(GROUP_COUNT_KEY, (writer) => writer.u64(count))
       putGroup(batch, { number, name, state })
+      if (record !== undefined) putAnnotation(batch, number, record)
       if (state !== 'live') return
       const put: Batch['put'] = (key, fill) => batch.put(prefixed(dataKeys(number).gte, key), fill)
       WriteSequence.create({ ...batch, put })
     })
-    const group = { number, name, state, saved, isOpen: false }
-    this.#groups.set(name, group)
     return group
-  }
-
-  #save(group: Group, state: Group['state']): void {
-    group.state = state
-    group.saved = this.#commits.write(0, (batch) => putGroup(batch, { ...group, state }))
   }
 
   /** Runs one pass at a time, because concurrent compactions would occupy the threads that write. */
@@ -134,23 +226,22 @@ export class SharedDirectory {
   }
 
   async #removeData(): Promise<void> {
-    const groups = [...this.#groups.values()].filter(({ state }) => state === 'deleting')
-    const ranges = groups.map(({ number }) => dataKeys(number))
-    if (ranges[0] === undefined) return
+    const groups = [...this.#groups.values()].filter(({ state }) => state in PURGED)
+    if (groups.length === 0) return
     // A group must be durably deleted before it loses any record.
     await Promise.all(groups.map(({ saved }) => saved))
-    // Flush the memtable first. LevelDB would otherwise write the data and its tombstones to one table in
-    // the lowest level, which a manual compaction skips.
-    await this.#database.rewrite({ gte: ranges[0].gte, lt: ranges[0].gte })
-    for (const range of ranges) this.#collector.add(range)
+    const large: KeyRange[] = []
+    for (const range of groups.map(({ number }) => dataKeys(number)))
+      if (await this.#database.hasBytes(range, MIN_RECLAIMED_BYTES)) large.push(range)
+      else this.#collector.add(range)
+    await this.#collector.reclaim(large)
     await this.#collector.done()
     // The collector stops early if the directory is closed, or after an error that the next write throws.
     if (this.#isClosed) return
-    await this.#root.write(() => {})
-    for (const range of ranges) if (!this.#isClosed) await this.#database.rewrite(range)
-    if (this.#isClosed) return
-    for (const group of groups) this.#save(group, 'deleted')
-    await Promise.all(groups.map(({ saved }) => saved))
+    const purged = groups.map(({ name, state }) =>
+      this.#save(name, PURGED[state as keyof typeof PURGED]),
+    )
+    await Promise.all(purged.map(({ saved }) => saved))
   }
 
   #keyspace(name: string, prefix: Uint8Array, onClose: () => void): Keyspace {
@@ -176,6 +267,13 @@ function putGroup(
     writer.u64(number)
     writer.shortString(name)
     writer.u8(STATES.indexOf(state))
+  })
+}
+
+function putAnnotation(batch: Batch, number: number, record: string): void {
+  batch.put(annotationKey(number), (writer) => {
+    writer.u64(number)
+    writer.string(record)
   })
 }
 

@@ -8,6 +8,7 @@ const COMMIT_BYTES = 4 << 20
 interface Write {
   readonly fill: (batch: RecordBatch) => void
   readonly bytes: number
+  readonly isCounted: boolean
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
@@ -17,18 +18,21 @@ interface Write {
  * the directory's write sequence, so a lost commit is detected even if its groups never write again.
  */
 export class GroupCommit {
+  /** The sequence number of the last commit that had a counted write, or a later one. */
+  lastCounted: number
   readonly #writes: WriteSequence
   #queue: Write[] = []
   #work: Promise<void> | null = null
 
   constructor(writes: WriteSequence) {
     this.#writes = writes
+    this.lastCounted = writes.number
   }
 
   /** Resolves when the write is durable. `fill` is called later, and possibly more than once. */
-  write(bytes: number, fill: Write['fill']): Promise<void> {
+  write(bytes: number, fill: Write['fill'], isCounted = true): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#queue.push({ fill, bytes, resolve, reject })
+      this.#queue.push({ fill, bytes, isCounted, resolve, reject })
       this.#work ??= this.#run()
     })
   }
@@ -50,6 +54,7 @@ export class GroupCommit {
         for (filling of (taken = this.#take())) filling.fill(batch)
         filling = undefined
       })
+      if (taken?.some(({ isCounted }) => isCounted)) this.lastCounted = this.#writes.number
       for (const { resolve } of taken ?? []) resolve()
     } catch (error) {
       // Nothing was written if one group's data could not be encoded, so the others can try again.

@@ -31,6 +31,10 @@ export class GroupKeyspace implements Keyspace {
   readonly visit: Keyspace['visit'] = (keys, visitor) =>
     this.#parts.database.visit(this.#range(keys), visitor)
 
+  hasBytes(keys: KeyRange, minBytes: number): Promise<boolean> {
+    return this.#parts.database.hasBytes(this.#range(keys), minBytes)
+  }
+
   async keys(range: KeyRange, options?: Parameters<Keyspace['keys']>[1]): Promise<Uint8Array[]> {
     const keys = await this.#parts.database.keys(this.#range(range), options)
     return keys.map((key) => key.subarray(this.#parts.prefix.length))

@@ -1,4 +1,10 @@
-import { type AsyncStorage, checkGroupName, type Closable, RaftError } from '@coracle/raft-core'
+import {
+  type AsyncStorage,
+  checkGroupName,
+  type Closable,
+  type GroupCatalog,
+  RaftError,
+} from '@coracle/raft-core'
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { Database, type Keyspace } from '../database.ts'
 import type { Engine } from '../engine.ts'
@@ -25,19 +31,25 @@ export interface SharedLevelStorage extends AsyncDisposable, Closable {
   /** Lists the groups in the order of their creation, without the deleted ones. */
   list(): Promise<readonly string[]>
   /**
-   * Deletes a group permanently and atomically, and resolves when its space is freed. The name can never be
-   * used again in this directory, even if the group did not exist. Rejects with `LOCKED` if it is in use.
+   * Deletes a group permanently and atomically. The space of a group of 4 MiB or more is freed before the
+   * promise resolves, and that of a smaller one by later compactions. Rejects with `LOCKED` if it is in use.
+   *
+   * Only a group host can use the name again, even if the group did not exist. The exception is an
+   * interrupted import or copy, which can be deleted and repeated.
    */
   delete(name: string): Promise<void>
   /** Runs a manual compaction to reclaim the space of compacted logs, without blocking reads or writes. */
   defragment(): Promise<void>
   /** Closes the directory. Close the nodes first, because later writes fail. */
   close(): Promise<void>
+  /** @internal */
+  readonly catalog?: GroupCatalog
 }
 
 export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLevelStorage {
   let opening: Promise<SharedDirectory> | null = null
   let closing: Promise<void> | null = null
+  let opened: SharedDirectory | null = null
 
   async function open(): Promise<SharedDirectory> {
     opening ??=
@@ -50,7 +62,7 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
     })
     if (directory === undefined || closing !== null)
       throw new RaftError('STOPPED', 'the shared storage was disposed')
-    return directory
+    return (opened = directory)
   }
 
   async function dispose(): Promise<void> {
@@ -74,6 +86,15 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
       await (await open()).delete(name)
     },
     defragment: async () => (await open()).defragment(),
+    catalog: {
+      get writes() {
+        return opened?.writes ?? 0
+      },
+      load: async () => (await open()).load(),
+      saveProcess: async (record) => (await open()).saveProcess(record),
+      saveGroup: async (name, record) => (await open()).saveGroup(name, record),
+      createGroup: async (name, record) => (await open()).createGroup(name, record),
+    },
     close,
     [Symbol.asyncDispose]: close,
   }

@@ -1,7 +1,9 @@
+import type { TransferSlot } from '../../contracts/group-context.ts'
 import type { HeldSnapshot, SnapshotRest, Transport } from '../../contracts/transport.ts'
+import { assert } from '../../errors.ts'
 import type { InstallSnapshot } from '../../messages.ts'
 import type { NodeOptions } from '../../options.ts'
-import type { Raft } from '../../protocol/raft.ts'
+import type { PeerStatus, Raft } from '../../protocol/raft.ts'
 import type { Trace } from '../../trace.ts'
 import type { NodeId, Position } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
@@ -78,6 +80,9 @@ export class SnapshotSender {
    * log replication resumes.
    */
   readonly #backoffs = new Map<NodeId, TransferBackoff>()
+  /** In a group, the place of each transfer in the queue of the process. */
+  readonly #slots = new Map<NodeId, TransferSlot>()
+  #postponedUntil = 0
   #resumableUntil = 0
 
   constructor(parts: Dependencies) {
@@ -85,7 +90,12 @@ export class SnapshotSender {
     const { signal } = parts.lifetime
     signal.addEventListener('abort', () => {
       for (const { controller } of this.#sending.values()) controller.abort(signal.reason)
+      for (const to of this.#requested.keys()) this.#releaseSlot(to)
     })
+  }
+
+  get isIdle(): boolean {
+    return this.#sending.size + this.#requested.size === 0
   }
 
   /**
@@ -114,11 +124,24 @@ export class SnapshotSender {
    */
   get isWaiting(): boolean {
     if (this.#requested.size === 0) return false
-    const { raft, ticker } = this.#parts
-    return raft.peers.some(({ id, state, silentTicks }) => {
-      const hasResponded = ticker.now - silentTicks > (this.#requested.get(id) ?? Infinity)
-      return state === 'snapshot' && hasResponded && this.#isDue(id)
+    const { raft, transport } = this.#parts
+    return raft.peers.some((peer) => {
+      const hasSlot = !transport.raftGroup || this.#slots.get(peer.id)?.state === 'granted'
+      return hasSlot && this.#awaitsCopy(peer) && this.#isDue(peer.id)
     })
+  }
+
+  #awaitsCopy({ id, state, silentTicks }: PeerStatus): boolean {
+    const requestedAt = this.#requested.get(id) ?? Infinity
+    return state === 'snapshot' && this.#parts.ticker.now - silentTicks > requestedAt
+  }
+
+  /** Lets other groups send their snapshots while this node cannot copy its state. */
+  postpone(delayMs: number): void {
+    const { store, ticker, options } = this.#parts
+    if (store.hasData) return
+    this.#postponedUntil = ticker.now + delayMs / options.tickMs
+    for (const to of this.#requested.keys()) this.#releaseSlot(to)
   }
 
   /**
@@ -145,6 +168,25 @@ export class SnapshotSender {
     for (const to of this.#requested.keys()) this.#startIfDue(to)
   }
 
+  /** Returns whether the transfer may start, and queues for that right if necessary. */
+  #takeSlot(peer: PeerStatus): boolean {
+    const { transport, store, scheduler, ticker } = this.#parts
+    if (transport.raftGroup === undefined) return true
+    const { id } = peer
+    const needsCopy = !store.hasData
+    const isReady = !needsCopy || (this.#awaitsCopy(peer) && ticker.now >= this.#postponedUntil)
+    if (isReady && (this.#slots.get(id)?.state ?? 'ended') === 'ended') {
+      const onGranted = (): void => scheduler.enqueue(() => this.#startIfDue(id))
+      this.#slots.set(id, transport.raftGroup.queueTransfer(id, { needsCopy, onGranted }))
+    }
+    return this.#slots.get(id)?.state === 'granted'
+  }
+
+  #releaseSlot(to: NodeId): void {
+    this.#slots.get(to)?.release()
+    this.#slots.delete(to)
+  }
+
   #abortIfStalled(sending: Sending): void {
     const { ticker, options } = this.#parts
     const { bytes, totalBytes, backoff } = sending
@@ -160,17 +202,20 @@ export class SnapshotSender {
   }
 
   #startIfDue(to: NodeId): void {
-    const { store, lifetime } = this.#parts
-    if (!store.hasData || !this.#isDue(to)) return
+    const { raft, store, lifetime } = this.#parts
+    if (!this.#requested.has(to) || !this.#isDue(to)) return
+    const peer = raft.peers.find(({ id, state }) => id === to && state === 'snapshot')
+    if (peer !== undefined && !(this.#takeSlot(peer) && store.hasData)) return
     this.#requested.delete(to)
-    lifetime.spawn(this.#send(to))
+    if (peer === undefined) this.#releaseSlot(to)
+    else lifetime.spawn(this.#send(to))
   }
 
   /** Sends the latest stored snapshot and reports the outcome to the protocol. */
   async #send(to: NodeId): Promise<void> {
     const { raft, store, retention, scheduler, ticker, options } = this.#parts
     const message = store.newest === null ? null : raft.announceSnapshot(to, store.newest)
-    if (message === null) return await scheduler.submit(() => raft.snapshotSent(to, false))
+    assert(message !== null, 'a follower that needs a snapshot can be sent the latest one')
     const sending: Sending = {
       position: message.meta.position,
       totalBytes: 0,
@@ -184,7 +229,7 @@ export class SnapshotSender {
     this.#sending.set(to, sending)
     retention.retainFor(to, sending)
     const offer: InstallSnapshot = store.base === null ? message : { ...message, incremental: true }
-    const failure = await this.#stream(offer, sending)
+    const failure = await this.#stream(offer, sending).finally(() => this.#releaseSlot(to))
     await scheduler.submit(() => {
       this.#sending.delete(to)
       this.#resumableUntil = ticker.now + options.electionTicks

@@ -49,12 +49,12 @@ export async function skipHeld(
     count(counter, next.value.subarray(0, wanted))
     rest = new Uint8Array(next.value.subarray(wanted))
   }
-  if (counter.checksum === held.checksum) return continued(rest, source)
+  if (counter.checksum === held.checksum) return prepend(rest, source)
   await source.return?.()
   return null
 }
 
-async function* continued(
+export async function* prepend(
   first: Uint8Array,
   source: AsyncIterator<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -120,6 +120,7 @@ export async function* withChecksum(
 export async function* verified(
   chunks: AsyncIterable<Uint8Array>,
   counter: Counter,
+  corrupt = (): Error => new Error('checksum mismatch: the received snapshot is corrupted'),
 ): AsyncGenerator<Uint8Array> {
   // Hold back the last few bytes, because they may turn out to be the trailing checksum.
   let kept = new Uint8Array(0)
@@ -136,7 +137,7 @@ export async function* verified(
     new DataView(kept.buffer).getUint32(0, true) === counter.checksum
   if (isIntact) return
   Object.assign(counter, NOTHING_HELD)
-  throw new Error('checksum mismatch: the received snapshot is corrupted')
+  throw corrupt()
 }
 
 export interface WatchedStream {

@@ -72,6 +72,13 @@ export class Snapshots {
     return this.#store.index
   }
 
+  /** Whether no snapshot is being taken, sent or received, or is waiting for a timer. */
+  get isIdle(): boolean {
+    const { isWriting, unfinished } = this.#store
+    if (isWriting || unfinished !== null || this.#receiver.isReceiving) return false
+    return this.#sender.isIdle && this.#taker.isIdle
+  }
+
   /** Why the latest copy of the state has failed or stalled, or null. */
   get failure(): string | null {
     return this.#taker.failure

@@ -1,0 +1,52 @@
+/** The internal contract between a node and the shared transport that carries its group. */
+import type { ClusterId, LogIndex, Membership, NodeId, Term } from '../types.ts'
+import type { StoredSnapshot } from './storage.ts'
+
+/** @internal */
+export interface GroupContext {
+  readonly name: string
+  /** Queues for the right to send a snapshot to `to`. The groups of a process send one at a time. */
+  queueTransfer(to: NodeId, request: TransferRequest): TransferSlot
+  /** Called once, before the node starts the transport. */
+  attach(member: GroupMember): ActivityListener
+}
+
+export interface TransferRequest {
+  /** True if the node must first copy its database. */
+  readonly needsCopy: boolean
+  onGranted(): void
+}
+
+export interface TransferSlot {
+  /** A granted slot also ends if it stays unused while others are waiting. */
+  readonly state: 'waiting' | 'granted' | 'ended'
+  release(): void
+}
+
+/** A running node, as the shared transport sees it. */
+export interface GroupMember {
+  readonly raft: {
+    readonly id: NodeId
+    readonly term: Term
+    readonly leader: NodeId | null
+    readonly lastIndex: LogIndex
+    readonly commitIndex: LogIndex
+    readonly clusterId: ClusterId | null
+    readonly membership: Membership
+    readonly membershipIndex: LogIndex
+    /** Empty unless the node is the leader. */
+    readonly peers: readonly { readonly id: NodeId; readonly matchIndex: LogIndex }[]
+    termAt(index: LogIndex): Term
+  }
+  readonly options: { readonly electionTicks: number; readonly tickMs: number }
+  /** Whether the node has a leader and nothing pending, so that its timers only send or await heartbeats. */
+  isIdle(): boolean
+  stopTimers(): void
+  startTimers(): void
+  readSnapshot(): Promise<StoredSnapshot | null>
+}
+
+export interface ActivityListener {
+  /** Called at the end of each run loop iteration. `hasWorked` is true if it ran any job. */
+  afterIteration(hasTicked: boolean, hasWorked: boolean): void
+}

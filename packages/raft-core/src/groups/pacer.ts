@@ -1,0 +1,80 @@
+import { type Environment, runAfter } from '../environment.ts'
+
+/** An election takes about a millisecond, so this rate leaves time for the active groups. */
+const STEP_MS = 50
+const TASKS_PER_STEP = 20
+/** The number of groups that background tasks may keep active. */
+const MAX_ACTIVE = 500
+/** A group that has not paused by then is busy by itself, and no longer counts. */
+const MAX_ACTIVE_MS = 5_000
+
+/**
+ * Starts and wakes groups at a limited rate, because thousands at once would overload the process, and
+ * cost the active groups their leaders. Each group has at most one task, so the queues are bounded.
+ */
+export class Pacer {
+  readonly #environment: Environment
+  readonly #urgent = new Map<string, () => void>()
+  readonly #background = new Map<string, () => void>()
+  /** When the task of each active group ran, oldest first. */
+  readonly #active = new Map<string, number>()
+  #tasksLeft = TASKS_PER_STEP
+  #stopTimer: (() => void) | null = null
+
+  constructor(environment: Environment) {
+    this.#environment = environment
+  }
+
+  /** Queues a group's task. An urgent one goes first, and does not wait for other groups to pause. */
+  add(group: string, task: () => void, isUrgent: boolean): void {
+    if (isUrgent) this.#background.delete(group)
+    const queue = isUrgent || this.#urgent.has(group) ? this.#urgent : this.#background
+    queue.set(group, task)
+    if (this.#stopTimer !== null) return
+    this.#startTimer()
+    this.#environment.schedule(() => this.#runTasks())
+  }
+
+  cancel(group: string): void {
+    this.#urgent.delete(group)
+    this.#background.delete(group)
+  }
+
+  /** Records that a group has paused or stopped. */
+  release(group: string): void {
+    this.#active.delete(group)
+  }
+
+  close(): void {
+    this.#stopTimer?.()
+    this.#urgent.clear()
+    this.#background.clear()
+  }
+
+  #startTimer(): void {
+    this.#stopTimer = runAfter(this.#environment, STEP_MS, () => {
+      this.#tasksLeft = TASKS_PER_STEP
+      if (this.#urgent.size + this.#background.size === 0) return void (this.#stopTimer = null)
+      this.#startTimer()
+      this.#runTasks()
+    })
+  }
+
+  #runTasks(): void {
+    const nowMs = this.#environment.now()
+    for (const [group, sinceMs] of this.#active) {
+      if (nowMs - sinceMs < MAX_ACTIVE_MS) break
+      this.#active.delete(group)
+    }
+    for (const queue of [this.#urgent, this.#background])
+      for (const [group, task] of queue) {
+        if (this.#tasksLeft === 0) return
+        if (queue === this.#background && this.#active.size >= MAX_ACTIVE) return
+        this.#tasksLeft -= 1
+        queue.delete(group)
+        this.#active.delete(group)
+        this.#active.set(group, nowMs)
+        task()
+      }
+  }
+}

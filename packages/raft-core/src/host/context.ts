@@ -1,0 +1,27 @@
+import type { GroupCatalog, GroupDisk } from '../contracts/group-catalog.ts'
+import type { SharedState } from '../groups/group-transport.ts'
+import type { SharedTransport } from '../groups/shared-transport.ts'
+import type { NodeId, Peer } from '../types.ts'
+import type { Warn } from '../warnings.ts'
+import type { GroupHostOptions, HostedGroup } from './contract.ts'
+
+/** What the components of a host share. */
+export interface HostContext<Group extends HostedGroup> {
+  /** The id of this process. */
+  readonly id: NodeId
+  readonly options: Pick<GroupHostOptions<Group>, 'start' | 'deleteState'>
+  readonly nodeOptions: SharedTransport['nodeOptions']
+  readonly shared: SharedState
+  readonly disk: GroupDisk
+  readonly catalog: GroupCatalog
+  /** Aborted when the host stops. */
+  readonly signal: AbortSignal
+  readonly warn: Warn
+  self(): Peer
+  peers(): readonly Peer[]
+  /** Runs background work for a group. A failure becomes a warning. */
+  spawn(name: string, work: Promise<unknown>): void
+  /** Warns of a group's failure, and checks whether the whole directory has failed. */
+  onFailure(message: string): void
+  onRollback(evidence: string): void
+}

@@ -1,0 +1,166 @@
+import type { Closable } from '../contracts/closable.ts'
+import type { GroupDisk } from '../contracts/group-catalog.ts'
+import type { Transport } from '../contracts/transport.ts'
+import type { SharedTransportOptions } from '../groups/shared-transport.ts'
+import type { FirstCommands } from '../node/first-commands.ts'
+import type { StartedNode, StartOptions } from '../node/node.ts'
+import type { RecoveryOptions } from '../node/recover-cluster.ts'
+import type { Waiting } from '../node/requests.ts'
+import type { NodeId, Peer } from '../types.ts'
+
+/** The application's object for a running group, such as the result of `startKvStore`. */
+export interface HostedGroup {
+  readonly node: StartedNode
+  /** Closes the node, and whatever else `start` has opened. Default: closes the node. */
+  close?(): Promise<void>
+}
+
+/** The options for `startNode` or `startKvStore`, except for the state machine. */
+export type GroupOptions = Omit<StartOptions<unknown>, 'stateMachine'>
+
+export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
+  SharedTransportOptions,
+  'id' | 'maxQueuedBytes' | 'maxInflightBytes' | 'environment'
+> {
+  /** A transport that has not been started. The host closes it. */
+  readonly transport: Transport
+  /** The result of `sharedLevelStorage`. Close it after the host. */
+  readonly disk: GroupDisk
+  /** All processes, including this one. An id has at most 240 bytes, and does not end like `~2`. */
+  readonly peers: readonly Peer[]
+  /**
+   * Starts this process's replica of a group, with a new state machine. Spread `options` first, and then
+   * add any node options. If the function rejects or the node stops, the host calls it again later.
+   */
+  start(options: GroupOptions, name: string): Promise<Group>
+  /**
+   * Deletes the files of a group's state machine, after its replica has stopped. Required if there are any.
+   * It is retried until it succeeds, also after a crash, so it must tolerate missing files.
+   */
+  deleteState?(name: string): unknown
+  /** Receives warnings, each of which names its group, if any. Default: `process.emitWarning`. */
+  readonly onWarning?: ((message: string) => void) | undefined
+  /**
+   * Starts the host although its directory is an old copy, which can lose acknowledged writes. Set it for
+   * one start, and only if the directories of all processes were restored from copies. Default false.
+   */
+  readonly allowRollback?: boolean | undefined
+}
+
+/** The ids of two processes. Omit `from` to add a replica, or `to` to remove one. */
+export interface Move {
+  readonly from?: NodeId
+  readonly to?: NodeId
+}
+
+export interface RestoreGroupOptions extends Waiting {
+  /** Commands to commit before any other. For a key-value store, pass `bumpRevision()`. */
+  readonly firstCommands?: FirstCommands | undefined
+}
+
+export type RecoverGroupOptions = Pick<RecoveryOptions, 'firstCommands' | 'stateMachine'>
+
+export interface GroupHostStatus {
+  /** The number of groups with a replica on this process. */
+  readonly groups: number
+  /** The number of groups that are starting, or waiting to start. */
+  readonly starting: number
+  /** The number of groups that this process leads. */
+  readonly leading: number
+  /** The number of idle groups whose timers are stopped. */
+  readonly paused: number
+  /** The running groups that know no leader. */
+  readonly leaderless: readonly string[]
+  /** The groups that have failed to start, to run or to be deleted, and that will be retried. */
+  readonly failed: readonly { readonly name: string; readonly error: Error }[]
+  /** The sizes of the queues that `maxQueuedBytes` limits. */
+  readonly queuedBytes: {
+    readonly proposals: number
+    readonly sending: number
+    readonly writing: number
+  }
+}
+
+/**
+ * Runs the groups of one process. A group name has 1 to 255 bytes of UTF-8. Invalid arguments cause a
+ * TypeError or RangeError. Other errors are a `RaftError` that names the group, and are `STOPPED` after
+ * the host has stopped.
+ */
+export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, Closable {
+  /** The id of this process. */
+  readonly id: NodeId
+
+  /**
+   * Creates a group whose initial members are the given processes, including this one. Resolves once the
+   * reachable members have a replica, possibly before there is a leader. If the group already exists on
+   * this process, returns it, so the call is safe to retry. A deleted name gives a new, empty group.
+   *
+   * Rejects with `MEMBERSHIP_CHANGE_REFUSED`, and creates nothing, if the group exists with other members.
+   */
+  create(name: string, members: readonly NodeId[]): Promise<Group>
+
+  /**
+   * Returns a group, and starts it immediately if it is waiting to start. Resolves with undefined if this
+   * process has no replica. Rejects with `UNAVAILABLE` while the group has failed. Call this method for
+   * each request, because a restarted group is a new object.
+   */
+  get(name: string): Promise<Group | undefined>
+
+  /** Lists the groups that have a replica on this process. */
+  list(): readonly string[]
+
+  /**
+   * Replaces a group's replica on one process with a new replica on another, which catches up first. The
+   * old replica then deletes its data. Can be called on any process, and is safe to retry. Catching up has
+   * no timeout, and continues if the signal aborts. To cancel a move, remove the new replica.
+   *
+   * Rejects with `MEMBERSHIP_CHANGE_REFUSED` if the move is invalid. After `OUTCOME_UNKNOWN`, retry it.
+   */
+  move(name: string, move: Move, options?: Waiting): Promise<void>
+
+  /**
+   * Deletes a group on all processes, and resolves once a majority of its voters have deleted their data.
+   * The others do so when they return. Can be called on any process, and does nothing if there is no such
+   * group. After `OUTCOME_UNKNOWN`, the group may keep running elsewhere until this process reaches it.
+   */
+  delete(name: string): Promise<void>
+
+  /**
+   * Streams a backup of a group that has a replica on this process. It includes every write that was
+   * acknowledged before the first chunk was requested. Fails with `UNAVAILABLE` without a quorum.
+   */
+  backup(name: string, options?: Waiting): AsyncIterable<Uint8Array>
+
+  /**
+   * Creates a group from a backup, with this process as its only member. Add the others with `move`.
+   * Rejects with `WRONG_STORAGE` if the group exists, so delete it first, and with a RangeError if the
+   * backup is corrupt. After a failure, nothing is restored.
+   */
+  restore(
+    name: string,
+    backup: AsyncIterable<Uint8Array>,
+    options?: RestoreGroupOptions,
+  ): Promise<Group>
+
+  /**
+   * Makes this process the only member of a group that has permanently lost a majority. **Writes that only
+   * the lost members had are lost.** Rejects with `RECOVERY_REFUSED`, and changes nothing, if a majority
+   * responds, or another process has a more recent log. Pass a `stateMachine` that has files of its own.
+   */
+  recover(name: string, options?: RecoverGroupOptions): Promise<Group>
+
+  /** Replaces the `peers` option. */
+  setPeers(peers: readonly Peer[]): void
+
+  /** Reports the state of all groups, without contacting other processes. */
+  status(): GroupHostStatus
+
+  /**
+   * Resolves when the host has stopped: with null after `close`, with `WRONG_STORAGE` if its directory
+   * turns out to be lost or an old copy, and with the storage's error if the directory cannot be written.
+   */
+  readonly stopped: Promise<Error | null>
+
+  /** Stops all groups, and closes the transport. */
+  close(): Promise<void>
+}

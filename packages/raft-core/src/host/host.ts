@@ -1,0 +1,317 @@
+import { guardCallback, warnOfFailure } from '../callbacks.ts'
+import {
+  checkArray,
+  checkFunction,
+  checkMethods,
+  checkObject,
+  checkOptional,
+  wrongType,
+} from '../checks.ts'
+import { RaftError } from '../errors.ts'
+import { checkGroupName } from '../groups/records.ts'
+import { processOf } from '../groups/replica-id.ts'
+import { share } from '../groups/shared-transport.ts'
+import { checkWaiting, idFrom, peersFrom } from '../node/arguments.ts'
+import type { NodeId, Peer } from '../types.ts'
+import { describeUnknownOption, emitWarning, inGroup, warnUnknownOptions } from '../warnings.ts'
+import type { HostContext } from './context.ts'
+import type { GroupHost, GroupHostOptions, HostedGroup, Move } from './contract.ts'
+import { backUpGroup, recoverGroup, restoreGroup } from './disasters.ts'
+import { createGroup, deleteGroup, type Operation } from './lifecycle.ts'
+import { Moves } from './moves.ts'
+import { Replicas } from './replicas.ts'
+import { Requests } from './requests.ts'
+import { RollbackCheck } from './rollback-check.ts'
+import { statusOf } from './status.ts'
+
+/** The interval at which the host looks for replicas without a leader, and saves its peers' marks. */
+const CHECK_MS = 1_000
+/** Leaves space for a generation within the 255 bytes of a node id. */
+const MAX_ID_BYTES = 240
+
+const OPTIONS = [
+  'transport',
+  'disk',
+  'peers',
+  'start',
+  'deleteState',
+  'onWarning',
+  'allowRollback',
+  'id',
+  'maxQueuedBytes',
+  'maxInflightBytes',
+  'environment',
+] as const
+
+/**
+ * Starts the host of a process. Resolves once it accepts connections. The groups in its directory start
+ * in the background, at a limited rate, and earlier if they are requested.
+ *
+ * Rejects with `WRONG_STORAGE` if the directory is known to be an old copy, with a `StorageError` if it
+ * cannot be opened, and if the transport fails to start.
+ *
+ * @example
+ * await using disk = sharedLevelStorage({ location: 'data' })
+ * await using host = await startGroupHost({
+ *   transport, disk, peers,
+ *   start: (options) => startKvStore({ ...options, stateMachine: kvStateMachine() }),
+ * })
+ * const room = await host.create('room-7', ['a', 'b', 'c'])
+ */
+export async function startGroupHost<Group extends HostedGroup>(
+  options: GroupHostOptions<Group>,
+): Promise<GroupHost<Group>> {
+  checkObject('options', options)
+  checkMethods('transport', options.transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
+  checkFunction('start', options.start)
+  checkOptional(options, {
+    deleteState: 'function',
+    onWarning: 'function',
+    allowRollback: 'boolean',
+  })
+  const { disk, allowRollback = false } = options
+  const catalog = disk?.catalog
+  if (catalog === undefined) throw wrongType('disk', 'the result of sharedLevelStorage', disk)
+  const warn = guardCallback(options.onWarning ?? emitWarning, warnOfFailure('onWarning'))
+  warnUnknownOptions('startGroupHost', options, OPTIONS, warn)
+  let peers = processesFrom(options.peers)
+  const stored = await catalog.load()
+
+  const stopping = new AbortController()
+  const { signal } = stopping
+  const {
+    network,
+    state: shared,
+    budgets,
+  } = share(
+    options.transport,
+    options,
+    {
+      stampFor: (peer) => rollbacks.stampFor(peer),
+      checkStamp(from, stamp) {
+        if (stamp.length > 0) rollbacks.check(from, stamp)
+        stopAfterRollback()
+        return rollbacks.rollback === undefined
+      },
+      onContact: (contact) => replicas.noteContact(contact),
+      onHostRecord: (from, name, body) => requests.receive(from, name, body),
+    },
+    warn,
+  )
+  const { id, environment } = shared
+  let self = findProcess(peers, id)
+  const rollbacks = new RollbackCheck(catalog, stored.record, {
+    random: environment.random(),
+    allowRollback,
+  })
+  const onError = (name: string, error: unknown): void => {
+    if (!signal.aborted)
+      warn(inGroup(name, `a background task failed, and will be retried: ${String(error)}`))
+  }
+  const context: HostContext<Group> = {
+    id,
+    options,
+    nodeOptions: network.nodeOptions,
+    shared,
+    disk,
+    catalog,
+    signal,
+    warn,
+    self: () => self,
+    peers: () => peers,
+    spawn: (name, work) => void work.catch((error: unknown) => onError(name, error)),
+    onFailure(message) {
+      warn(message)
+      rollbacks.isChanged = true
+    },
+    onRollback(evidence) {
+      rollbacks.noteRollback(evidence)
+      stopAfterRollback()
+    },
+  }
+  const requests: Requests = new Requests(
+    shared,
+    {
+      exchange: (name, report) => replicas.accept(name, report).then(() => replicas.reportOn(name)),
+      move: (name, request) => moves.serve(name, request),
+    },
+    onError,
+  )
+  const replicas = new Replicas(context, requests, stored.groups)
+  const moves = new Moves(context, replicas, requests)
+
+  let saving: Promise<void> | null = null
+  const stopChecks = environment.every(CHECK_MS, () => {
+    replicas.checkLeaders()
+    if (rollbacks.isChanged)
+      saving ??= rollbacks.save().then(
+        () => void (saving = null),
+        (error: Error) => void stop(error),
+      )
+  })
+
+  let closing: Promise<void> | null = null
+  let reportStop: (cause: Error | null) => void
+  const stopped = new Promise<Error | null>((resolve) => (reportStop = resolve))
+
+  function stop(cause: Error | null): Promise<void> {
+    if (closing !== null) return closing
+    const description = cause === null ? 'was closed' : `has stopped: ${cause.message}`
+    closing = Promise.resolve().then(() => release(cause))
+    stopping.abort(
+      new RaftError('STOPPED', `the group host ${description}`, cause ? { cause } : {}),
+    )
+    stopChecks()
+    if (cause !== null) warn(`the group host ${description}`)
+    return closing
+  }
+
+  async function release(cause: Error | null): Promise<void> {
+    const failures: Error[] = []
+    const attempt = (work: Promise<unknown>): Promise<unknown> =>
+      work.catch((error: Error) => failures.push(error))
+    // After a failure, the nodes must not even hand over their leadership.
+    if (cause !== null) await Promise.all([attempt(rollbacks.save()), attempt(network.close())])
+    requests.close()
+    await Promise.all(Array.from(replicas.values(), (replica) => replica.close()))
+    await attempt(network.close())
+    if (rollbacks.isChanged) await attempt(rollbacks.save())
+    await saving
+    reportStop(cause ?? failures[0] ?? null)
+  }
+
+  function stopAfterRollback(): void {
+    if (rollbacks.rollback !== undefined && closing === null)
+      void stop(rollbackError(id, rollbacks.rollback))
+  }
+
+  try {
+    if (rollbacks.rollback !== undefined) throw rollbackError(id, rollbacks.rollback)
+    if (allowRollback)
+      warn(
+        'allowRollback is set, so a lost directory goes unnoticed: remove it before the next start',
+      )
+    await rollbacks.save()
+    await network.start()
+  } catch (error) {
+    await stop(null)
+    throw error
+  }
+  for (const replica of replicas.values())
+    if (replica.hasStorage) shared.pacer.add(replica.name, () => replica.resume(), false)
+
+  /** Checks a call, and names the group in its error. */
+  async function run<Value>(
+    name: string,
+    work: (operation: Operation<Group>) => Promise<Value>,
+  ): Promise<Value> {
+    checkGroupName(name)
+    try {
+      signal.throwIfAborted()
+      return await work({ context, replicas, name })
+    } catch (error) {
+      throw withGroup(name, error)
+    }
+  }
+
+  return {
+    id,
+    create: (name, members) =>
+      run(name, (operation) => {
+        checkArray('members', members)
+        if (!members.includes(id) || new Set(members).size < members.length)
+          throw new RangeError(`members must list distinct processes, including this one (${id})`)
+        return createGroup(
+          operation,
+          members.map((member) => findProcess([self, ...peers], member)),
+        )
+      }),
+    get: (name) => run(name, async () => await replicas.get(name)?.get()),
+    list: () => [...replicas.values()].flatMap((replica) => (replica.isLive ? replica.name : [])),
+    move: (name, move, waiting = {}) =>
+      run(name, () => {
+        checkWaiting(waiting)
+        return moves.request(name, moveFrom(move), waiting)
+      }),
+    delete: (name) => run(name, deleteGroup),
+    async *backup(name, waiting = {}) {
+      checkGroupName(name)
+      checkWaiting(waiting)
+      try {
+        yield* backUpGroup({ context, replicas, name }, waiting)
+      } catch (error) {
+        throw withGroup(name, error)
+      }
+    },
+    restore: (name, backup, how = {}) =>
+      run(name, (operation) => {
+        if (!(Symbol.asyncIterator in Object(backup)))
+          throw wrongType('backup', 'an async iterable', backup)
+        checkWaiting(how)
+        checkOptional(how, { firstCommands: 'function' })
+        return restoreGroup(operation, backup, how)
+      }),
+    recover: (name, how = {}) =>
+      run(name, (operation) => {
+        checkObject('options', how)
+        return recoverGroup(operation, how)
+      }),
+    setPeers(changed) {
+      peers = processesFrom(changed)
+      self = peers.find((peer) => peer.id === id) ?? self
+      if (!signal.aborted) network.setPeers(peers)
+    },
+    status: () => statusOf(replicas.values(), shared, budgets),
+    stopped,
+    close: () => stop(null),
+    [Symbol.asyncDispose]: () => stop(null),
+  }
+}
+
+function processesFrom(peers: readonly Peer[]): readonly Peer[] {
+  const processes = peersFrom('peers', peers)
+  for (const { id } of processes)
+    if (processOf(id) !== id || new TextEncoder().encode(id).length > MAX_ID_BYTES)
+      throw new RangeError(
+        `the id of a process has at most ${MAX_ID_BYTES} bytes, and does not end with ~ and a number: ${JSON.stringify(id)}`,
+      )
+  return processes
+}
+
+/** A misspelt or undefined `to` must not turn a move into a removal. */
+function moveFrom(move: Move): Move {
+  checkObject('move', move)
+  for (const [key, process] of Object.entries(move)) {
+    if (key !== 'from' && key !== 'to')
+      throw new TypeError(describeUnknownOption(key, ['from', 'to']))
+    idFrom(key, process)
+  }
+  if (move.from !== move.to) return { ...move }
+  throw new RangeError(
+    'from and to must differ. To rebuild a replica, remove it, and then add it again',
+  )
+}
+
+function findProcess(peers: readonly Peer[], id: NodeId): Peer {
+  const peer = peers.find((each) => each.id === idFrom('the id of a process', id))
+  if (peer === undefined)
+    throw new RangeError(`peers does not list the process ${JSON.stringify(id)}`)
+  return peer
+}
+
+function rollbackError(id: NodeId, evidence: string): RaftError {
+  return new RaftError(
+    'WRONG_STORAGE',
+    `the directory of the process ${JSON.stringify(id)} was lost or is an old copy (${evidence}), so ` +
+      'it must not vote in any group. Check the location. If the right directory is lost, start a ' +
+      'process with a new id and an empty directory, and move the groups to it',
+  )
+}
+
+function withGroup(name: string, error: unknown): unknown {
+  if (!(error instanceof RaftError) || error.message.startsWith(inGroup(name, ''))) return error
+  return new RaftError(error.code, inGroup(name, error.message), {
+    leader: error.leader,
+    cause: error,
+  })
+}

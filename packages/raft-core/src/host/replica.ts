@@ -1,0 +1,315 @@
+import type { GroupMember } from '../contracts/group-context.ts'
+import { runAfter } from '../environment.ts'
+import { LostLogError, RaftError } from '../errors.ts'
+import { GroupTransport } from '../groups/group-transport.ts'
+import { formatReplicaId } from '../groups/replica-id.ts'
+import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
+import type { NodeId } from '../types.ts'
+import { AbortScope } from '../waiting.ts'
+import { inGroup } from '../warnings.ts'
+import type { HostContext } from './context.ts'
+import type { GroupOptions, HostedGroup } from './contract.ts'
+import { leaderPriorityOf } from './leader-priority.ts'
+import {
+  type GroupRecord,
+  type Identity,
+  identityOf,
+  type ReplicaState,
+  type Report,
+} from './reports.ts'
+
+const MIN_RETRY_MS = 1_000
+const MAX_RETRY_MS = 60_000
+
+/** How a new replica finds its group. A replica with data needs neither option. */
+export type FirstStart = Pick<GroupOptions, 'membership' | 'contacts'>
+
+interface Run<Group> {
+  readonly transport: GroupTransport
+  readonly stopping: AbortController
+  readonly started: Promise<Group>
+  /** Resolves when the group has stopped, and its transport and storage are closed. */
+  readonly ended: Promise<void>
+}
+
+/** This process's replica of one group name, through all its generations. Runs, restarts and deletes it. */
+export class Replica<Group extends HostedGroup> {
+  readonly name: string
+  record: GroupRecord
+  hasStorage: boolean
+  /** Set while the replica is running. */
+  group: Group | null = null
+  /** The latest failure, until the replica has started again. */
+  failure: RaftError | null = null
+  readonly #context: HostContext<Group>
+  #run: Run<Group> | null = null
+  /** What the latest run knew. */
+  #identity: Identity | null = null
+  #retryMs = MIN_RETRY_MS
+  #cancelRetry: (() => void) | null = null
+  #lastChange: Promise<unknown> = Promise.resolve()
+  #pendingChanges = 0
+
+  constructor(context: HostContext<Group>, name: string, record: GroupRecord, hasStorage: boolean) {
+    this.#context = context
+    this.name = name
+    this.record = record
+    this.hasStorage = hasStorage
+  }
+
+  get id(): NodeId {
+    return formatReplicaId(this.#context.id, Math.max(0, this.record.generation))
+  }
+
+  get isLive(): boolean {
+    return this.record.state === 'live'
+  }
+
+  get isChanging(): boolean {
+    return this.#pendingChanges > 0
+  }
+
+  get isPaused(): boolean {
+    return this.#run?.transport.pausing?.isPaused ?? false
+  }
+
+  /** Null unless the node is running. */
+  get member(): GroupMember | null {
+    return this.group && (this.#run?.transport.member ?? null)
+  }
+
+  get identity(): Identity {
+    const raft = this.#run?.transport.member?.raft
+    if (raft === undefined) return this.#identity ?? identityOf(this.id, null)
+    const cluster = raft.commitIndex >= CLUSTER_ID_INDEX ? raft.clusterId : null
+    return identityOf(this.id, cluster, raft.membership)
+  }
+
+  get state(): ReplicaState | null {
+    if (this.member === null || !this.isLive) return null
+    const { raft } = this.member
+    const { membership, membershipIndex, commitIndex, leader, lastIndex: index } = raft
+    return {
+      identity: this.identity,
+      peers: membership.peers,
+      removed: membershipIndex <= commitIndex ? membership.removed.map(({ id }) => id) : [],
+      isInitial: membershipIndex <= 1,
+      leader,
+      last: { term: raft.termAt(index), index },
+    }
+  }
+
+  get report(): Report {
+    return { ...this.record, replica: this.state }
+  }
+
+  /** Runs the changes of the record or the data one at a time. The methods below are called in `work`. */
+  change<Value>(work: () => Promise<Value>): Promise<Value> {
+    this.#pendingChanges += 1
+    const changing = this.#lastChange
+      .then(() => this.#context.signal.throwIfAborted())
+      .then(work)
+      .finally(() => (this.#pendingChanges -= 1))
+    this.#lastChange = Promise.allSettled([changing]).then(() => null)
+    return changing
+  }
+
+  /** Creates the storage of a new generation. */
+  async create(generation: number, state: 'live' | 'importing'): Promise<void> {
+    await this.#deleteData()
+    const record = { generation, state, deleted: this.record.deleted }
+    await this.#context.catalog.createGroup(this.name, JSON.stringify(record))
+    this.record = record
+    this.hasStorage = true
+  }
+
+  async save(record: GroupRecord): Promise<void> {
+    await this.#context.catalog.saveGroup(this.name, JSON.stringify(record))
+    this.record = record
+  }
+
+  /** Stops the replica permanently, and deletes its data. A failed deletion is retried in the background. */
+  async discard(record: GroupRecord): Promise<void> {
+    await this.stop()
+    await this.save(record)
+    this.#identity = null
+    await this.#deleteData().catch(() => {})
+  }
+
+  async stop(): Promise<void> {
+    this.#context.shared.pacer.cancel(this.name)
+    this.#run?.stopping.abort(
+      new RaftError('STOPPED', inGroup(this.name, 'the replica was stopped')),
+    )
+    await this.#run?.ended
+    this.#cancelRetry?.()
+    this.#cancelRetry = null
+  }
+
+  /** Stops the replica when the host stops, after any change in progress. */
+  async close(): Promise<void> {
+    await this.#lastChange
+    await this.stop()
+  }
+
+  /** Starts the node, unless it is running or starting. Rejects with the failure. */
+  start(first: FirstStart = {}): Promise<Group> {
+    if (this.#run !== null) return this.#run.started
+    const { shared, signal } = this.#context
+    shared.pacer.cancel(this.name)
+    this.#cancelRetry?.()
+    this.#cancelRetry = null
+    const transport = new GroupTransport(this.name, shared, this.record.generation)
+    const stopping = new AbortScope(signal)
+    const storage = this.#context.disk.group(this.name, { createIfMissing: false })
+    const starting = this.#startNode({ ...first, transport, storage, signal: stopping.signal })
+    const ended = this.#watch(starting, stopping.signal, async () => {
+      this.#identity = this.identity
+      await transport.close()
+      await storage[Symbol.asyncDispose]()
+    }).finally(() => stopping.abort())
+    const started = starting.catch(async () => {
+      await ended
+      throw this.failure ?? stopping.signal.reason
+    })
+    // The host reports the failure itself, so a caller need not.
+    started.catch(() => {})
+    this.#run = { transport, stopping, started, ended }
+    return started
+  }
+
+  /** Starts a stored replica, or completes an interrupted deletion, unless a retry is scheduled. */
+  resume(): void {
+    if (this.#run !== null || this.#cancelRetry !== null) return
+    const resuming = this.change(async () => {
+      if (this.isLive && this.#cancelRetry === null) void this.start()
+      else if (!this.isLive && this.hasStorage)
+        await this.discard({ ...this.record, state: 'gone' })
+    })
+    this.#context.spawn(this.name, resuming)
+  }
+
+  /** Resolves with the running group, or with undefined if there is no replica. */
+  async get(): Promise<Group | undefined> {
+    if (this.group !== null && !this.isChanging) return this.group
+    const run = await this.change(async () => {
+      if (!this.isLive) return undefined
+      if (this.#run === null && this.failure !== null) throw this.failure
+      return { started: this.start() }
+    })
+    return await run?.started
+  }
+
+  async #startNode(
+    own: Pick<GroupOptions, 'transport' | 'storage' | 'signal'> & FirstStart,
+  ): Promise<Group> {
+    const { id, nodeOptions, options, warn } = this.#context
+    const { address } = this.#context.self()
+    const group = await options.start(
+      {
+        ...nodeOptions,
+        id: this.id,
+        address,
+        // A replica without data learns its leader's address from the leader.
+        contacts: [{ id: this.id, address }],
+        leaderPriority: leaderPriorityOf(this.name, id),
+        onWarning: warn,
+        ...own,
+      },
+      this.name,
+    )
+    if (typeof group?.node?.close !== 'function')
+      throw new TypeError('start must resolve with an object that has a node, such as { node }')
+    if ((own.transport as GroupTransport).member !== null) return group
+    await closeGroup(group)
+    throw new TypeError('start must pass its options to startNode or startKvStore')
+  }
+
+  /** Waits until the run ends, releases its resources, and reacts to the cause. */
+  async #watch(
+    starting: Promise<Group>,
+    signal: AbortSignal,
+    release: () => Promise<void>,
+  ): Promise<void> {
+    const { environment } = this.#context.shared
+    const startMs = environment.now()
+    let cause: unknown = null
+    try {
+      const group = await starting
+      this.group = group
+      this.failure = null
+      cause = await new Promise((resolve) => {
+        if (signal.aborted) resolve(null)
+        signal.addEventListener('abort', () => resolve(null))
+        void group.node.stopped.then(resolve)
+      })
+      this.group = null
+      await closeGroup(group)
+    } catch (error) {
+      cause ??= error
+    }
+    await release().catch((error: unknown) => (cause ??= error))
+    this.#run = null
+    if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
+    if (!signal.aborted) this.#handleStop(cause)
+    else if (cause !== null && cause !== signal.reason)
+      this.#context.warn(inGroup(this.name, `it failed while it was stopping (${String(cause)})`))
+  }
+
+  #handleStop(cause: unknown): void {
+    const { name, record, identity: left } = this
+    if (cause instanceof LostLogError)
+      this.#context.onRollback(inGroup(name, 'its leader has seen entries that it lacks'))
+    if (cause === null) this.#retry()
+    else if (cause instanceof RaftError && cause.code === 'REMOVED') {
+      const discarding = this.change(async () => {
+        if (this.record === record) await this.discard({ ...record, state: 'gone', left })
+      })
+      this.#context.spawn(name, discarding)
+    } else
+      this.#fail(
+        cause,
+        `this replica has failed (${String(cause)}). Other groups are not affected. If its data is ` +
+          'damaged and the other members are healthy, rebuild it with move: first remove it, and then add it again',
+      )
+  }
+
+  async #deleteData(): Promise<void> {
+    if (!this.hasStorage) return
+    try {
+      await this.#context.options.deleteState?.(this.name)
+      await this.#context.disk.delete(this.name)
+    } catch (cause) {
+      throw this.#fail(
+        cause,
+        `the data of its former replica is not deleted yet (${String(cause)})`,
+      )
+    }
+    this.hasStorage = false
+    this.failure = null
+    this.#retryMs = MIN_RETRY_MS
+  }
+
+  #fail(cause: unknown, description: string): RaftError {
+    const message = inGroup(this.name, `${description}. The host retries in ${this.#retryMs} ms`)
+    this.failure = new RaftError('UNAVAILABLE', message, { cause })
+    this.#context.onFailure(message)
+    this.#retry()
+    return this.failure
+  }
+
+  #retry(): void {
+    const { shared, signal } = this.#context
+    if (signal.aborted) return
+    this.#cancelRetry?.()
+    this.#cancelRetry = runAfter(shared.environment, this.#retryMs, () => {
+      this.#cancelRetry = null
+      shared.pacer.add(this.name, () => this.resume(), false)
+    })
+    this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS)
+  }
+}
+
+function closeGroup(group: HostedGroup): Promise<void> {
+  return group.close === undefined ? group.node.close() : group.close()
+}

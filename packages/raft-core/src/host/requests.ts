@@ -1,0 +1,110 @@
+import { CodecError } from '../codec/bytes.ts'
+import { runAfter } from '../environment.ts'
+import type { SharedState } from '../groups/group-transport.ts'
+import { encodeRecord, Kind } from '../groups/records.ts'
+import type { NodeId } from '../types.ts'
+import type { MoveReply, MoveRequest } from './moves.ts'
+import type { Report } from './reports.ts'
+
+/** The calls between hosts. Each concerns one group, and is safe to repeat. */
+export interface Calls {
+  /** The receiver acts on the sender's report, and replies with its own. */
+  exchange(name: string, report: Report): Promise<Report | null>
+  move(name: string, request: MoveRequest): Promise<MoveReply>
+}
+
+type Call = keyof Calls
+type Body =
+  | { readonly id: number; readonly call: Call; readonly argument: never }
+  | { readonly id: number; readonly result: unknown }
+
+const TIMEOUT_MS = 2_000
+/** A call is also given up as soon as its process counts as lost. */
+const CHECK_MS = 250
+/** Further incoming calls are dropped, and their callers retry. */
+const MAX_SERVED = 10_000
+
+/** Sends calls to other hosts as JSON, and serves theirs. */
+export class Requests {
+  readonly #shared: SharedState
+  readonly #calls: Calls
+  readonly #onError: (name: string, error: unknown) => void
+  readonly #pending = new Map<number, (result: unknown) => void>()
+  #served = 0
+  #lastId: number
+
+  constructor(shared: SharedState, calls: Calls, onError: (name: string, error: unknown) => void) {
+    this.#shared = shared
+    this.#calls = calls
+    this.#onError = onError
+    // A delayed reply to an earlier process must not match a new call.
+    this.#lastId = Math.floor(shared.environment.random() * 2 ** 52)
+  }
+
+  /** Resolves with null if the process does not reply in time, or is known not to run a host. */
+  call<Name extends Call>(
+    to: NodeId,
+    call: Name,
+    ...[name, argument]: Parameters<Calls[Name]>
+  ): Promise<Awaited<ReturnType<Calls[Name]>> | null> {
+    const id = ++this.#lastId
+    // A process that counts as lost may just have returned, so it gets one interval to reply.
+    if (this.isWithoutHost(to) || !this.#send(to, name, { id, call, argument: argument as never }))
+      return Promise.resolve(null)
+    return new Promise((resolve) => {
+      let stopTimer: () => void
+      const finish = (result: unknown): void => {
+        stopTimer()
+        this.#pending.delete(id)
+        resolve(result as never)
+      }
+      const check = (waitedMs: number): void => {
+        const isLost = this.#shared.links.get(to)?.monitor.isLost() ?? true
+        if (waitedMs >= TIMEOUT_MS || (waitedMs > 0 && (isLost || this.isWithoutHost(to))))
+          finish(null)
+        else
+          stopTimer = runAfter(this.#shared.environment, CHECK_MS, () => check(waitedMs + CHECK_MS))
+      }
+      this.#pending.set(id, finish)
+      check(0)
+    })
+  }
+
+  /** Whether the process was last seen with release 0.7, or with only a shared transport. */
+  isWithoutHost(process: NodeId): boolean {
+    const kind = this.#shared.links.get(process)?.monitor.kind
+    return kind === 'old' || kind === 'transport'
+  }
+
+  /** Throws a CodecError on invalid input. */
+  receive(from: NodeId, name: string, bytes: Uint8Array): void {
+    const body = parse(bytes)
+    if ('result' in body) return this.#pending.get(body.id)?.(body.result)
+    if (this.#served >= MAX_SERVED || !Object.hasOwn(this.#calls, body.call)) return
+    this.#served += 1
+    this.#calls[body.call](name, body.argument)
+      .then((result) => this.#send(from, name, { id: body.id, result }))
+      .catch((error: unknown) => this.#onError(name, error))
+      .finally(() => (this.#served -= 1))
+  }
+
+  close(): void {
+    for (const finish of this.#pending.values()) finish(null)
+  }
+
+  #send(to: NodeId, name: string, body: Body): boolean {
+    const outbox = this.#shared.links.get(to)?.outbox
+    outbox?.sendControl(
+      encodeRecord(Kind.host, name, new TextEncoder().encode(JSON.stringify(body))),
+    )
+    return outbox !== undefined
+  }
+}
+
+function parse(bytes: Uint8Array): Body {
+  try {
+    return Object(JSON.parse(new TextDecoder().decode(bytes))) as Body
+  } catch (error) {
+    throw new CodecError(`a request of a group host is invalid: ${String(error)}`)
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * Detects that this process's directory was lost, or replaced with an old copy. The process would have
+ * forgotten votes and acknowledged entries, so it must not take part in any group (thesis 3.8).
+ *
+ * Each start of a host is a *run*, with a random token. Every envelope has a *stamp*: the sender's run
+ * and its number of durable writes, and the latest such *mark* that it has seen from the receiver. A mark
+ * that the receiver's directory does not reach proves a rollback. The stamp is checked before the
+ * envelope's messages, so a process never answers a peer that has counted a vote or entry which it lost.
+ */
+import { Reader, Writer } from '../codec/bytes.ts'
+import type { GroupCatalog } from '../contracts/group-catalog.ts'
+import type { NodeId } from '../types.ts'
+
+type Mark = readonly [run: number, writes: number]
+
+interface ProcessRecord {
+  /** The latest runs, oldest first, each with the number of writes at its start. */
+  readonly runs: readonly Mark[]
+  readonly peers: readonly (readonly [NodeId, Mark])[]
+  /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
+  readonly rollback?: string | undefined
+}
+
+const MAX_RUNS = 64
+const NO_MARK: Mark = [0, 0]
+
+export class RollbackCheck {
+  /** Set once a rollback is known. */
+  rollback: string | undefined
+  /** True if the stored record is outdated. */
+  isChanged = true
+  readonly #catalog: GroupCatalog
+  readonly #run: number
+  readonly #runs: readonly Mark[]
+  readonly #marks: Map<NodeId, Mark>
+  /** The run of this process that each peer has named last, and that was found in the directory. */
+  readonly #checked = new Map<NodeId, number>()
+  readonly #isAllowed: boolean
+
+  constructor(
+    catalog: GroupCatalog,
+    record: string | null,
+    { random, allowRollback }: { readonly random: number; readonly allowRollback: boolean },
+  ) {
+    const { runs = [], peers = [], rollback } = JSON.parse(record ?? '{}') as Partial<ProcessRecord>
+    this.#catalog = catalog
+    // The number of writes distinguishes runs even if a test injects a constant `random`.
+    this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
+    this.#runs = [...runs, [this.#run, catalog.writes] as const].slice(-MAX_RUNS)
+    this.#marks = new Map(peers)
+    this.#isAllowed = allowRollback
+    this.rollback = allowRollback ? undefined : rollback
+  }
+
+  stampFor(peer: NodeId): Uint8Array {
+    const writer = new Writer(40)
+    const theirs = this.#marks.get(peer) ?? NO_MARK
+    for (const value of [this.#run, this.#catalog.writes, ...theirs, this.#checked.get(peer) ?? 0])
+      writer.u64(value)
+    return writer.finish()
+  }
+
+  /** Sets `rollback` if the stamp proves one. Throws a CodecError on invalid input. */
+  check(peer: NodeId, stamp: Uint8Array): void {
+    const reader = new Reader(stamp)
+    const theirs: Mark = [reader.u64(), reader.u64()]
+    const ours: Mark = [reader.u64(), reader.u64()]
+    const checkedRun = reader.u64()
+    if (!this.#reaches(ours))
+      this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
+    if (this.rollback !== undefined) return
+    this.#checked.set(peer, ours[0])
+    // A peer's new run replaces the mark only after the peer has checked that mark.
+    const known = this.#marks.get(peer)
+    const isLater = known?.[0] === theirs[0] ? theirs[1] > known[1] : checkedRun === known?.[0]
+    if (known !== undefined && !isLater) return
+    this.#marks.set(peer, theirs)
+    this.isChanged = true
+  }
+
+  noteRollback(evidence: string): void {
+    if (this.#isAllowed) return
+    this.rollback ??= evidence
+    this.isChanged = true
+  }
+
+  async save(): Promise<void> {
+    this.isChanged = false
+    const record = { runs: this.#runs, peers: [...this.#marks], rollback: this.rollback }
+    await this.#catalog.saveProcess(JSON.stringify(record satisfies ProcessRecord))
+  }
+
+  #reaches([run, writes]: Mark): boolean {
+    if (run === NO_MARK[0]) return true
+    const at = this.#runs.findLastIndex(([known]) => known === run)
+    if (at < 0 && this.#runs.length < MAX_RUNS) return false
+    // A run that is no longer listed must precede the first one.
+    return writes <= (this.#runs[at + 1]?.[1] ?? this.#catalog.writes)
+  }
+}

@@ -1,0 +1,30 @@
+import type { SharedState } from '../groups/group-transport.ts'
+import type { SharedBudgets } from '../node/shared-budget.ts'
+import type { GroupHostStatus, HostedGroup } from './contract.ts'
+import type { Replica } from './replica.ts'
+
+/** Reads only a few fields per group, because a metrics endpoint may call it for thousands. */
+export function statusOf<Group extends HostedGroup>(
+  replicas: Iterable<Replica<Group>>,
+  { links }: SharedState,
+  budgets: SharedBudgets,
+): GroupHostStatus {
+  const counts = { groups: 0, starting: 0, leading: 0, paused: 0 }
+  const leaderless: string[] = []
+  const failed: { name: string; error: Error }[] = []
+  for (const { name, isLive, isPaused, failure, member } of replicas) {
+    if (failure !== null) failed.push({ name, error: failure })
+    if (!isLive) continue
+    counts.groups += 1
+    if (isPaused) counts.paused += 1
+    if (member === null) counts.starting += Number(failure === null)
+    else if (member.raft.leader === null) leaderless.push(name)
+    else if (member.raft.leader === member.raft.id) counts.leading += 1
+  }
+  const queuedBytes = {
+    proposals: budgets.proposals.totalBytes,
+    sending: links.budget.bytes,
+    writing: budgets.entries.totalBytes,
+  }
+  return { ...counts, leaderless, failed, queuedBytes }
+}

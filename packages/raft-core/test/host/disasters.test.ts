@@ -1,0 +1,152 @@
+import { describe, expect, test } from 'vitest'
+import { collect } from '../../src/conformance/check.ts'
+import { stream } from '../../src/conformance/applying.ts'
+import { pass, until } from '../groups/network.ts'
+import { text } from '../support/messages.ts'
+import { Directory, Hosts } from './hosts.ts'
+
+const ABC = ['a', 'b', 'c']
+
+async function withRoom(ids = 'abc', members = ABC): Promise<Hosts> {
+  const hosts = await Hosts.start(ids)
+  await hosts.at('a').create('room', members)
+  await hosts.write('a', 'room', 'first')
+  await pass(200)
+  return hosts
+}
+
+describe('a process stops, and does not start again, if its directory', () => {
+  test.each<[string, (hosts: Hosts) => Promise<Directory>]>([
+    ['is lost', async () => new Directory()],
+    ['is a copy from its last run', async (hosts) => hosts.directory('c').copy()],
+    [
+      'is a copy from an earlier run',
+      async (hosts) => {
+        await hosts.stop('c')
+        const copy = hosts.directory('c').copy()
+        await hosts.start('c')
+        return copy
+      },
+    ],
+  ])('%s', async (_, replace) => {
+    const hosts = await withRoom()
+    const directory = await replace(hosts)
+    await hosts.at('a').create('later', ABC)
+    await hosts.write('c', 'later', 'x')
+    await pass(200)
+    // The witnesses remember across their own restarts.
+    await hosts.stop('abc')
+    hosts.directories.set('c', directory)
+    for (const id of ABC) await hosts.start(id)
+    expect(await hosts.at('c').stopped).toMatchObject({ code: 'WRONG_STORAGE' })
+    expect(hosts.storing('later')).toBe('ab')
+    await hosts.stop('ab')
+    await expect(hosts.start('c')).rejects.toThrow(/was lost or is an old copy/)
+  })
+})
+
+test('many restarts during the absence of a peer are not taken for a rollback', async () => {
+  const hosts = await withRoom()
+  await hosts.stop('a')
+  for (let run = 0; run < 70; run++) await hosts.stop('c').then(() => hosts.start('c'))
+  await hosts.start('a')
+  await pass(1_000)
+  expect([await hosts.read('c', 'room'), hosts.warnings]).toEqual([['first'], []])
+})
+
+test('without marks, a leader that has seen lost entries stops the whole process', async () => {
+  const hosts = await withRoom()
+  const leader = (await hosts.at('a').get('room'))!.node.status().leader!
+  const victim = ABC.find((id) => id !== leader)!
+  const copy = hosts.directory(victim).copy()
+  await hosts.write(victim, 'room', 'second')
+  await hosts.stop(victim)
+  // Only the group's data is rolled back.
+  hosts.directory(victim).groups.set('room', copy.groups.get('room')!)
+  const cause = await (await hosts.start(victim)).stopped
+  expect(cause?.message).toContain('group "room": its leader has seen entries')
+})
+
+test('allowRollback starts directories that were all restored from copies', async () => {
+  const hosts = await withRoom()
+  const copies = new Map<string, Directory>()
+  for (const id of ABC) {
+    await hosts.stop(id)
+    copies.set(id, hosts.directory(id).copy())
+    await hosts.start(id)
+    await pass(2_000)
+  }
+  await hosts.stop('abc')
+  for (const [id, copy] of copies) hosts.directories.set(id, copy)
+  for (const options of [{ allowRollback: true }, {}]) {
+    for (const id of ABC) await hosts.start(id, options)
+    await pass(2_000)
+    for (const id of ABC) expect(await hosts.read(id, 'room')).toEqual(['first'])
+    await hosts.stop('abc')
+  }
+})
+
+describe('a backup', () => {
+  test('is restored under its own name, with first commands and a higher term', async () => {
+    const hosts = await withRoom()
+    const backup = await collect(hosts.at('b').backup('room'))
+    await hosts.write('a', 'room', 'a mistake')
+    const chunks = () => stream([...backup].map((byte) => Uint8Array.of(byte)))
+    await expect(hosts.at('b').restore('room', chunks())).rejects.toMatchObject({
+      code: 'WRONG_STORAGE',
+    })
+    await hosts.at('b').delete('room')
+    const { node } = await hosts
+      .at('b')
+      .restore('room', chunks(), { firstCommands: async () => [text('bump')] })
+    for (const to of 'ac') await hosts.at('b').move('room', { to })
+    expect(await hosts.read('c', 'room')).toEqual(['first', 'bump'])
+    expect(node.status().term).toBeGreaterThan(1_000_000)
+  })
+
+  test.each<[string, (backup: Uint8Array) => Uint8Array]>([
+    ['empty', () => new Uint8Array()],
+    ['truncated', (backup) => backup.subarray(0, -1)],
+    ['corrupt', (backup) => backup.with(34, 0)],
+    ['something else', (backup) => backup.with(0, 0)],
+  ])('that is %s restores nothing, and leaves the name usable', async (_, damage) => {
+    const hosts = await withRoom()
+    const backup = await collect(hosts.at('a').backup('room'))
+    await expect(hosts.at('a').restore('copy', stream([damage(backup)]))).rejects.toThrow(
+      RangeError,
+    )
+    expect(hosts.storing('copy')).toBe('')
+    await hosts.at('a').restore('copy', stream([backup]))
+    expect(await hosts.read('a', 'copy')).toEqual(['first'])
+  })
+})
+
+describe('recover', () => {
+  test('continues a group after the loss of a majority, on its most recent survivor', async () => {
+    const hosts = await withRoom('abcdef', [...'abcde'])
+    await hosts.stop('b')
+    await hosts.write('a', 'room', 'second')
+    await hosts.stop('cde')
+    await hosts.start('b', {})
+    hosts.network.partition('b')
+    await until(() => ['a', 'b'].every((id) => hosts.at(id).status().leaderless.length === 1))
+    hosts.network.heal()
+    await expect(hosts.at('b').recover('room')).rejects.toThrow(/a has a more recent log/)
+    await hosts.at('a').recover('room', { firstCommands: async () => [text('bump')] })
+    for (const to of 'bf') await hosts.at('a').move('room', { to })
+    expect(await hosts.read('b', 'room')).toEqual(['first', 'second', 'bump'])
+    expect(await hosts.voters('f', 'room')).toBe('a,b~1,f')
+  })
+
+  test('is rejected while a majority is running', async () => {
+    const hosts = await withRoom()
+    await hosts.stop('c')
+    for (const waitMs of [0, 3_000]) {
+      await pass(waitMs)
+      await expect(hosts.at('a').recover('room')).rejects.toMatchObject({
+        code: 'RECOVERY_REFUSED',
+      })
+    }
+    expect(await hosts.voters('a', 'room')).toBe('a,b,c')
+  })
+})

@@ -1,0 +1,259 @@
+import { describe, expect, test } from 'vitest'
+import { bootstrapMembership, sharedTransport, startNode } from '../../src/index.ts'
+import { pass, until, virtualTime } from '../groups/network.ts'
+import { Disk } from '../support/disk.ts'
+import { text } from '../support/messages.ts'
+import { ListMachine, TestStorage } from '../support/world.ts'
+import { Hosts, startRoom } from './hosts.ts'
+
+const ABC = ['a', 'b', 'c']
+
+async function withRoom(ids: string): Promise<Hosts> {
+  const hosts = await Hosts.start(ids)
+  await hosts.at('a').create('room', ABC)
+  await hosts.write('a', 'room', 'first')
+  return hosts
+}
+
+describe('create', () => {
+  test('starts the group on its members only, and is safe to retry on any of them', async () => {
+    const hosts = await withRoom('abcd')
+    expect(await hosts.at('d').get('room')).toBeUndefined()
+    await hosts.at('c').create('room', ['c', 'b', 'a'])
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
+    expect([hosts.storing('room'), hosts.at('b').list(), hosts.warnings]).toEqual([
+      'abc',
+      ['room'],
+      [],
+    ])
+  })
+
+  test('gives one group if all members call it at the same time', async () => {
+    const hosts = await Hosts.start('abc')
+    await Promise.all(ABC.map((id) => hosts.at(id).create('room', ABC)))
+    for (const id of ABC) await hosts.write(id, 'room', id)
+    expect(await hosts.read('a', 'room')).toEqual(ABC)
+  })
+
+  test.each([
+    ['b', 'ab'],
+    ['d', 'bcd'],
+    ['d', 'd'],
+  ])('on %s rejects the other members %s', async (id, members) => {
+    const hosts = await withRoom('abcd')
+    await expect(hosts.at(id).create('room', [...members])).rejects.toMatchObject({
+      code: 'MEMBERSHIP_CHANGE_REFUSED',
+      message: expect.stringMatching(/^group "room": .*exists/),
+    })
+    expect(hosts.storing('room')).toBe('abc')
+  })
+
+  test('reports a conflict that it could not prevent when the two sides meet', async () => {
+    const hosts = await Hosts.start('abcde')
+    hosts.network.partition('ab')
+    await hosts.at('a').create('room', ABC)
+    await hosts.at('d').create('room', ['c', 'd', 'e'])
+    await Promise.all([hosts.write('a', 'room', 'left'), hosts.write('d', 'room', 'right')])
+    hosts.network.heal()
+    await until(() => hosts.warnings.length > 0)
+    expect(hosts.warnings[0]).toMatch(/^group "room": .*created twice/)
+    expect(await hosts.read('c', 'room')).toEqual(['right'])
+  })
+
+  test('does not wait for a silent process, which joins when it returns', async () => {
+    const hosts = await Hosts.start('abc')
+    hosts.network.partition('c')
+    await pass(5_000)
+    const startMs = virtualTime().now()
+    await hosts.at('a').create('room', ABC)
+    await hosts.write('a', 'room', 'first')
+    expect(virtualTime().now() - startMs).toBeLessThan(1_000)
+    await pass(10_000)
+    hosts.network.heal()
+    await until(() => hosts.storing('room') === 'abc')
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
+  })
+
+  test('spreads the leaders, and returns them after a restart', async () => {
+    const hosts = await Hosts.start('abc')
+    for (let group = 0; group < 30; group++) await hosts.at('a').create(`${group}`, ABC)
+    const isSettled = () => ABC.every((id) => hosts.at(id).status().paused === 30)
+    const leading = () => ABC.map((id) => hosts.at(id).status().leading)
+    await until(isSettled)
+    const before = leading()
+    expect(Math.min(...before)).toBeGreaterThanOrEqual(6)
+    await hosts.stop('b')
+    await pass(3_000)
+    await hosts.start('b')
+    await until(isSettled)
+    expect(leading()).toEqual(before)
+  })
+})
+
+describe('move', () => {
+  test('drains and refills a process, from any process, and is safe to retry', async () => {
+    const hosts = await withRoom('abcd')
+    for (const [caller, from, to] of ['aad', 'aad', 'bda', 'dad', 'cba', 'cba']) {
+      await hosts.at(caller!).move('room', { from: from!, to: to! })
+      await until(() => !hosts.storing('room').includes(from!))
+      expect(await hosts.read(to!, 'room')).toEqual(['first'])
+    }
+    expect([await hosts.voters('a', 'room'), hosts.warnings]).toEqual(['a~2,c,d~1', []])
+  })
+
+  test('rebuilds a replica that cannot start', async () => {
+    const hosts = await withRoom('abc')
+    await hosts.stop('c')
+    let isDamaged = true
+    await hosts.start('c', {
+      start: (...args) =>
+        isDamaged ? Promise.reject(new Error('bad snapshot')) : startRoom(...args),
+      deleteState: () => (isDamaged = false),
+    })
+    await hosts.at('c').move('room', { from: 'c' })
+    await hosts.at('c').move('room', { to: 'c' })
+    expect(await hosts.read('c', 'room')).toEqual(['first'])
+    expect(hosts.at('c').status().failed).toEqual([])
+  })
+
+  test('is noticed by a process that was down until all former members had left', async () => {
+    const hosts = await withRoom('abcdef')
+    await hosts.stop('c')
+    for (const [from, to] of ['ad', 'be', 'cf'])
+      await hosts.at('a').move('room', { from: from!, to: to! })
+    await hosts.start('c')
+    await until(() => hosts.storing('room') === 'def')
+  })
+
+  test.each([
+    [{ from: 'x', to: 'd' }, /x has never had a replica/],
+    [{ from: 'a', to: 'x' }, /x is not in the peers/],
+    [{ from: 'a', to: 'b' }, /already a voter/],
+    [{ from: 'a', to: undefined }, /to must be a string/],
+    [{ from: 'a', too: 'd' }, /did you mean to/],
+    [{}, /must differ/],
+  ])('rejects %j', async (move, reason) => {
+    const hosts = await withRoom('abcd')
+    await expect(hosts.at('a').move('room', move as never)).rejects.toThrow(reason)
+    expect(await hosts.voters('a', 'room')).toBe('a,b,c')
+  })
+
+  test('fails with the reason if the target is down', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.stop('d')
+    await expect(hosts.at('a').move('room', { from: 'a', to: 'd' })).rejects.toThrow(
+      /d does not respond/,
+    )
+  })
+})
+
+describe('delete', () => {
+  test('reaches a member that was down, even after the name was used again', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.stop('c')
+    await hosts.at('d').delete('room')
+    expect(hosts.storing('room')).toBe('c')
+    await hosts.at('a').create('room', ABC)
+    await hosts.write('a', 'room', 'second')
+    await hosts.start('c')
+    await pass(5_000)
+    expect(await hosts.read('c', 'room')).toEqual(['second'])
+  })
+
+  test('cannot be undone by delayed messages', async () => {
+    const hosts = await withRoom('abc')
+    const delayed = [...hosts.network.sent]
+    await hosts.at('a').delete('room')
+    for (const message of delayed) hosts.network.handlers.get(message.to)?.onMessage(message)
+    await pass(5_000)
+    expect(hosts.storing('room')).toBe('')
+  })
+
+  test('has an unknown outcome without a majority, and completes later', async () => {
+    const hosts = await withRoom('abc')
+    hosts.network.partition('a')
+    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    await pass(10_000)
+    hosts.network.heal()
+    await until(() => hosts.storing('room') === '')
+    await hosts.at('a').delete('room')
+  })
+
+  test('retries deleteState, also after a restart', async () => {
+    const hosts = await Hosts.start('a', { deleteState: () => Promise.reject(new Error('EBUSY')) })
+    await hosts.at('a').create('room', ['a'])
+    await hosts.at('a').delete('room')
+    await pass(3_500)
+    expect(hosts.warnings).toEqual(Array(3).fill(expect.stringMatching(/^group "room": .*EBUSY/)))
+    await hosts.stop('a')
+    const deleted: string[] = []
+    await hosts.start('a', { deleteState: (name) => deleted.push(name) })
+    await until(() => hosts.storing('room') === '')
+    expect([deleted, hosts.at('a').list()]).toEqual([['room'], []])
+  })
+})
+
+test('a failing group affects only itself, and is retried with backoff', async () => {
+  const hosts = await Hosts.start('a')
+  for (const name of ['good', 'bad']) await hosts.at('a').create(name, ['a'])
+  await hosts.stop('a')
+  let failures = 3
+  const host = await hosts.start('a', {
+    start: (options, name) =>
+      name === 'bad' && failures-- > 0
+        ? Promise.reject(new Error('corrupt'))
+        : startRoom(options, name),
+  })
+  await hosts.write('a', 'good', 'x')
+  await expect(host.get('bad')).rejects.toThrow(/^group "bad": .*corrupt/)
+  expect(host.status()).toMatchObject({ groups: 2, leading: 1, failed: [{ name: 'bad' }] })
+  await until(() => host.status().failed.length === 0)
+  expect(hosts.warnings.map((warning) => /(\d+) ms/.exec(warning)?.[1])).toEqual([
+    '1000',
+    '2000',
+    '4000',
+  ])
+})
+
+test('a restarted host serves a requested group before it has started the others', async () => {
+  const hosts = await Hosts.start('a')
+  for (let group = 0; group < 100; group++) await hosts.at('a').create(`${group}`, ['a'])
+  await hosts.stop('a')
+  const host = await hosts.start('a')
+  await hosts.write('a', '99', 'x')
+  expect(host.status().starting).toBeGreaterThan(50)
+  await until(() => host.status().leading === 100)
+})
+
+describe('with a process that has no host', () => {
+  async function startMixed() {
+    const hosts = new Hosts(ABC)
+    const network = sharedTransport(hosts.network.transport('c'), {
+      id: 'c',
+      environment: virtualTime(),
+    })
+    for (const id of 'ab') await hosts.start(id)
+    const node = await startNode({
+      ...network.nodeOptions,
+      membership: bootstrapMembership(ABC.map((id) => ({ id, address: id }))),
+      storage: new TestStorage(new Disk()),
+      transport: network.group('room'),
+      stateMachine: new ListMachine(),
+      leaderPriority: 0,
+    })
+    await node.propose(text('first'))
+    return { hosts, [Symbol.asyncDispose]: () => node.close().then(() => network.close()) }
+  }
+
+  test('hosts join its group, and a later generation is rejected with the reason', async () => {
+    await using mixed = await startMixed()
+    const { hosts } = mixed
+    await pass(10_000)
+    expect(await hosts.read('b', 'room')).toEqual(['first'])
+    await hosts.at('a').move('room', { from: 'b' })
+    await expect(hosts.at('a').move('room', { to: 'b' })).rejects.toThrow(
+      /0\.8 or later, and c does not/,
+    )
+  })
+})
