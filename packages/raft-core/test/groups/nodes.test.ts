@@ -268,3 +268,86 @@ test('invalid arguments are rejected', async () => {
   const handlers = { onMessage() {}, async onSnapshot() {}, onUnreachable() {} }
   await expect(a.shared.group('room').start(handlers)).rejects.toThrow('already running')
 })
+
+test('large commands of many groups stay within twice maxQueuedBytes', async () => {
+  const { a } = createCluster({ maxQueuedBytes: 100_000 })
+  const nodes = []
+  for (let group = 0; group < 20; group++) nodes.push(await a.start(`${group}`))
+  const outcomes = await Promise.all(
+    nodes.map((node) =>
+      node.propose(new Uint8Array(30_000)).catch((error: Error) => error.message),
+    ),
+  )
+  expect(outcomes.filter((message) => !String(message).includes('maxQueuedBytes'))).toHaveLength(4)
+})
+
+test("a node's warnings name its group", async () => {
+  const { a } = createCluster()
+  const warnings: string[] = []
+  await a.start('room', {
+    membership: membershipOf(['b']),
+    onWarning: (text) => warnings.push(text),
+  })
+  expect(warnings).toEqual([expect.stringMatching(/^group "room": node a is not in membership/)])
+})
+
+test('a new group does not wait for a process that has long been silent', async () => {
+  const { a, b, network, startGroup } = createCluster({}, (inner) => ({
+    ...inner,
+    reportsPeerStatus: true,
+  }))
+  await startGroup('old')
+  network.partition('c')
+  await pass(5_000)
+  const startMs = virtualTime().now()
+  for (const each of [a, b]) await each.start('new')
+  await a.node('new').propose(COMMAND)
+  expect(virtualTime().now() - startMs).toBeLessThan(1_000)
+})
+
+test('a busy group whose snapshot is replaced while it waits sends the latest one', async () => {
+  const { a, c, events, startGroup } = createCluster({}, throttle)
+  const options = (bytes: number) => ({
+    stateMachine: counter(bytes),
+    keepEntries: 0,
+    snapshotEntries: 2,
+  })
+  const sizes = { large: 200, busy: 1 }
+  for (const [group, bytes] of Object.entries(sizes)) {
+    await startGroup(group, () => options(bytes))
+    await c.stop(group)
+    for (let count = 0; count < 3; count++) await a.node(group).propose(COMMAND)
+  }
+  for (const [group, bytes] of Object.entries(sizes))
+    await c.start(group, options(bytes)).then(() => pass(500))
+  for (let count = 0; count < 24; count++)
+    await a
+      .node('busy')
+      .propose(COMMAND)
+      .then(() => pass(250))
+  expect(events.find(({ type }) => type === 'snapshot-installed')?.group).toBe('busy')
+})
+
+test('a leader copies a database only when it can send it, and then discards the copy', async () => {
+  const { a, c, storages, startGroup } = createCluster({}, throttle)
+  const groups = ['0', '1', '2', '3', '4', '5']
+  const options = () => ({
+    stateMachine: { ...counter(20), syncPoint: null, saveSyncPoint() {} },
+    keepEntries: 0,
+    snapshotEntries: 2,
+  })
+  for (const group of groups) {
+    await startGroup(group, (id) => (id === 'c' ? {} : options()))
+    await c.stop(group)
+    for (let count = 0; count < 4; count++) await a.node(group).propose(COMMAND)
+  }
+  for (const group of groups) await c.start(group)
+  const copies = () =>
+    groups.filter((group) => storages.get(`a ${group}`)!.disk.snapshot?.bytes.length).length
+  let most = 0
+  await until(() => {
+    most = Math.max(most, copies())
+    return most > 0 && groups.every((group) => c.node(group).status().isPaused)
+  })
+  expect([most, copies()]).toEqual([2, 0])
+})

@@ -1,10 +1,13 @@
 /** Tests the routing and the peer list of `sharedTransport`, without nodes. */
 import { expect, test, vi } from 'vitest'
+import { shareEnvironment } from '../../src/groups/shared-environment.ts'
+import { SnapshotScheduler } from '../../src/groups/snapshot-scheduler.ts'
 import {
   type Message,
   type OpenSnapshot,
   type Peer,
   sleep,
+  unlessAborted,
   wrapTransport,
 } from '../../src/index.ts'
 import { appendEntries, commands, installSnapshot, preVote } from '../support/messages.ts'
@@ -120,4 +123,41 @@ test('a one-shot timer does not fire early with a shared timer of the same inter
   await pass(60)
   await sleep(environment, 100)
   expect(virtualTime().now()).toBe(160)
+})
+
+test('a callback that throws does not keep the callbacks of other groups from running', () => {
+  const tasks: (() => void)[] = []
+  const shared = shareEnvironment({ ...virtualTime(), schedule: (task) => tasks.push(task) })
+  const next = vi.fn<() => void>()
+  shared.schedule(() => expect.unreachable('a bug'))
+  shared.schedule(next)
+  tasks[0]!()
+  expect(next).toHaveBeenCalled()
+  expect(tasks[1]).toThrow('a bug')
+})
+
+test('a snapshot that never opens delays the other transfers by at most 40 seconds', async () => {
+  const scheduler = new SnapshotScheduler(virtualTime())
+  const history = { wastedSlices: 0, wasInterrupted: false }
+  const request = { needsCopy: false, onGranted() {} }
+  const delays: number[] = []
+  for (let attempt = 0; attempt < 6; attempt++) {
+    const startMs = virtualTime().now()
+    const [slot, other] = [
+      scheduler.queue(history, request),
+      scheduler.queue({ ...history }, request),
+    ]
+    const send = async (open: OpenSnapshot, signal: AbortSignal) =>
+      void (await unlessAborted(open({ bytes: 0, checksum: 0 }), signal))
+    const running = scheduler.run(
+      slot,
+      send,
+      () => new Promise(() => {}),
+      new AbortController().signal,
+    )
+    await expect(running).rejects.toThrow('paused')
+    for (const each of [slot, other]) each.release()
+    delays.push((virtualTime().now() - startMs) / 1_000)
+  }
+  expect(delays).toEqual([5, 10, 20, 40, 40, 40])
 })

@@ -28,7 +28,7 @@ export class Directory {
     for (const [name, { disk, record }] of this.groups)
       copy.groups.set(name, {
         record,
-        disk: disk && Object.assign(new Disk(), structuredClone(disk)),
+        disk: disk && copyDisk(disk),
       })
     return copy
   }
@@ -66,6 +66,13 @@ export class Directory {
       },
     }
   }
+}
+
+function copyDisk(disk: Disk): Disk {
+  const { hardState, owner, compacted } = disk.load()
+  const copy = Object.assign(new Disk(), { snapshot: disk.snapshot, owner })
+  copy.append({ reset: compacted, entries: disk.entries, hardState })
+  return copy
 }
 
 type Options = Partial<GroupHostOptions<Room>>
