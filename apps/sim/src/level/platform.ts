@@ -39,6 +39,6 @@ function unsupported(): never {
   throw new Error('a simulation must not open a real database')
 }
 
-export { missing as readFile, missing as stat }
+export { missing as readFile, missing as stat, missing as statfs }
 export { callBack as open, callBack as fsync, callBack as close }
 export { unsupported as rename, unsupported as writeFile }
