@@ -2,7 +2,7 @@
  * A Raft state machine on a SQLite file. On Node 22.16 and later, the same classes are in `node:sqlite`.
  */
 import { randomUUID } from 'node:crypto'
-import { createReadStream, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { createReadStream, mkdirSync, realpathSync, renameSync, rmSync } from 'node:fs'
 import { open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Command, StateMachine } from '@coracle/raft-core'
@@ -47,12 +47,13 @@ export class SqliteStateMachine<
   app: App
 
   constructor(path: string, connect: (db: Database) => App) {
-    this.path = path
+    this.#db = openDatabase(path)
+    // A restore renames a file over this path, which must not replace a symbolic link.
+    this.path = realpathSync(path)
     this.#connect = connect
-    this.#temporary = `${path}-snapshots`
+    this.#temporary = `${this.path}-snapshots`
     rmSync(this.#temporary, { recursive: true, force: true })
     mkdirSync(this.#temporary, { recursive: true })
-    this.#db = openDatabase(path)
     this.app = connect(this.#db)
   }
 

@@ -5,6 +5,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs'
@@ -225,6 +226,16 @@ test('a restored member plans a join like a member that dropped an analyzed inde
   const sql = 'CREATE TABLE t AS SELECT users.name FROM users JOIN plans ON plans.name = users.plan'
   for (const machine of [running, restored]) expect(machine.run(sql)).toHaveProperty('value')
   expect(restored.app.digest()).toBe(running.app.digest())
+})
+
+test('a restore replaces the target of a symbolic link', async () => {
+  const [link, target] = [join(directory, 'link.db'), join(directory, 'target.db')]
+  symlinkSync(target, link)
+  const source = new Machine()
+  source.run('CREATE TABLE t AS SELECT 7 AS n')
+  await new Machine(link).restore(source.snapshot())
+  using db = new DatabaseSync(target)
+  expect(db.prepare('SELECT n FROM t').get()).toEqual({ n: 7 })
 })
 
 test('an existing database must be imported', async () => {

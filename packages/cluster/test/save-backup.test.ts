@@ -32,6 +32,14 @@ test('saveBackup replaces the target of a symbolic link', async () => {
   expect((await readBackup(await readFile(path))).index).toBeGreaterThanOrEqual(index)
 })
 
+test('saveBackup creates the missing target of a symbolic link', async () => {
+  const { directory, path, member } = await saveFirst()
+  await rm(path)
+  await symlink(path, join(directory, 'link'))
+  await saveBackup(member, join(directory, 'link'))
+  expect((await readBackup(await readFile(path))).index).toBeGreaterThan(0)
+})
+
 test('a backup that fails midway leaves the previous file unchanged', async () => {
   const { directory, path, member, first } = await saveFirst()
   await member.node.propose(COMMAND)

@@ -1,7 +1,5 @@
 /** `coracle snapshot save`. */
 import { createWriteStream } from 'node:fs'
-import { rename, rm, writeFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { statusLine } from '../base/terminal/status-line.ts'
@@ -29,17 +27,16 @@ const save: ClientCommand = {
         )
       })
     } else {
+      // Imported lazily, so that other commands do not load the storage package.
+      const { saveFile } = await import('@coracle/storage-file')
       const signal = stopSignal()
       try {
-        await replaceFile(target.path, withProgress(etcd.snapshot({ signal })))
+        await saveFile(path, withProgress(etcd.snapshot({ signal })))
       } catch (error) {
         warn(`${path} was not written`)
         if (error !== signal.reason) throw error
         return toExitCode(error as NodeJS.Signals)
       }
-      // Imported lazily, so that other commands do not load the storage package.
-      const { syncDirectory } = await import('@coracle/storage-file')
-      await syncDirectory(dirname(target.path))
     }
     if (target.type !== 'standard-output') await print([`Snapshot saved at ${path}`])
     return 0
@@ -48,18 +45,6 @@ const save: ClientCommand = {
 
 /** Only `snapshot save` needs a client. The offline subcommands are in `tools/snapshot`. */
 export const snapshot: CommandGroup = { commands: { save } }
-
-async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  // Include the PID in the temporary file name, so that concurrent backups do not collide.
-  const partial = `${path}.${process.pid}.part`
-  try {
-    await writeFile(partial, chunks, { mode: 0o600, flush: true })
-    await rename(partial, path)
-  } catch (error) {
-    await rm(partial, { force: true })
-    throw error
-  }
-}
 
 async function* withProgress(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const line = statusLine(process.stderr)

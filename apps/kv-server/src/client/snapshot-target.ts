@@ -2,13 +2,12 @@
  * Resolves the output path of `snapshot save`, following symlinks. A regular file is replaced
  * atomically. Pipes and devices are written directly.
  */
-import { fstatSync, lstatSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
-import { dirname, isAbsolute } from 'node:path'
+import { fstatSync, type Stats, statSync } from 'node:fs'
 import { UsageError } from '../base/arguments/usage.ts'
 
 export type SnapshotTarget =
-  /** A new or existing regular file. If the user specified a symlink, `path` is its target. */
-  | { readonly type: 'file'; readonly path: string }
+  /** A new or existing regular file. */
+  | { readonly type: 'file' }
   /** Standard output. It is not reopened by path, because that fails if stdout is a socket. */
   | { readonly type: 'standard-output' }
   /** A named pipe or a device. */
@@ -25,21 +24,10 @@ export function resolveTarget(path: string): SnapshotTarget {
     if (process.stdout.isTTY) throw new UsageError(`${path} is a terminal: redirect the output`)
     return { type: 'standard-output' }
   }
-  return found?.isFile() === false ? { type: 'stream' } : { type: 'file', path: followLinks(path) }
+  return found?.isFile() === false ? { type: 'stream' } : { type: 'file' }
 }
 
 function isStandardOutput({ dev, ino }: Stats): boolean {
   const output = fstatSync(1)
   return output.dev === dev && output.ino === ino
-}
-
-/**
- * Follows symlinks. Unlike `realpath`, works even if the target does not exist. Symlink loops need
- * no check, because the caller's `stat` would already have failed.
- */
-function followLinks(path: string): string {
-  if (!lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path
-  const next = readlinkSync(path)
-  // Do not normalise the path, because `..` after a symlink cannot be resolved lexically.
-  return followLinks(isAbsolute(next) ? next : `${realpathSync.native(dirname(path))}/${next}`)
 }

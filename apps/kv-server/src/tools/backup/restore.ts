@@ -1,10 +1,10 @@
 /** `coracle backup restore`. */
 import { existsSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
-import { dirname, resolve } from 'node:path'
+import { dirname } from 'node:path'
 import { type BumpOptions, type MomentOptions, openBackup } from '@coracle/backup'
 import { restoreEmbeddedAt } from '@coracle/embedded'
-import { syncDirectory } from '@coracle/storage-file'
+import { resolveFile, syncDirectory } from '@coracle/storage-file'
 import { Option } from 'commander'
 import { UsageError } from '../../base/arguments/usage.ts'
 import { OperatorError } from '../../base/operator-error.ts'
@@ -98,7 +98,8 @@ async function toSnapshot(
   bar: ProgressBar,
 ): Promise<void> {
   checkMissing(path)
-  const directory = dirname(resolve(path))
+  const file = resolveFile(path)
+  const directory = dirname(file)
   using scratch = scratchIn(directory)
   const partial = scratch.makePath('snapshot.db')
   await using state = await openBackup({ ...options, scratch: options.scratch ?? directory })
@@ -108,7 +109,7 @@ async function toSnapshot(
   // Check again that the output path does not exist. The restore may have taken minutes, and
   // `rename` overwrites its destination.
   checkMissing(path)
-  await rename(partial, path)
+  await rename(partial, file)
   await syncDirectory(directory)
   bar[Symbol.dispose]()
   printError(
