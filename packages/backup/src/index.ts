@@ -10,6 +10,7 @@ export { BackupError, type BackupErrorCode, type Moment } from './base/error.ts'
 export { readRange, spool } from './base/spool.ts'
 export type { ApplyOptions } from './put-back/apply.ts'
 export { planPutBack, type PutBack, type PutBackOptions } from './put-back/plan.ts'
+export type { AffectedSchedule } from './put-back/schedules.ts'
 export { skipTo, toFirstContents } from './restore/first-contents.ts'
 export {
   type ArchiveReport,

@@ -14,21 +14,21 @@ async function withSaved(
   pairs: Record<string, string>,
   prepare?: (client: EtcdClient) => Promise<unknown>,
 ) {
-  const { client, to: from, agent } = await newBackedUp()
+  const { server, client, to: from, agent } = await newBackedUp()
   await Promise.all(Object.entries(pairs).map(([key, value]) => client.put(key, value)))
   await prepare?.(client)
   const revision = await saved(client)
   // Stop the agent, because its status writes would shift the expected revisions.
   await agent.close()
-  const plan = async (prefix: string): Promise<PutBack> => {
+  const plan = async (prefix: string, etcd = client): Promise<PutBack> => {
     await using state = await openBackup({ from, revision })
-    return await planPutBack(client, state, { prefix })
+    return await planPutBack(etcd, state, { prefix })
   }
   const read = async (prefix: string) =>
     Object.fromEntries(
       (await client.range({ prefix })).pairs.map((pair) => [pair.keyText, pair.text]),
     )
-  return { client, plan, read }
+  return { server, client, plan, read }
 }
 
 function summarize({ changes }: PutBack): readonly string[] {
@@ -208,4 +208,92 @@ test('a write with an unknown outcome is reported as a partial restore', async (
   const planned = await plan('a')
   vi.spyOn(client, 'txn').mockRejectedValueOnce(new Error('no response'))
   await expect(planned.apply()).rejects.toMatchObject({ code: 'UNFINISHED' })
+})
+
+/** Writes idempotency results, and returns their lease. */
+async function putResults(client: EtcdClient, results: Record<string, string>): Promise<bigint> {
+  const { id: lease } = await client.leases.grant(600)
+  for (const [name, result] of Object.entries(results))
+    await client.put(`db/.results/${name}`, JSON.stringify({ result }), { lease })
+  return lease
+}
+
+test('restores idempotency results, except those that have expired', async () => {
+  let expired = 0n
+  const { client, plan, read } = await withSaved({}, async (etcd) => {
+    await putResults(etcd, { same: 'old', deleted: 'old', changed: 'old' })
+    expired = await putResults(etcd, { expired: 'old', reused: 'old' })
+  })
+  await client.leases.revoke(expired)
+  await client.delete('db/.results/deleted')
+  await putResults(client, { changed: 'new', reused: 'new', added: 'new' })
+  expect(await plan('db/.results/')).toMatchObject({ changes: [], leased: 5 })
+
+  const planned = await plan('db/')
+  expect(summarize(planned)).toEqual([
+    'delete db/.results/added',
+    'change db/.results/changed',
+    'create db/.results/deleted',
+    'delete db/.results/reused',
+  ])
+  await putResults(client, { 'after the preview': 'new' })
+  await planned.apply()
+  const old = '{"result":"old"}'
+  expect(await read('db/')).toEqual({
+    'db/.results/changed': old,
+    'db/.results/deleted': old,
+    'db/.results/same': old,
+  })
+  const { lease } = (await client.get('db/.results/deleted'))!
+  expect((await client.leases.get(lease))?.ttl).toBeGreaterThan(60)
+  expect((await plan('db/')).changes).toEqual([])
+})
+
+test('a restore completes although an idempotency result expires before each write', async () => {
+  const { client, plan, read } = await withSaved({ 'db/.catalog': CATALOG })
+  const leases: bigint[] = []
+  for (let at = 0; at < 20; at++) leases.push(await putResults(client, { [at]: 'new' }))
+  const planned = await plan('db/')
+  const txn = client.txn.bind(client)
+  vi.spyOn(client, 'txn').mockImplementation(async (request) => {
+    await client.leases.revoke(leases.pop()!)
+    return await txn(request)
+  })
+  await planned.apply()
+  expect(await read('db/')).toEqual({ 'db/.catalog': CATALOG })
+})
+
+test('leased keys that only have the name of an idempotency result are skipped', async () => {
+  const { client, plan } = await withSaved({})
+  await client.put('a/.results/1', 'text', { lease: await client.leases.grant(600) })
+  expect(await plan('a/')).toMatchObject({ changes: [], leased: 1 })
+})
+
+test('the plan lists the schedules that have made progress since the restore point', async () => {
+  const [earlier, later] = [1, 2].map((day) => `2026-12-0${day}T00:00:00.000Z passed 7`)
+  const cursors = (names: string[], value = '') => names.map((name) => [`${name}.cursor`, value])
+  const { server, client, plan } = await withSaved(
+    Object.fromEntries(cursors(['a/idle', 'a/old', 'idle', 'old'], earlier)),
+  )
+  for (const [key = '', value = ''] of cursors(['a/old', 'a/new', 'old', 'new'], later))
+    await client.put(key, value)
+  await client.put('a/other.cursor', 'not a schedule')
+  const inside = [
+    { name: 'a/new', effect: 'reset' },
+    { name: 'a/old', effect: 'rewound' },
+  ]
+  const kept = (...names: string[]) => names.map((name) => ({ name, effect: 'kept' }))
+  expect((await plan('a/')).schedules).toEqual([...inside, ...kept('new', 'old')])
+  expect((await plan('unchanged/')).schedules).toEqual([])
+
+  // A user who can read only the prefix learns of the other schedules from the backup.
+  for (const name of ['root', 'app']) {
+    await client.users.add({ name, password: 'secret' })
+    await client.roles.add(name)
+    await client.users.grantRole({ user: name, role: name })
+  }
+  await client.roles.grantPermission('app', { keys: { prefix: 'a/' }, access: 'read' })
+  await client.auth.enable()
+  const limited = await plan('a/', server.connect({ user: { name: 'app', password: 'secret' } }))
+  expect(limited.schedules).toEqual([...inside, ...kept('idle', 'old')])
 })

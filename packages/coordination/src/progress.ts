@@ -11,6 +11,11 @@
  * These fields cannot go in a separate key, because users may lack permission to write it.
  */
 
+/**
+ * The state that a schedule's cursor stores.
+ *
+ * @internal
+ */
 export interface Progress {
   /**
    * The scheduled time of the most recently started run. Before the first run, this is the time
@@ -28,7 +33,11 @@ export interface Progress {
 
 const MAX_ATTEMPTS = 999_999
 
-/** Returns null if the string is malformed. */
+/**
+ * Returns null if the string is malformed.
+ *
+ * @internal
+ */
 export function parseProgress(text: string): Progress | null {
   const [, time = '', state, scheduleHash, attempts = '1'] =
     /^(\S+) (pending|passed) (?:0(\d{10})(\d{6}))?\d+$/.exec(text) ?? []

@@ -65,6 +65,12 @@ export class TablesLayout {
     return match ? key.slice(0, match.index + 1) : undefined
   }
 
+  /** Returns the database prefix of an idempotency result's key, or undefined for any other key. */
+  static parseResultKey(key: string): string | undefined {
+    const end = key.indexOf('/.results/')
+    return end < 0 ? undefined : key.slice(0, end + 1)
+  }
+
   /** Returns the qualified name of an index, such as `users.byEmail`. */
   static indexName(table: string, index: string): string {
     return `${table}.${index}`

@@ -22,8 +22,13 @@ export interface Step {
   readonly type: 'create' | 'change' | 'delete'
   readonly key: Buffer
   readonly value: Uint8Array | undefined
-  /** The key's modification revision at planning time, or 0 if it did not exist. */
-  readonly modRevision: number
+  /**
+   * The key's modification revision at planning time, or 0 if it did not exist. Null makes the write
+   * unconditional.
+   */
+  readonly modRevision: number | null
+  /** If set, the key is written with a lease that lasts at least this many seconds. */
+  readonly ttl?: number
   /**
    * The prefix of the database that contains the key, as a Latin-1 string. Null if the key is not
    * in a database.
@@ -153,7 +158,7 @@ export class Writer {
    * Repeatedly compares the database with the backup and writes the differences. The original plan
    * may be stale, because clients could write until the database was locked.
    */
-  async #reconcile(database: string, own: Pick<Step, 'key' | 'modRevision'>): Promise<void> {
+  async #reconcile(database: string, own: { key: Buffer; modRevision: number }): Promise<void> {
     for (let round = 0; round < MAX_PASSES; round++) {
       const steps = await this.#plan.compareAgain(database, this.#options.signal)
       const catalog = steps.find(({ key }) => key.equals(own.key))
@@ -178,8 +183,14 @@ export class Writer {
    */
   async #write(steps: readonly Step[], conditions: readonly Condition[] = []): Promise<boolean> {
     for (const batch of splitIntoTransactions(steps)) {
-      const compare = batch.map(({ key, modRevision }) => ({ key, modRevision }))
-      if (!(await this.#commit([...conditions, ...compare], batch.map(toOperation)))) return false
+      const compare = batch.flatMap(({ key, modRevision }) =>
+        modRevision === null ? [] : { key, modRevision },
+      )
+      // Grant a new lease, because the original leases could expire before the write.
+      const ttl = Math.max(...batch.map((step) => step.ttl ?? 0))
+      const lease = ttl > 0 ? (await this.#client.leases.grant(ttl)).id : 0n
+      const writes = batch.map((step) => toOperation(step, step.ttl ? lease : 0n))
+      if (!(await this.#commit([...conditions, ...compare], writes))) return false
       this.#options.count?.(batch.length)
     }
     return true
@@ -219,8 +230,8 @@ function isNotApplied(error: unknown): boolean {
   return error instanceof ClientError && error.outcome === 'not-applied'
 }
 
-function toOperation({ key, value }: Pick<Step, 'key' | 'value'>): Operation {
-  return value === undefined ? { delete: key } : { put: key, value }
+function toOperation({ key, value }: Pick<Step, 'key' | 'value'>, lease = 0n): Operation {
+  return value === undefined ? { delete: key } : { put: key, value, lease }
 }
 
 function* splitIntoTransactions(steps: readonly Step[]): Generator<readonly Step[]> {

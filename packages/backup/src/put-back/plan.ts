@@ -16,6 +16,8 @@ import {
   listOuterDatabases,
   toText,
 } from './databases.ts'
+import { findResultDatabase, ResultPlanner } from './results.ts'
+import { type AffectedSchedule, findAffectedSchedules, isCursorKey } from './schedules.ts'
 
 export interface PutBackOptions extends Pick<CallOptions, 'signal'> {
   /** The key prefix to restore. An empty prefix selects all keys. */
@@ -37,7 +39,7 @@ export interface PutBack {
   }[]
   /**
    * Number of keys that differ from the backup but will not be restored, because they are attached
-   * to a lease.
+   * to a lease. The idempotency results of a database in `databases` are restored, and not counted.
    */
   readonly leased: number
   /**
@@ -46,6 +48,11 @@ export interface PutBack {
    * is being restored.
    */
   readonly databases: readonly string[]
+  /**
+   * The `@coracle/coordination` schedules that have made progress since the restore point, inside
+   * or outside the prefix. Always set by {@link planPutBack}, and empty if there are no changes.
+   */
+  readonly schedules?: readonly AffectedSchedule[]
   /**
    * Applies the plan in one or more transactions. Returns `revisionBefore`, the cluster's revision
    * just before the first write. To undo the operation, wait until that revision is backed up and
@@ -92,7 +99,7 @@ export async function planPutBack(
   const outer = listOuterDatabases(prefix).map((database) => new TablesLayout(database).catalog)
   const saved = await readSaved(
     state.contents,
-    (key) => key.startsWith(prefix) || outer.includes(key),
+    (key) => key.startsWith(prefix) || outer.includes(key) || isCursorKey(key),
   )
   for (const key of outer) {
     checkPartialRestore(prefix, key, saved.get(key)?.value)
@@ -104,7 +111,8 @@ export async function planPutBack(
     if (!key.startsWith(prefix)) saved.delete(key)
   }
   for (const [key, { value }] of saved) checkUnlocked(key, value)
-  const { steps, leased, revision } = await compare(client, saved, prefix, signal)
+  const sources = { client, saved, results: new ResultPlanner(client) }
+  const { steps, leased, revision } = await compare(sources, prefix, signal)
   if (state.mayBeStale === true && !allowStale && steps.length > 0)
     throw new BackupError(
       'NOT_FOUND',
@@ -113,15 +121,14 @@ export async function planPutBack(
     )
   const databases = [...new Set(steps.flatMap(({ database }) => database ?? []))]
   const compareAgain: Plan['compareAgain'] = async (database, stop) =>
-    (await compare(client, saved, database, stop)).steps.filter(
-      (step) => step.database === database,
-    )
+    (await compare(sources, database, stop)).steps.filter((step) => step.database === database)
   const plan = { steps, revision, databases, compareAgain }
   return {
     revision,
     leased,
     changes: steps.map(({ key, type }) => ({ key, type })),
     databases: databases.map(toText),
+    schedules: steps.length > 0 ? await findAffectedSchedules(client, saved, prefix, signal) : [],
     apply: async (how = {}) => ({ revisionBefore: await new Writer(client, plan, how).run() }),
   }
 }
@@ -142,20 +149,25 @@ async function readSaved(
 }
 
 async function compare(
-  client: EtcdClient,
-  saved: Saved,
+  { client, saved, results }: { client: EtcdClient; saved: Saved; results: ResultPlanner },
   prefix: string,
   signal: AbortSignal | undefined,
 ): Promise<{ steps: readonly Step[]; leased: number; revision: number }> {
   const differences = new Map<string, Omit<Step, 'database'>>()
   const databases = new Set<string>()
   const missing = new Set([...saved.keys()].filter((name) => name.startsWith(prefix)))
+  const resultKeys = new Map<string, Pick<KeyValue, 'value' | 'lease'> | undefined>()
   let [leased, revision] = [0, 0]
   const add = (name: string, now?: Pick<KeyValue, 'value' | 'lease' | 'modRevision'>): void => {
     const then = saved.get(name)
-    const database = findDatabase(name, then?.value) ?? findDatabase(name, now?.value)
+    const owner = findResultDatabase(name, then ?? now)
+    const database = owner ?? findDatabase(name, then?.value) ?? findDatabase(name, now?.value)
     if (database?.startsWith(prefix)) databases.add(database)
     if (now && then?.lease === now.lease && Buffer.compare(then.value, now.value) === 0) return
+    if (owner?.startsWith(prefix)) {
+      resultKeys.set(name, now)
+      return
+    }
     // Skip keys that are attached to a lease. They usually represent locks or sessions, which are
     // unsafe to recreate or delete.
     if ((then ?? now)?.lease !== 0n) leased++
@@ -176,6 +188,10 @@ async function compare(
     }
   }
   for (const name of missing) add(name)
+  for (const [name, current] of resultKeys) {
+    const step = await results.plan(name, { saved: saved.get(name), current }, signal)
+    if (step !== null) differences.set(name, step)
+  }
   const steps = [...differences].flatMap(([name, step]) => {
     const database = listOuterDatabases(name).findLast((each) => databases.has(each)) ?? null
     // Skip deletion markers, which are internal keys used to detect transaction conflicts.

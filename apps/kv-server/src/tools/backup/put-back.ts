@@ -31,6 +31,13 @@ interface Flags extends MomentFlags, ConnectionFlags {
 }
 
 const TYPES = ['create', 'change', 'delete'] as const
+const SCHEDULE_EFFECTS = {
+  rewound:
+    'is rewound: its ticks since the restore point count as missed and may run again, even with at-most-once',
+  reset:
+    'is newer than the restore point, and restarts from now: its past ticks will not run again',
+  kept: 'is outside the prefix: its ticks since the restore point will not run again, although their writes under the prefix are reverted',
+}
 
 export const putBack: BackupCommand<Flags> = {
   description: 'Restores a key prefix in place on a running cluster. Previews the changes first.',
@@ -83,7 +90,10 @@ export const putBack: BackupCommand<Flags> = {
   },
 }
 
-function* formatPlan({ changes, leased }: PutBack, limit: number): Iterable<string> {
+function* formatPlan(
+  { changes, leased, schedules = [] }: PutBack,
+  limit: number,
+): Iterable<string> {
   const counts: string[] = []
   for (const type of TYPES) {
     const keys = changes.filter((change) => change.type === type)
@@ -93,6 +103,8 @@ function* formatPlan({ changes, leased }: PutBack, limit: number): Iterable<stri
   }
   if (leased > 0) counts.push(`${formatCount(leased)} skipped because they have leases`)
   yield `keys: ${counts.join(', ')}`
+  for (const { name, effect } of schedules)
+    yield `schedule ${goQuoted(Buffer.from(name))} ${SCHEDULE_EFFECTS[effect]}`
 }
 
 async function confirm(): Promise<boolean> {

@@ -1,5 +1,5 @@
 /** Tests `coracle backup` against a member with TLS and authentication enabled. */
-import { readdir, rm, writeFile } from 'node:fs/promises'
+import { readdir, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { startBackup } from '@coracle/backup'
 import { startEmbedded } from '@coracle/embedded'
@@ -118,6 +118,27 @@ test('the backup commands recover accidentally deleted keys', async () => {
     ),
   })
   await expect(rm(path('new'), { recursive: true })).rejects.toThrow('ENOENT')
+})
+
+test('put-back previews affected schedules, and restore writes through a dangling link', async () => {
+  await using cluster = await startCluster({ size: 1 })
+  const { url } = cluster.members[0]!
+  await using etcd = etcdClient({ endpoints: url })
+  const path = (name: string) => join(cluster.directory, name)
+  const run = (...args: string[]) => runInProcess(['backup', ...args, `--from=${path('archive')}`])
+  await using agent = await startBackup(etcd, { to: path('archive'), intervalMs: 50, log() {} })
+  await agent.saved()
+  const { revision } = await etcd.put('app/report.cursor', '2026-12-01T00:00:00.000Z passed 7')
+  for (const name of ['app/report', 'mail'])
+    await etcd.put(`${name}.cursor`, '2026-12-02T00:00:00.000Z passed 7')
+  const flags = [`--endpoints=${url}`, '--prefix=app/', `--revision=${revision}`, '--yes']
+  expect((await run('put-back', ...flags)).stdout).toMatch(
+    /^schedule "app\/report" is rewound: .*\nschedule "mail" is outside the prefix: /m,
+  )
+
+  await symlink(path('target'), path('link'))
+  expect(await run('restore', `--snapshot=${path('link')}`)).toMatchObject({ code: 0 })
+  expect((await stat(path('target'))).size).toBeGreaterThan(0)
 })
 
 test('an in-place restore can be undone only while the backup agent is running', async () => {
