@@ -20,7 +20,14 @@ import {
   encodeSnapshot,
   type KvContents,
 } from '@coracle/kv-state-machine'
-import { checkBumps, raiseRevision, type Recovery, systemEnvironment } from '@coracle/raft-core'
+import { encodeCheckedTerm } from '@coracle/kv-state-machine/maintenance'
+import {
+  checkBumps,
+  type FirstCommands,
+  raiseRevision,
+  type Recovery,
+  systemEnvironment,
+} from '@coracle/raft-core'
 import { checkObject } from '@coracle/raft-core/checks'
 import { isFileStorage } from '@coracle/storage-file'
 import { openBackupFile } from './backups/file.ts'
@@ -50,6 +57,8 @@ const NO_INFO: BackupInfo = { name: '', clusterId: 0, term: 1, index: 1 }
  * restore may have increased by billions.
  */
 const MAX_FIRST_INDEX = 1_000_000_000
+/** Records that the caller chose the revision, so that the member does not warn of reused revisions. */
+const acceptRevision: FirstCommands = async ({ last }) => [encodeCheckedTerm(last.term)]
 
 /**
  * Restores a backup into an empty directory, creating a single-member cluster with a higher term
@@ -83,7 +92,8 @@ export async function restoreEmbedded(
     raiseRevision(saved.revision, bumpRevision, systemEnvironment()),
   )
   const last = file.info ?? toInfo(saved)
-  await restoreSnapshot(last, encodeSnapshot(contents), { ...others, location })
+  const firstCommands = bumpRevision === undefined ? undefined : acceptRevision
+  await restoreSnapshot(last, encodeSnapshot(contents), { ...others, location, firstCommands })
   return file.info ?? NO_INFO
 }
 
@@ -116,6 +126,7 @@ export async function restoreEmbeddedAt(
   const chunks = encodeSnapshot(toFirstContents(first, revision))
   await restoreSnapshot(toInfo(state.contents), chunks, {
     location,
+    firstCommands: bumpRevision === undefined ? undefined : acceptRevision,
     ...(bumpTerm !== undefined && { bumpTerm }),
   })
   return { moment: state.moment, warnings: state.warnings }
@@ -125,7 +136,9 @@ export async function restoreEmbeddedAt(
  * Recovers from permanent quorum loss by turning a stopped member into a single-member cluster with
  * a higher term and revision. Writes that were not replicated to this member are lost, even if
  * acknowledged. Rejects with the same errors as `recoverMember` from `@coracle/cluster`. Call it
- * again if it is interrupted, or if the recovered member logs that it needs confirmation.
+ * again if it fails or is interrupted, or if the recovered member logs that it needs confirmation.
+ * A member that starts after a failed call may keep its old revision, and then logs the warning
+ * `reused-revisions`.
  */
 export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<Recovery> {
   checkObject('options', options)
@@ -134,7 +147,7 @@ export async function recoverEmbedded(options: RecoverEmbeddedOptions): Promise<
   const directory = resolveLocation(options.location)
   const location = await locateLog(directory)
   await using keys = openKeys(directory)
-  const firstCommands = bumpRevision === 0 ? undefined : bumpKvRevision({ by: bumpRevision })
+  const firstCommands = bumpRevision === 0 ? acceptRevision : bumpKvRevision({ by: bumpRevision })
   return await recoverMember({
     ...others,
     location,

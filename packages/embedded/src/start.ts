@@ -19,6 +19,7 @@ import {
   startClusteredServer,
 } from '@coracle/etcd-api'
 import type { KvResult } from '@coracle/kv-state-machine'
+import { warnOfReusedRevisions } from '@coracle/kv-state-machine/maintenance'
 import { StorageError, systemEnvironment, type Waiting } from '@coracle/raft-core'
 import { checkArray, checkObject, omitUndefined } from '@coracle/raft-core/checks'
 import manifest from '../package.json' with { type: 'json' }
@@ -206,6 +207,9 @@ async function start(options: EmbeddedOptions): Promise<RunningEmbedded> {
         statistics: listenClients.length > 0,
       },
     })
+    warnOfReusedRevisions(server.member.node, keys.stateMachine, (message) =>
+      log({ level: 'warn', type: 'reused-revisions', message }),
+    )
     forwarding.server = server
     page.add(() => formatMetrics(server.member.health()))
     const embedded = toEmbedded(server, keys, startBackup?.(server))

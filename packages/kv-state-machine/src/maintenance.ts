@@ -1,5 +1,6 @@
 /**
- * Lease expiry, automatic compaction and the quota, which the etcd API shares with `startKvStore`.
+ * Lease expiry, automatic compaction, the quota and the check for reused revisions, which the servers
+ * share with `startKvStore`.
  *
  * @internal
  * @packageDocumentation
@@ -14,3 +15,4 @@ export {
 } from './maintenance/lease-deadlines.ts'
 export { leaseExpiry, MAX_LEASE_TTL, minLeaseTtl } from './maintenance/lease-expiry.ts'
 export { exceedsQuota, LEASE_COST_BYTES, putCost } from './maintenance/quota.ts'
+export { encodeCheckedTerm, warnOfReusedRevisions } from './recovery/checked-term.ts'

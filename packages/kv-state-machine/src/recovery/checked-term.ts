@@ -19,7 +19,8 @@ const WARNING =
   'this key-value store was apparently recovered or restored without raising its revision, so it ' +
   'may reuse the revisions of lost writes, and fencing tokens may repeat. To raise it and keep the ' +
   'data, stop all members and recover the most recent one with the option ' +
-  'firstCommands: bumpRevision(), from @coracle/kv-state-machine'
+  'firstCommands: bumpRevision(), from @coracle/kv-state-machine. With startEmbedded, call ' +
+  'recoverEmbedded instead'
 
 export function encodeCheckedTerm(term: Term): Uint8Array {
   return ownCommand(encodeRecordCommand('checkedTerm', { term }))
