@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Worker } from 'node:worker_threads'
 import { RaftError, type StateMachine, StorageError } from '@coracle/raft-core'
 import { eventually, freeAddresses, until } from '@coracle/tooling-test-support'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { type LogEvent, type MemberOptions, readBackup } from '../src/index.ts'
 import { COMMAND, startInRealTime } from './support.ts'
 
@@ -193,6 +193,37 @@ test('a state machine failure stops the member with the original error', async (
   const member = await start({ stateMachine: machine({ apply: () => Promise.reject(error) }) })
   await expect(member.node.propose(COMMAND)).rejects.toMatchObject({ code: 'STOPPED' })
   expect(await member.stopped).toBe(error)
+})
+
+describe.for([true, false])('with workerThread: %s', (workerThread) => {
+  const error = new Error('broken')
+
+  test('close() resolves after a proposal has failed in apply', async () => {
+    const stateMachine = machine({ apply: () => Promise.reject(error) })
+    const member = await start({ stateMachine, workerThread })
+    await expect(member.node.propose(COMMAND)).rejects.toMatchObject({ code: 'STOPPED' })
+    await member.close()
+    expect(await member.stopped).toBe(error)
+  })
+
+  test('close() resolves in the event loop iteration after apply has thrown', async () => {
+    let onApply = (): void => {}
+    const applied = new Promise<void>((resolve) => (onApply = resolve))
+    const stateMachine = machine({ apply: () => (onApply(), Promise.reject(error)) })
+    const member = await start({ stateMachine, workerThread })
+    const proposing = member.node.propose(COMMAND).catch(() => {})
+    await applied
+    await setImmediate()
+    await Promise.all([member.close(), proposing])
+    expect(await member.stopped).toBe(error)
+  })
+
+  test('close() resolves after another error has stopped the node', async () => {
+    const member = await start({ stateMachine: machine({ apply: () => [] }), workerThread })
+    await expect(member.node.propose(COMMAND)).rejects.toMatchObject({ code: 'STOPPED' })
+    await member.close()
+    expect(await member.stopped).toBeInstanceOf(Error)
+  })
 })
 
 test('a worker crash stops the member and releases its port and directory', async () => {

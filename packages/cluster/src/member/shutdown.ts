@@ -34,12 +34,13 @@ export function shutdownOperations(
 
 /**
  * Creates the member's shutdown methods. `close` runs `steps.resign` and then `steps.stop`, which
- * must eventually call `lifetime.end`.
+ * must eventually call `lifetime.end`. `steps.hasFailed` reports a failure that has not reached
+ * `lifetime` yet.
  */
 export function closeOperations(
   lifetime: Lifetime,
   closing: AbortController,
-  steps: { resign(): Promise<void>; stop(): void },
+  steps: { resign(): Promise<void>; stop(): void; hasFailed?(): boolean },
 ): Pick<RunningMember, 'stopped' | 'retire' | 'close' | typeof Symbol.asyncDispose> {
   let retired: Promise<void> | undefined
   let isReported = false
@@ -47,7 +48,7 @@ export function closeOperations(
     if (retired === undefined) {
       // If the member failed before `close` was called, do not throw that error from `close`. The
       // `stopped` promise already reports it.
-      isReported = lifetime.signal.aborted
+      isReported = lifetime.signal.aborted || steps.hasFailed?.() === true
       retired = steps.resign().catch((error: Error) => lifetime.end(error))
       closing.abort(new RaftError('STOPPED', 'the member is closing'))
     }

@@ -27,6 +27,8 @@ interface Parts extends Pick<MemberContext, 'settings' | 'lifetime' | 'space'> {
   readonly stalls: StallDetector
   readonly streams: Streams
   readonly health: SharedValue<Health>
+  /** True once the member is known to be stopping. The worker's cleanup ends `lifetime` later. */
+  readonly hasFailed: () => boolean
 }
 
 /** Creates a main-thread proxy for the member that runs in the worker thread. */
@@ -55,6 +57,7 @@ export function remoteMember<Result>(node: RaftNode<Result>, parts: Parts): Runn
   return {
     node,
     ...closeOperations(lifetime, closing, {
+      hasFailed: parts.hasFailed,
       resign: () => worker.call('retire', null),
       // Ignore errors from this call, because the `stopped` promise also reports them.
       stop: () => {

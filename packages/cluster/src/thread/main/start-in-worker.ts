@@ -60,6 +60,8 @@ export async function startInWorker<Result>(
   const approvals = new Approvals(worker, heartbeat)
   const stalls = new StallDetector({ settings, lifetime, heartbeat, status, requests })
   const node = remoteNode({ worker, requests, approvals, stalls, machine, status, stopped })
+  let isNodeStopped = false
+  lifetime.spawn(stopped.then(() => (isNodeStopped = true)))
   const member = remoteMember(node, {
     worker,
     requests,
@@ -70,6 +72,7 @@ export async function startInWorker<Result>(
     space,
     settings,
     lifetime,
+    hasFailed: () => isNodeStopped || machine.hasApplyFailed,
   })
   // The worker may have finished starting before it received the abort.
   if (signal?.aborted) await member.close()

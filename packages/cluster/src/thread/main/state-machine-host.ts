@@ -22,6 +22,8 @@ export class StateMachineHost<Result> implements AsyncDisposable {
   appliedIndex: LogIndex = 0
   /** The term of the last applied command. */
   appliedTerm: Term = 0
+  /** True once `apply` has thrown, which stops the member. */
+  hasApplyFailed = false
   readonly #worker: ToWorker
   readonly #streams: Streams
   readonly #running = new Set<Promise<unknown>>()
@@ -79,6 +81,7 @@ export class StateMachineHost<Result> implements AsyncDisposable {
       const applying = machine.apply(commands)
       results = Array.isArray(applying) ? applying : await applying
     } catch (error) {
+      this.hasApplyFailed = true
       // The application receives this object, and not the copy that the worker's node annotates.
       throw withEntries(error, commands)
     }
