@@ -147,6 +147,7 @@ test.each(['file', 'LevelDB'] as const)(
 
     startAll()
     for (const machine of machines) await machine.setFlag('saved')
+    for (const path of ['/backup', '/unknown']) expect((await first.request(path)).status).toBe(404)
     expect(await backUp()).toBe(200)
     const original = await first.setFlag('later')
 

@@ -135,6 +135,7 @@ test(
     const [peers, clients, web] = [await freePorts(3), await freePorts(3), await freePorts(3)]
     const page = readPage('apps/docs/operate/service.md')
     const cwd = await prepare(page, ['service.mjs', 'rescue.mjs'])
+    await writeFile(join(cwd, 'backup.key'), '5a'.repeat(32))
     const founders = peers.map((port) => `127.0.0.1:${port}`)
     const optionsOf = (at: number) => ({
       cwd,
@@ -144,6 +145,7 @@ test(
         SECRET: 's'.repeat(32),
         DATA: `data-${at}`,
         ARCHIVE: 'archive',
+        KEY_FILE: 'backup.key',
         PORT: `${web[at]}`,
         CLIENTS: `127.0.0.1:${clients[at]}`,
       },
@@ -168,13 +170,26 @@ test(
     const metrics = await fetchText(web[0]!, 'GET /metrics')
     for (const name of page.match(/coracle_\w+/g)!) expect(metrics).toContain(`# TYPE ${name} `)
 
+    const rescue = (args: readonly string[], env = {}) =>
+      promisify(execFile)(process.execPath, ['rescue.mjs', ...args], {
+        cwd,
+        env: { ...optionsOf(0).env, ...env },
+      })
+    const unused = { DATA: 'unused' }
+    await expect(rescue(['restore'], { ...unused, KEY_FILE: undefined })).rejects.toThrow(
+      'encrypted',
+    )
+    await expect(rescue(['restore', ''], unused)).rejects.toThrow('invalid Date')
+    for (const args of ['restore 2026-12-24 17:59', 'recover 4711'])
+      await expect(rescue(args.split(' '), unused)).rejects.toThrow('Error: usage')
+
     for (const [action, emptied, restarted] of [
       ['restore', MEMBERS, MEMBERS],
       ['recover', [1, 2], [0]],
     ] as const) {
       expect(await Promise.all(processes.map((child) => stop(child, 'SIGTERM')))).toEqual([0, 0, 0])
       for (const at of emptied) await rename(join(cwd, `data-${at}`), join(cwd, `${action}-${at}`))
-      await promisify(execFile)(process.execPath, ['rescue.mjs', action], optionsOf(0))
+      await rescue([action])
       processes = restarted.map(startMember)
       for (const at of restarted) expect(await fetchText(web[at]!, 'GET /orders')).toBe('2')
     }
