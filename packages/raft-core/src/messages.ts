@@ -16,11 +16,20 @@ import type {
   Term,
 } from './types.ts'
 
+interface WithInitialVoters {
+  /**
+   * The sorted ids of the voters in the first log entry of the sender's cluster. A leader omits them
+   * once the receiver has acknowledged a later entry. Also omitted if they are unknown or the sender
+   * runs an older release.
+   */
+  readonly initialVoters?: readonly NodeId[]
+}
+
 /**
  * The cluster id that leaders and candidates include in their messages. Nodes reject messages from
  * other clusters.
  */
-interface WithClusterId {
+interface WithClusterId extends WithInitialVoters {
   /** The sender's cluster id. Omitted if the id is unknown or the sender runs an older release. */
   readonly clusterId?: ClusterId
 }
@@ -291,8 +300,11 @@ export interface Removed extends Header<'removed'> {
   readonly membership: Membership
 }
 
-/** Reports the sender's cluster id to a node that has a different id, or may be bootstrapping. */
-export interface OtherCluster extends Header<'other-cluster'> {
+/**
+ * Reports the sender's cluster id to a node that has a different id or other initial voters, or may
+ * be bootstrapping. The id may be uncommitted if `initialVoters` is set.
+ */
+export interface OtherCluster extends Header<'other-cluster'>, WithInitialVoters {
   readonly clusterId: ClusterId
 }
 

@@ -287,10 +287,34 @@ describe('a message from an older version', () => {
 
   const REPLIES = ['heartbeat-reply', 'append-entries-reply'] as const
 
+  /** Version 11 added a list to these types. It takes four bytes if it is empty. */
+  const LISTING = ['pre-vote', 'request-vote', 'install-snapshot', 'other-cluster'] as const
+
+  function asVersion10(message: Message): Uint8Array {
+    const hasList = LISTING.some((type) => type === message.type)
+    return encodeMessage(message)
+      .slice(0, hasList ? -4 : undefined)
+      .with(0, 10)
+  }
+
+  test.each([...LISTING, 'append-entries', 'heartbeat'] as const)(
+    'a version 10 %s message has no `initialVoters` field',
+    (type) => {
+      fc.assert(
+        fc.property(messageOf(type), (message) => {
+          const today = { ...message, initialVoters: ['a', 'b'] }
+          expect(decodeMessage(encodeMessage(today), message)).toEqual(today)
+          expect(decodeMessage(asVersion10(message), message)).toEqual(message)
+        }),
+        { numRuns: 10, seed: 11 },
+      )
+    },
+  )
+
   /** Version 10 added one trailing byte to these types, and two to `propose`. */
   function asVersion9(message: Message): Uint8Array {
     const hasFlag = ['install-snapshot', 'propose-reply', ...REPLIES].includes(message.type)
-    return encodeMessage(message)
+    return asVersion10(message)
       .slice(0, message.type === 'propose' ? -2 : hasFlag ? -1 : undefined)
       .with(0, 9)
   }
@@ -413,7 +437,7 @@ describe('a message from an older version', () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         fc.pre(![...NAMED, ...REPLIES, 'propose', 'propose-reply'].includes(message.type))
-        expect(decodeMessage(encodeMessage(message).with(0, 1), message)).toEqual(message)
+        expect(decodeMessage(asVersion10(message).with(0, 1), message)).toEqual(message)
       }),
     )
   })

@@ -28,6 +28,7 @@ import {
   RUN_ENTRY_BYTES,
   writeEntryRun,
 } from './entry-run.ts'
+import { readIds, writeIds } from './ids.ts'
 import { isLarge, PartsWriter } from './parts-writer.ts'
 import {
   readMembership,
@@ -40,7 +41,7 @@ import {
 } from './records.ts'
 
 /** The message format version used for encoding. All versions since 1 can be decoded. */
-export const MESSAGE_VERSION = 10
+export const MESSAGE_VERSION = 11
 
 /** The array index is the type code on the wire, so new types must be appended. */
 const MESSAGE_TYPES = [
@@ -177,7 +178,8 @@ function writeFields(writer: Writer, message: Message): void {
       writePosition(writer, message.lastLog)
       writer.boolean(message.transfer)
       writer.string(message.address)
-      return writeClusterId(writer, message)
+      writeClusterId(writer, message)
+      return writeInitialVoters(writer, message)
     case 'pre-vote-reply':
     case 'request-vote-reply':
       return writer.boolean(message.granted)
@@ -200,7 +202,8 @@ function writeFields(writer: Writer, message: Message): void {
       writeSnapshotMeta(writer, message.meta)
       writeClusterId(writer, message)
       writer.boolean(message.incremental === true)
-      return writeGroups(writer, message)
+      writeGroups(writer, message)
+      return writeInitialVoters(writer, message)
     case 'timeout-now':
       return
     case 'read-index':
@@ -217,7 +220,8 @@ function writeFields(writer: Writer, message: Message): void {
       writer.u64(message.index)
       return writeMembership(writer, message.membership)
     case 'other-cluster':
-      return writer.u64(message.clusterId)
+      writer.u64(message.clusterId)
+      return writeInitialVoters(writer, message)
     case 'moved':
       return writer.string(message.address)
   }
@@ -243,6 +247,8 @@ const STANDBY_SINCE = 10
 const ORDER_SINCE = 10
 /** The message format version that added the `groups` field. */
 const GROUPS_SINCE = 10
+/** The message format version that added the `initialVoters` field. */
+const INITIAL_VOTERS_SINCE = 11
 /** The size of an encoded `Receipt` in bytes, excluding the node id. */
 const RECEIPT_BYTES = 29
 
@@ -254,6 +260,18 @@ function writeClusterId(writer: Writer, { clusterId }: Pick<Heartbeat, 'clusterI
 function readClusterId(reader: Reader, version: number): Pick<Heartbeat, 'clusterId'> {
   const clusterId = version < CLUSTERS_SINCE ? 0 : reader.u64()
   return clusterId === 0 ? {} : { clusterId }
+}
+
+type WithInitialVoters = Pick<Heartbeat, 'initialVoters'>
+
+/** Writes the initial voters, or an empty list if they are omitted. */
+function writeInitialVoters(writer: Writer, { initialVoters = [] }: WithInitialVoters): void {
+  writeIds(writer, initialVoters)
+}
+
+function readInitialVoters(reader: Reader, version: number): WithInitialVoters {
+  const initialVoters = version < INITIAL_VOTERS_SINCE ? [] : readIds(reader)
+  return initialVoters.length === 0 ? {} : { initialVoters }
 }
 
 type WithPriority = Pick<AppendEntriesReply, 'priority' | 'standby'>
@@ -269,20 +287,29 @@ function readPriority(reader: Reader, version: number): WithPriority {
   return version >= STANDBY_SINCE && reader.boolean() ? { ...fields, standby: true } : fields
 }
 
-type Tail = Pick<Heartbeat, 'clusterId' | 'pendingClusterId' | 'receipts'>
+type Tail = Pick<Heartbeat, 'clusterId' | 'pendingClusterId' | 'receipts' | 'initialVoters'>
 
-/** Writes the trailing fields shared by heartbeats and AppendEntries. */
+/**
+ * Writes the trailing fields shared by heartbeats and AppendEntries. One flag covers the pending id
+ * and the initial voters, which an established follower never receives. Older releases ignore a
+ * pending id of 0, because the message then has a committed id.
+ */
 function writeTail(writer: Writer, message: Tail): void {
   writeClusterId(writer, message)
   writeReceipts(writer, message)
-  writer.boolean(message.pendingClusterId !== undefined)
-  if (message.pendingClusterId !== undefined) writer.u64(message.pendingClusterId)
+  const hasMore = message.pendingClusterId !== undefined || message.initialVoters !== undefined
+  writer.boolean(hasMore)
+  if (!hasMore) return
+  writer.u64(message.pendingClusterId ?? 0)
+  writeInitialVoters(writer, message)
 }
 
 function readTail(reader: Reader, version: number): Tail {
   const tail = readReceipts(reader, version, readClusterId(reader, version))
   if (version < PENDING_IDS_SINCE || !reader.boolean()) return tail
-  return { ...tail, pendingClusterId: reader.u64() }
+  const pendingClusterId = reader.u64()
+  const pending = pendingClusterId === 0 ? {} : { pendingClusterId }
+  return { ...tail, ...pending, ...readInitialVoters(reader, version) }
 }
 
 function writeReceipts(writer: Writer, { receipts }: Tail): void {
@@ -333,7 +360,8 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       const transfer = reader.boolean()
       const address = reader.string()
       const cluster = readClusterId(reader, version)
-      return { type, from, to, term, lastLog, transfer, address, ...cluster }
+      const voters = readInitialVoters(reader, version)
+      return { type, from, to, term, lastLog, transfer, address, ...cluster, ...voters }
     }
     case 'pre-vote-reply':
     case 'request-vote-reply':
@@ -375,7 +403,8 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       const meta = readSnapshotMeta(reader)
       const message = { type, from, to, term, meta, ...readClusterId(reader, version) }
       const incremental = version >= INCREMENTAL_SINCE && reader.boolean()
-      return { ...message, ...(incremental && { incremental }), ...readGroups(reader, version) }
+      const tail = { ...readGroups(reader, version), ...readInitialVoters(reader, version) }
+      return { ...message, ...(incremental && { incremental }), ...tail }
     }
     case 'timeout-now':
       return { type, from, to, term }
@@ -394,7 +423,14 @@ function readFields(reader: Reader, type: MessageType, source: Source, term: Ter
       return { type, from, to, term, index, membership: readMembership(reader) }
     }
     case 'other-cluster':
-      return { type, from, to, term, clusterId: reader.u64() }
+      return {
+        type,
+        from,
+        to,
+        term,
+        clusterId: reader.u64(),
+        ...readInitialVoters(reader, version),
+      }
     case 'moved':
       return { type, from, to, term, address: reader.string() }
   }
@@ -407,6 +443,7 @@ function writePreVote(writer: Writer, message: PreVote): void {
   writeClusterId(writer, message)
   writer.boolean(message.priority !== undefined)
   if (message.priority !== undefined) writer.u8(message.priority)
+  writeInitialVoters(writer, message)
 }
 
 function readPreVote(reader: Reader, { from, to, version }: Source, term: Term): PreVote {
@@ -414,7 +451,8 @@ function readPreVote(reader: Reader, { from, to, version }: Source, term: Term):
   const address = reader.string()
   const cluster = readClusterId(reader, version)
   const priority = version >= PRIORITIES_SINCE && reader.boolean() ? { priority: reader.u8() } : {}
-  return { type: 'pre-vote', from, to, term, lastLog, address, ...cluster, ...priority }
+  const tail = { ...cluster, ...priority, ...readInitialVoters(reader, version) }
+  return { type: 'pre-vote', from, to, term, lastLog, address, ...tail }
 }
 
 function writeAppendEntries(writer: Writer, message: AppendEntries): void {

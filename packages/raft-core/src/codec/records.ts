@@ -21,6 +21,7 @@ import type {
   TermRun,
 } from '../types.ts'
 import { CodecError, Reader, Writer } from './bytes.ts'
+import { readIds, writeIds } from './ids.ts'
 
 /** The record format version used for encoding. */
 export const RECORD_VERSION = 1
@@ -234,17 +235,6 @@ function readPeers(reader: Reader): readonly Peer[] {
   for (let left = reader.count(LEAST_PEER_BYTES); left > 0; left--)
     peers.push({ id: reader.shortString(), address: reader.string() })
   return peers
-}
-
-function writeIds(writer: Writer, ids: readonly NodeId[]): void {
-  writer.u32(ids.length)
-  for (const id of ids) writer.shortString(id)
-}
-
-function readIds(reader: Reader): readonly NodeId[] {
-  const ids: NodeId[] = []
-  for (let left = reader.count(1); left > 0; left--) ids.push(reader.shortString())
-  return ids
 }
 
 /** Returns the reason that a {@link Membership} is invalid, or null if it is valid. */

@@ -27,6 +27,7 @@ const OPTIONAL_FIELDS: Record<Exclude<OptionalField<Message>, 'groups'>, true> =
   clusterId: true,
   copy: true,
   incremental: true,
+  initialVoters: true,
   lastAppended: true,
   order: true,
   pendingClusterId: true,
@@ -75,7 +76,8 @@ export function sampleMessages(): Message[] {
     .flatMap((message) => [message, zeroed(message)])
     .flatMap((message) => omissions.map((fields) => without(message, fields) as Message))
   const distinct = new Map(variants.map((message) => [JSON.stringify(message), message]))
-  return [...distinct.values(), otherCluster, { ...complete['read-index-reply'], index: -1 }]
+  const otherClusters = [otherCluster, without(otherCluster, ['initialVoters']) as Message]
+  return [...distinct.values(), ...otherClusters, { ...complete['read-index-reply'], index: -1 }]
 }
 
 /**
@@ -104,8 +106,9 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
     ],
     recognizesCopies: true,
   }
-  const candidate = { ...head, lastLog: position, address, clusterId }
-  const leader = { ...head, commitIndex, round, clusterId, pendingClusterId: large(11), receipts }
+  const cluster = { clusterId, initialVoters: ['007', 'a', "c, 'ü' 节点"] } as const
+  const candidate = { ...head, lastLog: position, address, ...cluster }
+  const leader = { ...head, commitIndex, round, ...cluster, pendingClusterId: large(11), receipts }
   return {
     'pre-vote': { type: 'pre-vote', ...candidate, priority },
     'pre-vote-reply': { type: 'pre-vote-reply', ...head, granted: true },
@@ -145,7 +148,7 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
       type: 'install-snapshot',
       ...head,
       meta: { position, membership, membershipIndex: large(10) },
-      clusterId,
+      ...cluster,
       incremental: true,
     },
     'timeout-now': { type: 'timeout-now', ...head },
@@ -169,7 +172,7 @@ function completeMessages(): { [Type in MessageType]: Complete<Extract<Message, 
       lastAppended: id,
     },
     removed: { type: 'removed', ...head, index, membership },
-    'other-cluster': { type: 'other-cluster', ...head, clusterId },
+    'other-cluster': { type: 'other-cluster', ...head, ...cluster },
     moved: { type: 'moved', ...head, address },
   }
 }
@@ -179,6 +182,7 @@ const NEVER_ZERO = new Set([
   'clusterId',
   'commands',
   'incremental',
+  'initialVoters',
   'membership',
   'number',
   'pendingClusterId',

@@ -11,12 +11,13 @@ const LEADER_TIMEOUTS = 2
 /** Limits the number of remembered nodes. Further nodes are not reported. */
 const MAX_REPORTED = 256
 
-/** Warns once about each conflict with another cluster (see protocol/bootstrap.ts). */
+/** Warns once about each conflict with another cluster (see bootstrap.ts and initial-voters.ts). */
 export class ConflictWarnings {
   readonly #raft: Raft
   readonly #options: Pick<NodeOptions, 'electionTicks'>
   readonly #warn: Warn
   readonly #reported = new Set<NodeId>()
+  #hasReportedReplacement = false
   #blockedTicks = 0
   /** The cluster that blocked bootstrap at the previous tick. */
   #existing: ClusterId | null = null
@@ -29,11 +30,17 @@ export class ConflictWarnings {
 
   tick(): void {
     const { id, foreignNodes, bootstrapBlockers: blockers, leader, membership } = this.#raft
-    for (const other of foreignNodes) {
+    const { initialVoters, replacedVoters } = this.#raft
+    for (const [other, theirVoters] of foreignNodes) {
       if (this.#reported.has(other) || this.#reported.size >= MAX_REPORTED) continue
       this.#reported.add(other)
       const isMember = membership.peers.some((peer) => peer.id === other)
-      this.#warn(describeForeign(id, JSON.stringify(other), isMember))
+      const cause = theirVoters && initialVoters ? describeCause(theirVoters, initialVoters) : ''
+      this.#warn(describeForeign(id, JSON.stringify(other), isMember) + cause)
+    }
+    if (replacedVoters !== null && initialVoters !== null && !this.#hasReportedReplacement) {
+      this.#hasReportedReplacement = true
+      this.#warn(describeReplacement(id, replacedVoters, initialVoters))
     }
     this.#blockedTicks = blockers === null || leader !== null ? 0 : this.#blockedTicks + 1
     if (blockers !== null && this.#blockedTicks === LEADER_TIMEOUTS * this.#options.electionTicks)
@@ -56,6 +63,25 @@ function describeForeign(id: NodeId, other: string, isMember: boolean): string {
     : `node ${id} rejects ${other}, which lists it as a member but belongs to another cluster or is ` +
         `bootstrapping one. If ${other} should join this cluster, call addMember on the leader; ` +
         'its storage must not have data from another cluster'
+}
+
+function describeCause(theirs: readonly NodeId[], own: readonly NodeId[]): string {
+  return (
+    `. The clusters were bootstrapped with different initial voters: ${JSON.stringify(own)} here, ` +
+    `and ${JSON.stringify(theirs)} there`
+  )
+}
+
+function describeReplacement(
+  id: NodeId,
+  own: readonly NodeId[],
+  theirs: readonly NodeId[],
+): string {
+  return (
+    `node ${id} adopts the initial voters of its leader, ${JSON.stringify(theirs)}, instead of ` +
+    `${JSON.stringify(own)}. No data is lost. Give all initial members the same membership option, ` +
+    'and omit it on nodes that are added with addMember'
+  )
 }
 
 function describeBlocked(id: NodeId, blockers: readonly NodeId[]): string {

@@ -4,7 +4,8 @@ import { type Entry, type NodeId, ORIGIN } from '../types.ts'
 import { leaderCluster } from './cluster-id.ts'
 import { advanceCommitIndex, commitUpTo } from './commit.ts'
 import { ignore, send, sendWhenDurable } from './effects.ts'
-import { adoptFirstEntry, appendToLog, truncateLog } from './log-changes.ts'
+import { adoptFirstEntry, initialVotersFor, needsFirstEntry } from './initial-voters.ts'
+import { appendToLog, truncateLog } from './log-changes.ts'
 import { recordReply } from './peers.ts'
 import { becomeProbe, becomeReplicate, type Progress } from './progress.ts'
 import { type RaftState, reportedPriority } from './state.ts'
@@ -40,6 +41,7 @@ export function sendAppend(raft: RaftState, peer: Progress, entries: readonly En
     commitIndex,
     round: raft.reads.round,
     ...leaderCluster(raft),
+    ...initialVotersFor(raft, peer),
   })
 }
 
@@ -85,7 +87,7 @@ function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesRe
   // The follower will be sent a snapshot instead.
   const isCompacted = start < raft.log.compacted.index
   const agreed = isCompacted ? start : raft.log.agreementBefore(start, hint.term).index
-  // A node that was added later may have written a different first entry (see `adoptFirstEntry`).
+  // An added node of an older release does not ask for the first entry (see initial-voters.ts).
   const needsFirst = agreed === 1 && raft.log.firstIndex === 1 && raft.memberships.currentIndex > 1
   becomeProbe(peer, needsFirst ? 1 : agreed + 1)
 }
@@ -97,6 +99,7 @@ function handleRefused(raft: RaftState, peer: Progress, message: AppendEntriesRe
 export function handleAppendEntries(raft: RaftState, message: AppendEntries): void {
   const { log } = raft
   const { prevLog, entries } = message
+  if (prevLog.index > 0 && needsFirstEntry(raft)) return rejectAppend(raft, message)
   if (!log.matches(prevLog)) {
     if (prevLog.index > raft.commitIndex) return rejectAppend(raft, message)
     // `prevLog` is committed, so it cannot conflict with the leader's log. The consistency check
@@ -141,7 +144,7 @@ function skipExistingEntries(raft: RaftState, entries: readonly Entry[]): readon
  */
 function rejectAppend(raft: RaftState, message: AppendEntries): void {
   const { index, term } = message.prevLog
-  const hint = raft.log.agreementBefore(index, term)
+  const hint = needsFirstEntry(raft) ? ORIGIN : raft.log.agreementBefore(index, term)
   sendAppendReply(raft, message, { accepted: false, index, hint, round: message.round })
 }
 

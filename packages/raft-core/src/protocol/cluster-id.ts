@@ -71,8 +71,13 @@ export function leaderCluster(raft: RaftState): Pick<Heartbeat, 'clusterId' | 'p
   return commitIndex < CLUSTER_ID_INDEX ? { pendingClusterId: clusterId } : { clusterId }
 }
 
-/** Adopts the leader's cluster id if this node does not have one yet. */
+/**
+ * Adopts the leader's cluster id if this node has not committed one. An id from this node's own log
+ * stays until the leader replaces that entry or offers a snapshot, so that it still identifies the log.
+ */
 export function learnClusterId(raft: RaftState, message: Message): void {
+  const isFromLog = raft.clusterId !== null && raft.log.lastIndex >= CLUSTER_ID_INDEX
+  if (isFromLog && message.type !== 'install-snapshot') return
   const clusterId = clusterIdIn(message)
   if (clusterId !== null && clusterIdOf(raft) === null) saveClusterId(raft, clusterId)
 }
@@ -95,8 +100,7 @@ function setClusterId(raft: RaftState, clusterId: ClusterId | null): void {
  */
 export function isForeign(raft: RaftState, message: Message): boolean {
   if (raft.commitIndex < CLUSTER_ID_INDEX) return false
-  const pending = 'pendingClusterId' in message ? message.pendingClusterId : undefined
-  const theirs = clusterIdIn(message) ?? pending ?? null
+  const theirs = anyClusterIdIn(message)
   if (theirs !== null && raft.clusterId !== null) return theirs !== raft.clusterId
   // Only an initial member can campaign or lead before the id is committed, and every node knows
   // the initial members. Leaders of older releases are recognized only by this rule.
@@ -118,6 +122,12 @@ function isKnown(raft: RaftState, id: NodeId): boolean {
 /** The committed cluster id of the sender, or null if the message has none. */
 function clusterIdIn(message: Message): ClusterId | null {
   return 'clusterId' in message ? (message.clusterId ?? null) : null
+}
+
+/** Like `clusterIdIn`, but also returns an uncommitted id. */
+export function anyClusterIdIn(message: Message): ClusterId | null {
+  const pending = 'pendingClusterId' in message ? message.pendingClusterId : undefined
+  return clusterIdIn(message) ?? pending ?? null
 }
 
 /**
@@ -146,12 +156,16 @@ function sendClusterId(raft: RaftState, to: NodeId): void {
 
 /**
  * Marks a node as belonging to another cluster. The mark is cleared when the node sends a valid
- * message.
+ * message. `initialVoters` are those of that node, if they are the reason.
  */
-function markForeign(raft: RaftState, id: NodeId): void {
+export function markForeign(
+  raft: RaftState,
+  id: NodeId,
+  initialVoters: readonly NodeId[] | null = null,
+): void {
   const { foreignNodes } = raft
   if (foreignNodes.has(id)) return
   const isMember = membership(raft).peers.some((peer) => peer.id === id)
-  if (isMember || foreignNodes.size < MAX_FOREIGN_NODES) foreignNodes.add(id)
+  if (isMember || foreignNodes.size < MAX_FOREIGN_NODES) foreignNodes.set(id, initialVoters)
   if (isMember) raft.trace?.({ type: 'peer-is-foreign', node: raft.id, term: raft.term, peer: id })
 }

@@ -2,6 +2,7 @@ import type { Heartbeat, HeartbeatReply } from '../messages.ts'
 import { leaderCluster } from './cluster-id.ts'
 import { adoptCommitIndex, commitIndexFor } from './commit.ts'
 import { send } from './effects.ts'
+import { initialVotersFor } from './initial-voters.ts'
 import { extendLease, promiseMs } from './lease.ts'
 import { recordReply } from './peers.ts'
 import type { Progress } from './progress.ts'
@@ -27,6 +28,7 @@ function sendHeartbeat(raft: RaftState, peer: Progress): void {
     round: raft.reads.round,
     address: ownAddress(raft),
     ...leaderCluster(raft),
+    ...initialVotersFor(raft, peer),
   })
 }
 

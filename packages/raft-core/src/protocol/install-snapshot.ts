@@ -4,6 +4,7 @@ import { sendAppendReply } from './append-entries.ts'
 import { isActive } from './check-quorum.ts'
 import { ownCluster, isForeign } from './cluster-id.ts'
 import { commitUpTo } from './commit.ts'
+import { bindToSnapshot, hasOtherInitialVoters, ownInitialVoters } from './initial-voters.ts'
 import { resetLog } from './log-changes.ts'
 import { becomeProbe, becomeSnapshot, type Progress } from './progress.ts'
 import { progressOf, type RaftState } from './state.ts'
@@ -34,7 +35,15 @@ export function announceSnapshot(
   if (raft.role !== 'leader' || peer?.state !== 'snapshot') return null
   peer.snapshotIndex = meta.position.index
   const { id: from, term } = raft
-  return { type: 'install-snapshot', from, to, term, meta, ...ownCluster(raft) }
+  return {
+    type: 'install-snapshot',
+    from,
+    to,
+    term,
+    meta,
+    ...ownCluster(raft),
+    ...ownInitialVoters(raft),
+  }
 }
 
 /**
@@ -68,6 +77,7 @@ export function compactableIndex(raft: RaftState): LogIndex {
  */
 export function wantsSnapshot(raft: RaftState, message: InstallSnapshot): boolean {
   if (message.term < raft.term || isForeign(raft, message)) return false
+  if (hasOtherInitialVoters(raft, message)) return false
   if (message.meta.position.index > raft.commitIndex) return true
   acknowledgeSnapshot(raft, message)
   return false
@@ -85,6 +95,7 @@ export function installSnapshot(raft: RaftState, message: InstallSnapshot): bool
   if (restore) {
     resetLog(raft, position)
     raft.memberships.reset(membershipIndex, membership)
+    bindToSnapshot(raft, message)
     raft.trace?.({ type: 'membership-changed', node: raft.id, term: raft.term, membership })
     raft.trace?.({ type: 'snapshot-installed', node: raft.id, term: raft.term, position })
   }

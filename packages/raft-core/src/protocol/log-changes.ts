@@ -2,6 +2,7 @@ import { decodeMembership } from '../codec/records.ts'
 import { assert } from '../errors.ts'
 import type { Entry, LogIndex, Position } from '../types.ts'
 import { dropClusterId, readClusterId } from './cluster-id.ts'
+import { bindToLog } from './initial-voters.ts'
 import { trackPeers } from './peers.ts'
 import type { RaftState } from './state.ts'
 
@@ -17,6 +18,7 @@ export function appendToLog(raft: RaftState, entries: readonly Entry[]): void {
   for (const entry of entries) {
     raft.log.append(entry)
     readClusterId(raft, entry)
+    bindToLog(raft, entry)
     if (entry.type === 'membership') {
       const membership = decodeMembership(entry.data)
       raft.memberships.append(entry.index, membership)
@@ -45,25 +47,6 @@ export function truncateLog(raft: RaftState, index: LogIndex): void {
   const { writing } = raft.effects
   if (writing !== null && writing.lastIndex >= index) writing.lastIndex = index - 1
   raft.trace?.({ type: 'entries-truncated', node: raft.id, term: raft.term, from: index })
-}
-
-/**
- * Replaces this node's only entry with the leader's first entry, if they name different voters.
- *
- * Each node writes its own first entry, always at the same position, so the consistency check cannot
- * compare them. They differ if a node is started with `membership` and then added to an existing
- * cluster. While it catches up, that node would count votes in a membership that never existed.
- */
-export function adoptFirstEntry(raft: RaftState, [first]: readonly Entry[]): void {
-  const { log, memberships, effects } = raft
-  if (first?.type !== 'membership' || log.firstIndex !== 1 || log.lastIndex !== 1) return
-  const membership = decodeMembership(first.data)
-  if (JSON.stringify(membership.voters) === JSON.stringify(memberships.current.voters)) return
-  log.truncate(1)
-  log.append(first)
-  memberships.reset(1, membership)
-  if (effects.writing !== null) effects.writing.lastIndex = 0
-  raft.trace?.({ type: 'membership-changed', node: raft.id, term: raft.term, membership })
 }
 
 /**

@@ -351,7 +351,8 @@ export class Raft {
     const { log, appliedIndex } = this.#raft
     const limit = options?.force === true ? index : compactableIndex(this.#raft)
     const upTo = Math.min(index, appliedIndex, limit)
-    return upTo > log.compacted.index ? log.compact(upTo) : null
+    // The first entry stays until there is a second one, because it may have to be replaced.
+    return upTo > Math.max(log.compacted.index, 1) ? log.compact(upTo) : null
   }
 
   // Methods that return the protocol's output.
@@ -537,18 +538,37 @@ export class Raft {
    * The members that reported a different cluster id. They reject all messages from this cluster.
    */
   get foreignMembers(): readonly NodeId[] {
-    return [...this.foreignNodes].filter((id) =>
+    return [...this.foreignNodes.keys()].filter((id) =>
       this.membership.peers.some((peer) => peer.id === id),
     )
   }
 
   /**
-   * Like `foreignMembers`, but includes non-members that have contacted this node.
+   * Like `foreignMembers`, but includes non-members that have contacted this node. Each value lists
+   * that node's initial voters if they are known to differ, and is otherwise null.
    *
    * @internal
    */
-  get foreignNodes(): ReadonlySet<NodeId> {
+  get foreignNodes(): ReadonlyMap<NodeId, readonly NodeId[] | null> {
     return this.#raft.foreignNodes
+  }
+
+  /**
+   * The initial voters of this node's cluster, or null if unknown.
+   *
+   * @internal
+   */
+  get initialVoters(): readonly NodeId[] | null {
+    return this.#raft.initialVoters
+  }
+
+  /**
+   * The initial voters that this node started with, if its leader has others. Otherwise null.
+   *
+   * @internal
+   */
+  get replacedVoters(): readonly NodeId[] | null {
+    return this.#raft.replacedVoters
   }
 
   /**

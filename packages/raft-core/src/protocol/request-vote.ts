@@ -4,6 +4,7 @@ import { type NodeId, ORIGIN, type Position } from '../types.ts'
 import { isBootstrapBlocked, isFirstElection, mayBootstrap } from './bootstrap.ts'
 import { ownCluster } from './cluster-id.ts'
 import { ignore, send, sendWhenDurable } from './effects.ts'
+import { needsFirstEntry, ownInitialVoters } from './initial-voters.ts'
 import { isLeaseGranted } from './lease.ts'
 import { isVoter, tally } from './quorum.ts'
 import {
@@ -22,7 +23,7 @@ import { membership, ownAddress, ownPriority, type RaftState } from './state.ts'
  */
 export function mayCampaign(raft: RaftState): boolean {
   const { memberships, commitIndex, id } = raft
-  if (raft.removedAt !== null) return false
+  if (raft.removedAt !== null || needsFirstEntry(raft)) return false
   return isVoter(memberships.current, id) || isVoter(memberships.committed(commitIndex), id)
 }
 
@@ -66,6 +67,7 @@ export function requestPreVote(
     address: ownAddress(raft),
     ...ownCluster(raft),
     priority: ownPriority(raft),
+    ...ownInitialVoters(raft),
   })
 }
 
@@ -87,6 +89,7 @@ export function requestVotes(raft: RaftState, { transfer }: { readonly transfer:
       transfer,
       address: ownAddress(raft),
       ...ownCluster(raft),
+      ...ownInitialVoters(raft),
     })
 }
 

@@ -2,6 +2,7 @@ import { decodeMembership, encodeMembership } from '../codec/records.ts'
 import { InvariantError } from '../errors.ts'
 import type { Membership } from '../types.ts'
 import { restoreBootstrap } from './bootstrap.ts'
+import { restoreBinding } from './initial-voters.ts'
 import { grantLease } from './lease.ts'
 import { appendToLog, resetLog } from './log-changes.ts'
 import { detectRemoval } from './removal.ts'
@@ -24,14 +25,16 @@ export function restart(raft: RaftState, { stored, bootstrap, appliedIndex }: Ra
       if (entry.index > snapshotIndex)
         raft.memberships.append(entry.index, decodeMembership(entry.data))
   raft.memberships.forgetBefore(appliedIndex)
+  restoreBinding(raft, stored)
   detectRemoval(raft)
   adoptTermOfLog(raft)
-  restoreBootstrap(raft)
-  const neverRan = stored.lastIndex === 0 && snapshot === null && stored.hardState.term === 0
+  const isEmpty = stored.lastIndex === 0 && snapshot === null
+  const neverRan = isEmpty && stored.hardState.term === 0
   // Leases are not persisted, so conservatively assume that this node granted a lease just before
   // it restarted.
   if (!neverRan) grantLease(raft)
-  if (neverRan && bootstrap !== null) bootstrapCluster(raft, bootstrap)
+  if (isEmpty && bootstrap !== null) bootstrapCluster(raft, bootstrap)
+  restoreBootstrap(raft)
 }
 
 /**
@@ -49,11 +52,11 @@ function adoptTermOfLog(raft: RaftState): void {
 
 /**
  * Writes the initial membership as the first log entry. The entry is committed immediately, because
- * every initial member writes an identical entry. From then on, the membership comes only from the
- * log.
+ * the nodes of a cluster agree on it (see initial-voters.ts). From then on, the membership comes only
+ * from the log. A node that has already run with an empty log keeps its term and its vote.
  */
 function bootstrapCluster(raft: RaftState, founders: Membership): void {
-  raft.term = 1
+  raft.term = Math.max(raft.term, 1)
   raft.effects.hardStateChanged = true
   appendToLog(raft, [{ index: 1, term: 1, type: 'membership', data: encodeMembership(founders) }])
   raft.commitIndex = 1

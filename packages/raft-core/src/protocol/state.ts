@@ -24,6 +24,8 @@ export interface RaftState {
   // Persistent state on all servers.
   /** The cluster id, or null if unknown (see cluster-id.ts). */
   clusterId: ClusterId | null
+  /** The initial voters that this node is bound to, or null if unknown (see initial-voters.ts). */
+  initialVoters: readonly NodeId[] | null
   term: Term
   votedFor: NodeId | null
   readonly log: Log
@@ -112,8 +114,15 @@ export interface RaftState {
    * disconnects from the sender.
    */
   readonly removedSenders: Map<NodeId, number>
-  /** Nodes that belong to another cluster, or are trying to bootstrap one: see cluster-id.ts. */
-  readonly foreignNodes: Set<NodeId>
+  /**
+   * Nodes that belong to another cluster, or are trying to bootstrap one: see cluster-id.ts. Each
+   * value lists that node's initial voters if they are known to differ, and is otherwise null.
+   */
+  readonly foreignNodes: Map<NodeId, readonly NodeId[] | null>
+  /** The voters in this node's own first entry, if its leader has other initial voters. */
+  replacedVoters: readonly NodeId[] | null
+  /** The id of the last cluster that was rejected for its initial voters (see initial-voters.ts). */
+  rejectedClusterId: ClusterId | null
   readonly bootstrap: Bootstrap
   /** The last log index at the previous tick. Later entries count as recent. */
   lastIndexAtTick: LogIndex
@@ -227,6 +236,7 @@ export function createState(init: RaftInit): RaftState {
     trace: init.trace ?? null,
     address: init.address ?? null,
     clusterId: stored.owner?.cluster ?? null,
+    initialVoters: null,
     term: stored.hardState.term,
     votedFor: stored.hardState.votedFor,
     log: new Log(stored),
@@ -259,7 +269,9 @@ export function createState(init: RaftInit): RaftState {
     takeOvers: new Map(),
     removedAt: null,
     removedSenders: new Map(),
-    foreignNodes: new Set(),
+    foreignNodes: new Map(),
+    replacedVoters: null,
+    rejectedClusterId: null,
     lastIndexAtTick: 0,
     bootstrap: {
       replied: new Set(),

@@ -10,6 +10,7 @@ import { answerProbe, isForeign, learnClusterId, rejectForeign } from './cluster
 import { adoptCommitIndex } from './commit.ts'
 import { ignore } from './effects.ts'
 import { handleHeartbeat, handleHeartbeatReply } from './heartbeat.ts'
+import { bindToLeader, hasOtherInitialVoters, rejectOtherInitialVoters } from './initial-voters.ts'
 import { campaignEarly, handleRankedPreVote } from './leader-down.ts'
 import { grantLease } from './lease.ts'
 import { handleMoved } from './address-change.ts'
@@ -44,6 +45,7 @@ export function step(raft: RaftState, message: ProtocolMessage): void {
     message: message.type,
   })
   if (message.to !== raft.id) return ignore(raft, message, 'addressed to another node')
+  if (hasOtherInitialVoters(raft, message)) return rejectOtherInitialVoters(raft, message)
   if (isForeign(raft, message)) return rejectForeign(raft, message)
   if (isRemoved(raft, message.from)) return rejectRemoved(raft, message)
   if (raft.foreignNodes.size > 0) raft.foreignNodes.delete(message.from)
@@ -164,6 +166,7 @@ function follow(raft: RaftState, message: ProtocolMessage): boolean {
   }
   becomeFollower(raft, raft.term, message.from)
   learnClusterId(raft, message)
+  bindToLeader(raft, message)
   raft.electionElapsed = 0
   grantLease(raft)
   return true
