@@ -2,11 +2,14 @@ import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
 import { runClients } from './client-scenario.ts'
 import { Deployment } from './deployment.ts'
+import { runDifferentLists } from './different-lists.ts'
 import { type Scenario, SCENARIOS } from './scenarios.ts'
 
 const MAX_RUN_TIMEOUTS = 1_000
 /** The seeds that are multiples of this number run clients instead of a configuration mistake. */
 const CLIENTS_EVERY = 10
+/** The seeds that end in this digit start the initial members with different lists. */
+const DIFFERENT_LISTS_DIGIT = 5
 /** A lease lasts at least a second, which would take many ticks with the usual election timeout. */
 const CLIENT_SETTINGS = { tickMs: 50, electionMs: 500, maxMessageBytes: 2 ** 20 }
 
@@ -20,16 +23,20 @@ export function simulateCore(options: {
   const world = hasClients
     ? new World(seed, traceLines, { snapshotEntries: 15 }, CLIENT_SETTINGS)
     : new World(seed, traceLines)
-  const [scenario, mistake] = hasClients
-    ? ['clients']
-    : world.random.pick(Object.entries(SCENARIOS))
+  const [scenario, run] = pickScenario(world, seed)
   world.record(`scenario: ${scenario}`, 'starts')
   world.clock.after(MAX_RUN_TIMEOUTS * world.timing.electionMs, () =>
     world.violated('liveness', 'the scenario did not finish'),
   )
-  const deployment = new Deployment(world)
-  const work = mistake ? operate(deployment, mistake) : runClients(deployment)
-  return world.run(work, { seed, plan: { scenario, ...world.plan } })
+  return world.run(run(), { seed, plan: { scenario, ...world.plan } })
+}
+
+function pickScenario(world: World, seed: number): readonly [string, () => Promise<void>] {
+  if (seed % CLIENTS_EVERY === 0) return ['clients', () => runClients(new Deployment(world))]
+  if (seed % 10 === DIFFERENT_LISTS_DIGIT)
+    return ['different lists', () => runDifferentLists(world)]
+  const [name, mistake] = world.random.pick(Object.entries(SCENARIOS))
+  return [name, () => operate(new Deployment(world), mistake)]
 }
 
 async function operate(deployment: Deployment, scenario: Scenario): Promise<void> {
