@@ -18,11 +18,18 @@ export class ConflictWarnings {
   readonly #warn: Warn
   readonly #reported = new Set<NodeId>()
   #hasReportedReplacement = false
+  readonly #isGroup: boolean
   #blockedTicks = 0
   /** The cluster that blocked bootstrap at the previous tick. */
   #existing: ClusterId | null = null
 
-  constructor(raft: Raft, options: Pick<NodeOptions, 'electionTicks'>, warn: Warn) {
+  constructor(
+    raft: Raft,
+    options: Pick<NodeOptions, 'electionTicks'>,
+    warn: Warn,
+    isGroup: boolean,
+  ) {
+    this.#isGroup = isGroup
     this.#raft = raft
     this.#options = options
     this.#warn = warn
@@ -36,7 +43,8 @@ export class ConflictWarnings {
       this.#reported.add(other)
       const isMember = membership.peers.some((peer) => peer.id === other)
       const cause = theirVoters && initialVoters ? describeCause(theirVoters, initialVoters) : ''
-      this.#warn(describeForeign(id, JSON.stringify(other), isMember) + cause)
+      const describe = this.#isGroup ? describeForeignReplica : describeForeign
+      this.#warn(describe(id, JSON.stringify(other), isMember) + cause)
     }
     if (replacedVoters !== null && initialVoters !== null && !this.#hasReportedReplacement) {
       this.#hasReportedReplacement = true
@@ -44,7 +52,7 @@ export class ConflictWarnings {
     }
     this.#blockedTicks = blockers === null || leader !== null ? 0 : this.#blockedTicks + 1
     if (blockers !== null && this.#blockedTicks === LEADER_TIMEOUTS * this.#options.electionTicks)
-      this.#warn(describeBlocked(id, blockers))
+      this.#warn(describeBlocked(id, blockers, this.#isGroup))
     const { clusterId } = this.#raft
     if (this.#existing !== null && clusterId !== null && clusterId !== this.#existing)
       this.#warn(
@@ -63,6 +71,14 @@ function describeForeign(id: NodeId, other: string, isMember: boolean): string {
     : `node ${id} rejects ${other}, which lists it as a member but belongs to another cluster or is ` +
         `bootstrapping one. If ${other} should join this cluster, call addMember on the leader; ` +
         'its storage must not have data from another cluster'
+}
+
+function describeForeignReplica(id: NodeId, other: string): string {
+  return (
+    `node ${id} rejects ${other}, which belongs to another group of the same name, so the group was ` +
+    'probably created twice. Both keep their own data. Decide which one to keep, and delete the ' +
+    'other on one of its members'
+  )
 }
 
 function describeCause(theirs: readonly NodeId[], own: readonly NodeId[]): string {
@@ -84,7 +100,13 @@ function describeReplacement(
   )
 }
 
-function describeBlocked(id: NodeId, blockers: readonly NodeId[]): string {
+function describeBlocked(id: NodeId, blockers: readonly NodeId[], isGroup: boolean): string {
+  if (isGroup)
+    return (
+      `node ${id} does not bootstrap the group, because it already exists at ` +
+      `${blockers.join(' or ') || 'another process'}. It waits for that group's leader. If ${id} ` +
+      'should be a member and is not, add it there'
+    )
   return (
     `node ${id} does not bootstrap a new cluster, because another cluster already exists at ` +
     `${blockers.join(' or ') || 'a node that has contacted it'}. It waits for that cluster's ` +

@@ -139,7 +139,12 @@ export class RunLoop<Result> {
     const shared = { scheduler, ticker, lifetime, writes, applier, snapshots }
     this.#snapshots = new Snapshots({ ...parts, ...shared })
     this.#watchers = new Watchers(raft)
-    this.#conflicts = new ConflictWarnings(raft, options, parts.warn)
+    this.#conflicts = new ConflictWarnings(
+      raft,
+      options,
+      parts.warn,
+      transport.raftGroup !== undefined,
+    )
     this.#commitIndexAtStart = raft.applicableIndex
     this.#activity =
       transport.raftGroup?.attach({
