@@ -17,6 +17,7 @@ export {
   type Stream,
 } from './call/carrier.ts'
 export { Clock, ENVIRONMENT } from './call/clock.ts'
+export { isClientShutdown } from './call/client-error.ts'
 export { hasCode, hasMessage, isFull, isOutage } from './call/error-kinds.ts'
 export {
   findLocalMember,

@@ -4,7 +4,7 @@ import { EtcdError } from '@coracle/etcd-protocol/errors'
 import { omitUndefined } from '../arguments.ts'
 import { onAbort } from './abort.ts'
 import type { Carrier, Connection, Metadata, PendingCall, Stream } from './carrier.ts'
-import { ClientError } from './client-error.ts'
+import { ClientError, markShutdown } from './client-error.ts'
 import { after, type Environment } from './environment.ts'
 import type { Login } from './login.ts'
 import {
@@ -87,7 +87,7 @@ export class Attempts implements Disposable {
     this.#expireAfter(timeoutMs)
     this.endWith(signal)
     this.#releases.push(
-      onAbort(ended, () => this.#finish(this.#errorOf(ended.reason as EtcdError))),
+      onAbort(ended, () => this.#finish(markShutdown(this.#errorOf(ended.reason as EtcdError)))),
     )
   }
 

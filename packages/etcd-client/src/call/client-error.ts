@@ -50,3 +50,19 @@ export class ClientError extends EtcdError {
 export function is(error: unknown, known: EtcdError): boolean {
   return error instanceof EtcdError && error.message === known.message
 }
+
+/** Shared by all copies of this package. */
+const SHUTDOWN = Symbol.for('@coracle/etcd-client/shutdown')
+
+/** Marks an error as caused by the client's shutdown. */
+export function markShutdown(error: ClientError): ClientError {
+  return Object.defineProperty(error, SHUTDOWN, { value: true })
+}
+
+/**
+ * Whether a call failed because the client or its in-process server was closed, so that no retry
+ * can succeed. The status code is not enough, because a remote member that restarts sends the same.
+ */
+export function isClientShutdown(error: unknown): boolean {
+  return error instanceof ClientError && SHUTDOWN in error
+}

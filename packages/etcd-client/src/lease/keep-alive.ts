@@ -7,7 +7,7 @@ import { type EtcdError, leaseNotFound } from '@coracle/etcd-protocol/errors'
 import { onAbort } from '../call/abort.ts'
 import { detached } from '../call/async-context.ts'
 import type { Caller } from '../call/caller.ts'
-import { ClientError, is } from '../call/client-error.ts'
+import { ClientError, is, markShutdown } from '../call/client-error.ts'
 import { after } from '../call/environment.ts'
 import type { CallOptions } from '../call/options.ts'
 import { withPrintableIds } from '../printable.ts'
@@ -132,7 +132,7 @@ function keepAlive(
 
   detached(() => confirm(grantSentAt))
   const leaveClient = onAbort(caller.ended, () =>
-    ended.abort(new ClientError(caller.ended.reason as EtcdError)),
+    ended.abort(markShutdown(new ClientError(caller.ended.reason as EtcdError))),
   )
   onAbort(signal, () => {
     stopExpiry()
