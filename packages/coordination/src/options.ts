@@ -16,7 +16,8 @@ export interface CoordinationOptions {
    * - A campaign fails, or leadership is lost.
    * - A lock cannot be released.
    * - The database is full.
-   * - A scheduled job throws or reaches `maxAttempts`.
+   * - A lock or election is blocked by an unrelated key under its `NAME/` prefix.
+   * - A scheduled job throws, times out, is overdue or reaches `maxAttempts`.
    * - A schedule's last run time is in the future.
    *
    * If the callback throws, the affected call rejects with that error. If its promise rejects, a
@@ -133,4 +134,10 @@ export function checkOptions(options: unknown, known: readonly string[]): void {
 export function checkChoice(name: string, value: string, choices: readonly string[]): void {
   if (!choices.includes(value))
     throw new TypeError(`${name} must be '${choices.join("' or '")}', not ${value}`)
+}
+
+export function checkLimit(name: string, value: number): void {
+  checkType(name, value, 'number')
+  if (value < 1 || Math.floor(value) !== value)
+    throw new RangeError(`${name} must be a positive integer or Infinity, not ${value}`)
 }

@@ -31,6 +31,7 @@ export class QueueEntry {
   /** The fencing token, which is the key's create revision. It is 0 until the key is created. */
   #token = 0
   #watching: Promise<void> | undefined
+  #hasReportedKey = false
 
   constructor(lock: Lock, lease: StoreLease) {
     this.#lock = lock
@@ -91,7 +92,7 @@ export class QueueEntry {
   async predecessor(signal: AbortSignal): Promise<SeenKey | null> {
     const { etcd, name } = this.#lock
     const lastTwo = { sortBy: 'createRevision', order: 'descending', limit: 2 } as const
-    const options = { ...lastTwo, maxCreateRevision: this.#token, keysOnly: true, signal }
+    const options = { ...lastTwo, maxCreateRevision: this.#token, signal }
     const { pairs, revision } = await retry(
       this.#lock.clock,
       () => etcd.range({ prefix: `${name}/` }, options),
@@ -100,6 +101,7 @@ export class QueueEntry {
     const [own, before] = pairs
     this.#check(own ?? null)
     if (before === undefined) return null
+    this.#reportIfUnrelated(before)
     return { key: before.key, createRevision: before.createRevision, revision }
   }
 
@@ -141,6 +143,24 @@ export class QueueEntry {
         error,
       )
     }
+  }
+
+  /**
+   * Reports a key that no lock request created, and that may therefore never leave the queue. Such
+   * a key can also have a lease, as the session keys of a database do.
+   */
+  #reportIfUnrelated({ keyText, lease }: Pair): void {
+    if (this.#hasReportedKey || lease === undefined) return
+    const { name, report } = this.#lock
+    // The elections of the `etcd3` package write the lease ID in decimal.
+    const lockKeys = [16, 10].map((radix) => `${name}/${lease.toString(radix)}`)
+    if (lease !== 0n && lockKeys.includes(keyText)) return
+    this.#hasReportedKey = true
+    const problem = lease === 0n ? 'has no lease, so it never expires' : 'is not a lock key'
+    report(
+      `blocked by the key ${keyText}, which ${problem}`,
+      `every key under ${name}/ counts as a waiter, so choose another name or prefix, or move those keys`,
+    )
   }
 
   #check(own: Pair | null): void {

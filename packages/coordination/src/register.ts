@@ -1,6 +1,6 @@
 /** Keeps a key in the store for as long as this process runs, as for service discovery. */
 import { Code, type EtcdClient } from '@coracle/etcd-client'
-import { AbortScope, checkType } from '@coracle/etcd-client/carrier'
+import { AbortScope, checkType, isClientShutdown } from '@coracle/etcd-client/carrier'
 import { checkOptions, type Lock, type RegisterOptions, settingsOf } from './options.ts'
 import { SHORT_RELEASE_MS, waitForDeletion } from './queue-entry.ts'
 import type { LocalStore, StoreLease } from './store.ts'
@@ -12,7 +12,7 @@ import { hasStoreCode, isAbortOf, retryWhileFull } from './waiting.ts'
  *
  * Retries indefinitely if the cluster is unavailable or full. When the signal aborts, deletes the
  * key and resolves, after at most one second. Rejects if a request fails permanently, for example
- * because the client or the store was closed.
+ * because the client, its in-process server or the store was closed.
  *
  * @example
  * ```ts
@@ -56,7 +56,7 @@ async function registerUntilLost(target: Lock, value: string, stop: AbortSignal)
     const isLost = lease.ended.aborted || hasStoreCode(error, Code.NOT_FOUND)
     if (stop.aborted || !isLost) throw error
     // A store that has stopped also ends its leases. The next request reports that.
-    if (lease.ended.reason?.code === 'STOPPED') return
+    if (lease.ended.reason?.code === 'STOPPED' || isClientShutdown(lease.ended.reason)) return
     report('the lease was lost, so the key will be registered again', error)
   } finally {
     // A lease that has ended may still hold the key. Leave it, so that the key does not disappear

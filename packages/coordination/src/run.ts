@@ -1,7 +1,9 @@
 /** Runs a scheduled job once and determines whether it completed. */
+import { AbortScope } from '@coracle/etcd-client/carrier'
 import type { Grant } from './grant.ts'
 import type { Lock } from './options.ts'
-import { isAbortOf } from './waiting.ts'
+import type { NextRunAfter } from './ticks.ts'
+import { isAbortOf, pauseUntil } from './waiting.ts'
 
 export interface Run extends Grant {
   /**
@@ -17,14 +19,29 @@ export interface ScheduledRun extends Run {
   readonly attempt: number
 }
 
+export type Job = (run: ScheduledRun) => unknown
+
+export interface RunRules {
+  readonly nextRunAfter: NextRunAfter
+  /** Whether the schedule is `at-least-once`. */
+  readonly isRepeatable: boolean
+  readonly retry: boolean
+  readonly maxAttempts: number
+  readonly timeoutMs: number
+}
+
+/** Shorter runs are never overdue, so that a frequent schedule does not report every slow run. */
+const MIN_OVERDUE_MS = 10_000
+
 /**
  * The outcome of running a job:
  * - `finished`: the run is complete.
  * - `finished-if-held`: the run is complete only if this process is still the leader. Otherwise the
  *   job's writes may have been rejected.
  * - `interrupted`: the job may have stopped early.
+ * - `retry`: the job failed, and must run again after a delay.
  */
-type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted'
+type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted' | 'retry'
 
 /**
  * Runs the job and determines whether it completed.
@@ -35,14 +52,19 @@ type RunOutcome = 'finished' | 'finished-if-held' | 'interrupted'
  */
 export async function runJob(
   lock: Lock,
-  job: (run: ScheduledRun) => unknown,
+  job: Job,
   run: ScheduledRun,
-): Promise<RunOutcome> {
-  const { signal, held, token } = run
-  const time = run.tick.toISOString()
+  rules: RunRules,
+): Promise<{ readonly outcome: RunOutcome; readonly isTimedOut: boolean }> {
+  const { held, token } = run
+  const { timeoutMs } = rules
+  using running = new AbortScope()
+  using limited = timeoutMs === Infinity ? null : new AbortScope(run.signal)
+  const signal = limited?.signal ?? run.signal
   let mayHaveStopped = false
   let mayBeFenced = false
-  try {
+  let isTimedOut = false
+  const call = async (): Promise<unknown> =>
     await job({
       ...run,
       get signal() {
@@ -58,10 +80,56 @@ export async function runJob(
         return token
       },
     })
-  } catch (error) {
-    mayHaveStopped = mayBeFenced = true
-    if (!isAbortOf(signal, error)) lock.report(`the run scheduled for ${time} failed`, error)
+  const timeOut = async (): Promise<never> => {
+    await lock.clock.sleepOrThrow(timeoutMs, running.signal)
+    isTimedOut = true
+    throw new DOMException(`the job timed out after ${timeoutMs} ms`, 'TimeoutError')
   }
-  if (mayHaveStopped && signal.aborted) return 'interrupted'
-  return mayBeFenced ? 'finished-if-held' : 'finished'
+  const working = Promise.race(limited === null ? [call()] : [call(), timeOut()])
+  const settled = Promise.allSettled([working])
+  await Promise.race([settled, reportOverdue(lock, run, rules, running.signal)])
+  const [result] = await settled
+  if (result.status === 'rejected') {
+    limited?.abort(result.reason)
+    return { outcome: reportFailure(lock, run, rules, result.reason), isTimedOut }
+  }
+  if (mayHaveStopped && signal.aborted) return { outcome: 'interrupted', isTimedOut }
+  return { outcome: mayBeFenced ? 'finished-if-held' : 'finished', isTimedOut }
+}
+
+/** Reports a run that is still active when the next tick is due. Rejects when `signal` aborts. */
+async function reportOverdue(
+  { clock, report }: Lock,
+  { tick }: ScheduledRun,
+  { nextRunAfter }: RunRules,
+  signal: AbortSignal,
+): Promise<void> {
+  const startedAt = clock.date()
+  await clock.sleepOrThrow(MIN_OVERDUE_MS, signal)
+  await pauseUntil(clock, nextRunAfter(Math.max(startedAt, tick.getTime())), signal)
+  report(
+    `the run scheduled for ${tick.toISOString()} is overdue, and blocks later runs`,
+    `it has been running since ${new Date(startedAt).toISOString()}; use timeoutMs to limit a run`,
+  )
+}
+
+/** Reports a job's error with its consequence for the tick, and returns the matching outcome. */
+function reportFailure(
+  { report }: Lock,
+  { tick, attempt, signal }: ScheduledRun,
+  { isRepeatable, retry, maxAttempts }: RunRules,
+  error: unknown,
+): RunOutcome {
+  const failed = `the run scheduled for ${tick.toISOString()} failed`
+  if (signal.aborted || !isRepeatable) {
+    if (!isAbortOf(signal, error)) report(failed, error)
+    return 'interrupted'
+  }
+  if (retry && attempt < maxAttempts) {
+    report(`${failed} at attempt ${attempt}, and will be retried`, error)
+    return 'retry'
+  }
+  const reason = retry ? `maxAttempts is ${maxAttempts}` : 'set retry: true to retry failed runs'
+  report(`${failed}, and its tick was dropped (${reason})`, error)
+  return 'finished-if-held'
 }

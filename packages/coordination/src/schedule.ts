@@ -1,11 +1,20 @@
 /** Scheduled jobs, run by the elected leader. */
 import { checkType } from '@coracle/etcd-client/carrier'
 import { Cursor } from './cursor.ts'
+import type { Grant } from './grant.ts'
 import { lead } from './lead.ts'
-import { checkChoice, checkOptions, type LeadOptions, type Lock } from './options.ts'
-import { runJob, type ScheduledRun } from './run.ts'
-import { MAX_SKEW_MS, nextStep, type Rules } from './step.ts'
-import { fingerprint, type Missed, parseSchedule, type Timetable } from './ticks.ts'
+import { checkChoice, checkLimit, checkOptions, type LeadOptions, type Lock } from './options.ts'
+import { type Job, runJob, type RunRules } from './run.ts'
+import { nextStep, type Rules } from './step.ts'
+import {
+  fingerprint,
+  isMissed,
+  MAX_LATE_MS,
+  type Missed,
+  parseSchedule,
+  type Timetable,
+} from './ticks.ts'
+import { pauseUntil } from './waiting.ts'
 
 export type ScheduleOptions = Timetable &
   LeadOptions & {
@@ -22,86 +31,113 @@ export type ScheduleOptions = Timetable &
     /** The catch-up policy for missed runs. Default `latest`. */
     readonly missed?: Missed
     /**
-     * Maximum attempts per scheduled run. If every attempt is interrupted, the scheduler skips the
-     * run and calls `onError`. A positive integer or Infinity. Default 5.
+     * Whether to retry a run that throws or times out, up to `maxAttempts`. The delay starts at one
+     * second, and doubles up to one minute. Later ticks wait, and `missed` selects which of them
+     * run. Requires `at-least-once`. Default false, which drops the tick.
+     */
+    readonly retry?: boolean
+    /**
+     * Maximum attempts per scheduled run. If every attempt fails or is interrupted, the scheduler
+     * drops the tick and calls `onError`. A positive integer or Infinity. Default 5.
      */
     readonly maxAttempts?: number
+    /**
+     * Timeout per attempt, in milliseconds. On timeout the attempt fails and its signal aborts. The
+     * scheduler stops waiting for the job, and releases leadership before the next run, which
+     * invalidates the job's `held` and `token`. A positive integer or Infinity. Default Infinity.
+     */
+    readonly timeoutMs?: number
   }
 
-/**
- * Maximum time to sleep before checking the clock again. A single long timer would not notice
- * system clock changes, and would overflow after 24 days.
- */
-const MAX_PAUSE_MS = 10_000
+const FIRST_BACKOFF_MS = 1_000
+const MAX_BACKOFF_MS = 60_000
 
-export function schedule(
-  lock: Lock,
-  options: ScheduleOptions,
-  job: (run: ScheduledRun) => unknown,
-): Promise<void> {
+export async function schedule(lock: Lock, options: ScheduleOptions, job: Job): Promise<void> {
   const rules = parseRules(options)
   checkType('job', job, 'function')
-  const isRepeatable = options.runs === 'at-least-once'
-
-  return lead(lock, options, async (grant) => {
-    const cursor = new Cursor(lock, grant)
-    for (;;) {
-      grant.signal.throwIfAborted()
-      const step = nextStep(await cursor.read(), lock.clock.date(), rules)
-      if (step.type === 'end') return
-      if (step.type === 'move') {
-        if (step.warning) lock.report(step.warning.consequence, step.warning.reason)
-        await cursor.move(step.to)
-        continue
-      }
-      const { tick, attempt, scheduleHash } = step
-      if (!(await pauseUntil(lock, tick, grant.signal))) continue
-      if (!(await cursor.move({ tick, scheduleHash, attempts: isRepeatable ? attempt : 0 })))
-        continue
-      const outcome = await runJob(lock, job, { ...grant, tick: new Date(tick), attempt })
-      if (isRepeatable && outcome !== 'interrupted')
-        await cursor.finish(
-          { tick, scheduleHash, attempts: 0 },
-          outcome === 'finished' ? [] : [grant.held],
-        )
-    }
-  })
+  let hasEnded = false
+  while (!options.signal?.aborted) {
+    await lead(lock, options, async (grant) => {
+      hasEnded = (await runTicks(lock, grant, job, rules)) === 'ended'
+    })
+    if (hasEnded) return
+  }
 }
 
-function parseRules(options: ScheduleOptions): Rules {
+/**
+ * Runs the job at each scheduled time. Also returns after a timeout, because the job may still be
+ * running: the caller then releases leadership, which invalidates the job's `held` and `token`.
+ */
+async function runTicks(
+  lock: Lock,
+  grant: Grant,
+  job: Job,
+  rules: Rules & RunRules,
+): Promise<'ended' | 'timed-out'> {
+  const { clock } = lock
+  const { isRepeatable } = rules
+  const cursor = new Cursor(lock, grant)
+  for (;;) {
+    grant.signal.throwIfAborted()
+    const step = nextStep(await cursor.read(), clock.date(), rules)
+    if (step.type === 'end') return 'ended'
+    if (step.type === 'move') {
+      if (step.warning) lock.report(step.warning.consequence, step.warning.reason)
+      await cursor.move(step.to)
+      continue
+    }
+    const { tick, attempt, scheduleHash } = step
+    const passed = { tick, scheduleHash, attempts: 0 }
+    const isStale = (): boolean => attempt === 1 && isMissed(tick, clock.date(), rules)
+    if (!(await pauseUntil(clock, tick, grant.signal)) || isStale()) continue
+    const dueAt = clock.date()
+    if (!(await cursor.move(isRepeatable ? { ...passed, attempts: attempt } : passed))) continue
+    // The write can take days if the database is full. Ignore short delays, because otherwise a
+    // slow cluster would never run a frequent schedule.
+    if (clock.date() - dueAt > MAX_LATE_MS && isStale()) {
+      await cursor.move(passed)
+      continue
+    }
+    const run = { ...grant, tick: new Date(tick), attempt }
+    const { outcome, isTimedOut } = await runJob(lock, job, run, rules)
+    if (outcome === 'retry') {
+      const backoffMs = Math.min(FIRST_BACKOFF_MS * 2 ** (attempt - 1), MAX_BACKOFF_MS)
+      await clock.sleepOrThrow(backoffMs, grant.signal)
+    } else if (isRepeatable && outcome !== 'interrupted') {
+      await cursor.finish(passed, outcome === 'finished' ? [] : [grant.held])
+    }
+    if (isTimedOut) return 'timed-out'
+  }
+}
+
+function parseRules(options: ScheduleOptions): Rules & RunRules {
   checkOptions(options, [
     'cron',
     'timeZone',
     'next',
     'runs',
     'missed',
+    'retry',
     'maxAttempts',
+    'timeoutMs',
     'signal',
     'value',
   ])
-  const { runs, missed = 'latest', maxAttempts = 5 } = options
+  const { runs, missed = 'latest', retry = false, maxAttempts = 5, timeoutMs = Infinity } = options
   checkChoice('runs', runs, ['at-most-once', 'at-least-once'])
   checkChoice('missed', missed, ['skip', 'latest', 'all'])
-  checkType('maxAttempts', maxAttempts, 'number')
-  if (maxAttempts < 1 || Math.floor(maxAttempts) !== maxAttempts)
-    throw new RangeError(`maxAttempts must be a positive integer or Infinity, not ${maxAttempts}`)
+  checkType('retry', retry, 'boolean')
+  checkLimit('maxAttempts', maxAttempts)
+  checkLimit('timeoutMs', timeoutMs)
+  const isRepeatable = runs === 'at-least-once'
+  if (retry && !isRepeatable) throw new TypeError("retry requires runs: 'at-least-once'")
   return {
     nextRunAfter: parseSchedule(options),
     scheduleHash: fingerprint(options),
     missed,
+    isRepeatable,
+    retry,
     maxAttempts,
+    timeoutMs,
   }
-}
-
-/**
- * Sleeps until `time`. Returns false if the clock jumps backwards, in which case the caller must
- * recompute the next run time.
- */
-async function pauseUntil({ clock }: Lock, time: number, signal: AbortSignal): Promise<boolean> {
-  const began = clock.date()
-  for (let now = began; now < time; now = clock.date()) {
-    if (now < began - MAX_SKEW_MS) return false
-    await clock.sleepOrThrow(Math.min(time - now, MAX_PAUSE_MS), signal)
-  }
-  return true
 }

@@ -8,7 +8,10 @@ import type {
 } from '@coracle/etcd-client'
 import { ENVIRONMENT, type Environment } from '@coracle/etcd-client/carrier'
 
-export type Pair = Pick<ClientPair, 'key' | 'keyText' | 'text' | 'createRevision' | 'modRevision'>
+export type Pair = Pick<
+  ClientPair,
+  'key' | 'keyText' | 'text' | 'createRevision' | 'modRevision'
+> & { readonly lease?: bigint }
 type Keys = Bytes | { readonly prefix: Bytes }
 type Signal = { readonly signal?: AbortSignal }
 type Operation =
@@ -63,7 +66,6 @@ interface QueueOptions extends Pick<CallOptions, 'signal'> {
   readonly order?: 'descending'
   readonly maxCreateRevision?: number
   readonly limit?: number
-  readonly keysOnly?: boolean
 }
 
 export type StoreLease = Lease<{ readonly timeoutMs: number }>

@@ -27,12 +27,17 @@ export type Timetable =
 
 /**
  * The catch-up policy for missed runs. A run is missed if there is no leader at its scheduled time,
- * or if the previous run is still active.
+ * if the previous run is still active, or if the leader was suspended or its clock jumped past it.
  */
 export type Missed = 'skip' | 'latest' | 'all'
 
 /** Returns the next run time following the given time, or Infinity if there are no more runs. */
 export type NextRunAfter = (after: number) => number
+
+/** A run that starts at most this late is on time, even if the next run is already due. */
+const TIMER_TOLERANCE_MS = 1_000
+/** With `skip`, the maximum delay of a run that the leader was waiting for. */
+export const MAX_LATE_MS = 60_000
 
 export function parseSchedule({ cron, timeZone, next }: Timetable): NextRunAfter {
   if (next === undefined) return parseSchedule({ next: parseCron(cron, timeZone) })
@@ -74,6 +79,19 @@ export function selectNextRun(
     else high = middle
   }
   return nextRunAfter(low)
+}
+
+/**
+ * Whether the catch-up policy now excludes a run that was selected earlier, for example because the
+ * process was suspended or the clock jumped forward.
+ */
+export function isMissed(
+  tick: number,
+  now: number,
+  { nextRunAfter, missed }: { readonly nextRunAfter: NextRunAfter; readonly missed: Missed },
+): boolean {
+  if (missed === 'all' || now - tick <= TIMER_TOLERANCE_MS) return false
+  return nextRunAfter(tick) <= now || (missed === 'skip' && now - tick > MAX_LATE_MS)
 }
 
 function parseCron(expression: string, timeZone = 'UTC'): (after: Date) => Date | null {

@@ -1,6 +1,13 @@
 /** Retry policy. When aborted, a retry loop rejects with the signal's reason. */
 import { ClientError, Code } from '@coracle/etcd-client'
-import { type Clock, isFull, isOutage, onAbort } from '@coracle/etcd-client/carrier'
+import {
+  type Clock,
+  isClientShutdown,
+  isFull,
+  isOutage,
+  onAbort,
+} from '@coracle/etcd-client/carrier'
+import { MAX_SKEW_MS } from './step.ts'
 
 /**
  * Delay between retries. A short fixed delay is enough, because the etcd client also applies its
@@ -14,8 +21,18 @@ export const RETRY_MS = 250
  */
 const FULL_RETRY_MS = 1_000
 
-/** Like `isOutage`, but also recognizes the errors of a `KvStore`. */
+/**
+ * Maximum time to sleep before checking the clock again. A single long timer would not notice
+ * system clock changes, and would overflow after 24 days.
+ */
+const MAX_PAUSE_MS = 10_000
+
+/**
+ * Like `isOutage`, but also recognizes the errors of a `KvStore`, and excludes those of a client
+ * whose in-process server has closed.
+ */
 export function isStoreOutage(error: unknown): boolean {
+  if (isClientShutdown(error)) return false
   return isOutage(error) || hasStoreCode(error, Code.UNAVAILABLE)
 }
 
@@ -96,4 +113,21 @@ export function afterGrace(
       stopTimer()
     },
   }
+}
+
+/**
+ * Sleeps until `time`. Returns false if the clock jumps backwards, in which case the caller must
+ * recompute the next run time.
+ */
+export async function pauseUntil(
+  clock: Clock,
+  time: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const began = clock.date()
+  for (let now = began; now < time; now = clock.date()) {
+    if (now < began - MAX_SKEW_MS) return false
+    await clock.sleepOrThrow(Math.min(time - now, MAX_PAUSE_MS), signal)
+  }
+  return true
 }

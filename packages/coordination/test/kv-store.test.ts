@@ -84,3 +84,20 @@ test('the rejection of an async onError causes a warning, and the schedule conti
   await running
   expect(warn.mock.calls[0]?.[0]).toMatch(/^onError failed with Error: bug .*no data$/)
 })
+
+test.each([
+  ['has no lease, so it never expires', false],
+  ['is not a lock key', true],
+])('a waiter reports a blocking key that %s, and keeps waiting', async (problem, hasLease) => {
+  const [kv] = (await startStores()).stores
+  const reported: string[] = []
+  const { lock, tryLock } = coordination(kv, { onError: ({ message }) => reported.push(message) })
+  for (const key of ['shop/a', 'shop/b'])
+    await kv.put(key, '', hasLease ? { lease: await kv.lease(60) } : {})
+  expect(await tryLock('shop', () => {})).toEqual({ acquired: false })
+  const waiting = lock('shop', () => 'ran')
+  for (const key of ['shop/b', 'shop/a']) await sleep(500).then(() => kv.delete(key))
+  expect(await waiting).toBe('ran')
+  const expected = expect.stringContaining(`shop: blocked by the key shop/b, which ${problem}`)
+  expect(reported).toEqual([expected, expected])
+})
