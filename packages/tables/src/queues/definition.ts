@@ -165,7 +165,7 @@ export interface WorkOptions {
   readonly timeoutMs?: number
   /**
    * Maximum number of attempts before a job moves to the dead-letter queue. An attempt also counts
-   * if the worker crashes or loses its lease. Default 10.
+   * if the worker crashes or loses its lease, but not if it fails with `INDEX_NOT_READY`. Default 10.
    */
   readonly maxAttempts?: number
   /**

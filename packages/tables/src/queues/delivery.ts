@@ -7,7 +7,13 @@ import type { Store } from '../commit/store.ts'
 import type { Context } from '../tables/context.ts'
 import { findParent, type NestingOptions } from '../tables/parent.ts'
 import type { Delivery } from './definition.ts'
-import { findDelay, JobError, type RetryPolicy, withFailure } from './failures.ts'
+import {
+  findDelay,
+  isWaitingForIndex,
+  JobError,
+  type RetryPolicy,
+  withFailure,
+} from './failures.ts'
 import type { JobStore } from './job-store.ts'
 import type { StoredJob } from './jobs.ts'
 
@@ -50,6 +56,9 @@ export interface Interruption {
   readonly isStop: () => boolean
 }
 
+/** The minimum delay before a job that needs an unfinished index runs again. */
+const MIN_INDEX_WAIT_MS = 1_000
+
 type Completion =
   | { readonly type: 'returned' | 'finished' }
   | { readonly type: 'threw' | 'threw-when-finished'; readonly error: unknown }
@@ -69,16 +78,20 @@ export async function deliver<Tables>(
   const uncounted = { ...job, attempts: job.attempts - 1 }
   if (job.attempts > maxAttempts)
     return await fail(deps, claimed, uncounted, new Error('its worker stopped or lost its claim'))
-  // Requeues the job without counting this attempt. Used on shutdown, so that frequent deployments
-  // do not exhaust `maxAttempts`.
-  const requeue = (): Promise<boolean> =>
-    unlessLost(retryTransient(() => jobs.reschedule(claimed, uncounted, 0)))
+  // Requeues the job without counting this attempt. Used on shutdown and during an index build, so
+  // that deployments do not exhaust `maxAttempts`.
+  const requeue = (delayMs = 0): Promise<boolean> =>
+    unlessLost(retryTransient(() => jobs.reschedule(claimed, uncounted, delayMs)))
   if (signal.aborted) return await requeue()
   const completion = await runHandler(deps, claimed, signal)
   if (completion.type !== 'threw') deps.counts.done++
   if (completion.type === 'returned')
     return await unlessLost(retryTransient(() => jobs.finish(claimed)))
   if (completion.type === 'threw') {
+    if (isWaitingForIndex(completion.error)) {
+      deps.store.warn(`jobs of ${jobs.name} are postponed until an index is ready`)
+      return await requeue(Math.max(deps.backoffMs, MIN_INDEX_WAIT_MS))
+    }
     const isInterrupted = isStop() && !(completion.error instanceof JobError)
     return await (isInterrupted ? requeue() : fail(deps, claimed, job, completion.error))
   }

@@ -2,7 +2,7 @@
 import { recognizeCopies } from '@coracle/etcd-client'
 import { checkType } from '@coracle/etcd-client/carrier'
 import { checkOptions } from '../base/checks.ts'
-import { formatError } from '../base/errors.ts'
+import { formatError, isTablesError } from '../base/errors.ts'
 import type { Job } from './definition.ts'
 
 /**
@@ -79,14 +79,28 @@ export function withFailure(before: Job, error: unknown, failedAt: number): Job 
   return { ...job, ...failure, ...(cause === '' ? {} : { cause }) }
 }
 
+/**
+ * Whether a handler failed because an index is being built. A call that timed out during a rebuild
+ * has that error as its cause. A JobError is the handler's own decision, so it takes precedence.
+ */
+export function isWaitingForIndex(error: unknown): boolean {
+  if (error instanceof JobError) return false
+  return [error, ...listCauses(error)].some((each) => isTablesError(each, 'INDEX_NOT_READY'))
+}
+
 function formatCauses(error: unknown): string {
-  const messages: string[] = []
+  const messages = listCauses(error).map(formatError)
+  return messages.filter((message) => message !== '').join(': ')
+}
+
+function listCauses(error: unknown): unknown[] {
+  const causes: unknown[] = []
   let cause = findCause(error)
-  for (let depth = 0; cause !== undefined && depth < MAX_CAUSES; depth++) {
-    messages.push(formatError(cause))
+  while (cause !== undefined && causes.length < MAX_CAUSES) {
+    causes.push(cause)
     cause = findCause(cause)
   }
-  return messages.filter((message) => message !== '').join(': ')
+  return causes
 }
 
 /**

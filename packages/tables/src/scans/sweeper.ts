@@ -35,6 +35,11 @@ const SWEEP_MS = 1_000
  */
 const PAUSE_MS = 10_000
 const MAX_REQUESTS_IN_FLIGHT = 10
+/**
+ * Growth of a reduced request size after each page, because later rows may be smaller. It is slow,
+ * because the rows of a rejected request wait for the next pass.
+ */
+const RECOVERY = 1.05
 
 interface Page {
   readonly range: Range
@@ -51,6 +56,7 @@ export class Sweeper {
   #reported: string | null = null
   /** The key of the first expired row that this pass could not delete because of its size. */
   #oversized: string | undefined
+  /** Fractional, so that a small limit can grow. */
   #maxRowsPerRequest = Infinity
 
   constructor(store: Store, table: string) {
@@ -126,6 +132,7 @@ export class Sweeper {
     await store.limits.keepFresh()
     const deletions = await planDeletions(attempt, catalog, index, due)
     await this.#sendAll(attempt, await this.#pack(attempt, deletions), signal)
+    this.#maxRowsPerRequest *= RECOVERY
     const last = due[limit - 1]
     if (last === undefined) return null
     const texts = [...attempt.reads.values(), ...deletions.flatMap(({ keys }) => keys)]
@@ -138,7 +145,7 @@ export class Sweeper {
     await this.#store.pacer.each(deletions, (deletion) => {
       if (this.#reservations.cover(attempt.snapshot, deletion.keys, Infinity)) return
       const last = requests.at(-1)
-      if (last && last.deletions.length < this.#maxRowsPerRequest && last.add(deletion)) return
+      if (last && last.deletions.length + 1 <= this.#maxRowsPerRequest && last.add(deletion)) return
       const request = new SweepRequest(attempt)
       if (request.add(deletion)) requests.push(request)
       else this.#oversized ??= deletion.keys[0]

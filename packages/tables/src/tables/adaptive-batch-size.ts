@@ -9,6 +9,11 @@ const STEP_MS = 50
  * factor, and at least `STEP_MS`. This keeps batches from shrinking on high-latency networks.
  */
 const OVERHEAD_FACTOR = 3
+/**
+ * After this many batches, a batch of one row measures the commit latency again. A larger batch
+ * cannot replace the fastest time, because the budget and the size would then raise each other.
+ */
+const BATCHES_PER_PROBE = 16
 const GROWTH = 4
 /**
  * The growth factor for the batch size after a failure. It is small because each failed batch
@@ -24,7 +29,9 @@ export class AdaptiveBatchSize {
    */
   #rows = 1
   #ceiling = Infinity
+  /** The duration of the fastest batch since the last probe, including that probe. */
   #fastestMs = Infinity
+  #batchesSinceProbe = 0
 
   constructor(store: Store) {
     this.#store = store
@@ -41,7 +48,7 @@ export class AdaptiveBatchSize {
       const begin = (): number => {
         if (began !== undefined) this.#halve()
         began = clock.now()
-        return Math.floor(this.#rows)
+        return this.#isProbe ? 1 : Math.floor(this.#rows)
       }
       try {
         const result = await transact(begin)
@@ -54,12 +61,24 @@ export class AdaptiveBatchSize {
     }
   }
 
+  get #isProbe(): boolean {
+    return this.#rows < 2 || this.#batchesSinceProbe >= BATCHES_PER_PROBE
+  }
+
   #halve(): void {
     this.#rows = this.#ceiling = Math.max(1, this.#rows / 2)
   }
 
   #adapt(tookMs: number): void {
-    this.#fastestMs = Math.min(this.#fastestMs, tookMs)
+    if (this.#isProbe) {
+      this.#fastestMs = tookMs
+      this.#batchesSinceProbe = 0
+      // The duration of one row does not show whether a larger batch fits the budget.
+      if (this.#rows >= 2) return
+    } else {
+      this.#fastestMs = Math.min(this.#fastestMs, tookMs)
+      this.#batchesSinceProbe++
+    }
     this.#ceiling *= RECOVERY
     const budgetMs = Math.max(STEP_MS, OVERHEAD_FACTOR * this.#fastestMs)
     const rows = this.#rows * Math.min(GROWTH, budgetMs / tookMs)

@@ -125,7 +125,7 @@ export class Declarations {
       if (stored?.ready || !hasPut(buffer, declared.table)) continue
       const wait = this.#restore(name, stored)
       if (wait === null || (stored !== undefined && !stored.unique)) continue
-      buffer.attempt.postpone(wait)
+      buffer.attempt.postpone(wait, notReady(name))
       return true
     }
     return false
@@ -140,7 +140,7 @@ export class Declarations {
     checkSame(stored, this.#indexes.get(name) as DeclaredIndex)
     if (stored?.ready) return stored
     const wait = this.#restore(name, stored)
-    if (wait !== null) attempt.postpone(wait)
+    if (wait !== null) attempt.postpone(wait, notReady(name))
     throw notReady(name)
   }
 

@@ -111,3 +111,26 @@ test('uses smaller requests to delete expired rows if the server rejects large r
   await bench.clock.sleep(4_000)
   expect(await countKeys(bench)).toBe(0)
 })
+
+test('requests that delete expired rows grow again after a rejection', async () => {
+  const bench = await startBench()
+  const writer = bench.open(TABLES)
+  for (const second of range(20))
+    await writer.transaction(({ rooms }) =>
+      range(10).forEach((at) => rooms.put(`${second} ${at}`, { until: 60_000 + 1_000 * second })),
+    )
+  await writer.close()
+  const { link } = bench.open({})
+  link.skewMs = 60_000 - bench.clock.now
+  const message = 'etcdserver: request is too large'
+  const sizes: number[] = []
+  const txn: typeof link.client.txn = (request, options) => {
+    const size = (request.success ?? []).filter((operation) => 'txn' in operation).length
+    return size > 0 && sizes.push(size) === 1
+      ? Promise.reject(new ClientError({ code: Code.INVALID_ARGUMENT, message }))
+      : link.client.txn(request, options)
+  }
+  await using _ = database({ ...link.client, txn }, { prefix: 'db/', tables: TABLES })
+  await bench.clock.sleep(22_000)
+  expect(Math.max(...sizes.slice(1))).toBeGreaterThan(sizes[0]!)
+})

@@ -1,0 +1,74 @@
+/** Tests jobs that need an index while it is being built. */
+import { until } from '@coracle/test-clock'
+import { expect, test } from 'vitest'
+import { JobError, queue, table } from '../../src/index.ts'
+import { startBench } from '../support/virtual.ts'
+
+const OLD = { users: table<{ name: string }>(), jobs: queue<string>() }
+const NEW = { ...OLD, users: table({ indexes: { byName: { on: ['name'] } } }) }
+
+/** Stores a row and two jobs. `blockBuild` takes the backfill's lock, and returns its release. */
+async function start() {
+  const bench = await startBench()
+  const old = bench.open(OLD)
+  await old.transaction(({ users, jobs }) => {
+    users.put('1', { name: 'ada' })
+    jobs.add('indexed')
+    jobs.add('plain')
+  })
+  const blockBuild = async () => {
+    const { client } = bench.cluster.admin
+    const key = 'db/.locks/users.byName/1'
+    await client.put(key, '')
+    return () => client.delete(key)
+  }
+  return { ...bench, old, blockBuild }
+}
+
+test.each<[string, boolean, (error: unknown) => unknown]>([
+  ['a new index', false, (error) => error],
+  ['a new index, and wraps the error,', false, (cause) => new Error('no user', { cause })],
+  ['an index that is being rebuilt', true, (error) => error],
+])('a job that queries %s keeps its attempts', async (_, isRebuilt, wrap) => {
+  const { open, old, clock, reported, blockBuild } = await start()
+  let release = isRebuilt ? null : await blockBuild()
+  const db = open(NEW, { timeoutMs: 500 })
+  if (release === null) {
+    await db.ready()
+    release = await blockBuild()
+    await old.dropIndex('users.byName')
+  }
+  const done: string[] = []
+  let calls = 0
+  const query = () => db.read(({ users }) => users.byName.get('ada'))
+  const working = db.work(
+    'jobs',
+    async (name, { attempt }) => {
+      calls++
+      if (name === 'indexed') await query().catch((error: unknown) => Promise.reject(wrap(error)))
+      done.push(`${name} ${attempt}`)
+    },
+    { maxAttempts: 1, backoffMs: 0 },
+  )
+  await clock.sleep(5_000)
+  expect(done).toEqual(['plain 1'])
+  expect(calls).toBeLessThan(8)
+  await release()
+  await until('both jobs are done', () => done.length === 2)
+  expect(done[1]).toBe('indexed 1')
+  expect(reported.filter((message) => message.includes('job'))).toEqual([
+    'db/: jobs of jobs are postponed until an index is ready',
+  ])
+  await Promise.all([db.close(), working])
+})
+
+test('a JobError counts as an attempt even if an unfinished index caused it', async () => {
+  const { open, clock, blockBuild } = await start()
+  await blockBuild()
+  const db = open(NEW)
+  const giveUp = (cause: unknown) => Promise.reject(new JobError('no', { retry: false, cause }))
+  const working = db.work('jobs', () => db.read(({ users }) => users.byName.get('a')).catch(giveUp))
+  await clock.sleep(1_000)
+  expect(await db.read(({ jobs }) => jobs.listDead())).toHaveLength(2)
+  await Promise.all([db.close(), working])
+})
