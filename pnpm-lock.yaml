@@ -822,6 +822,9 @@ importers:
       '@coracle/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
+      '@coracle/coordination':
+        specifier: workspace:*
+        version: link:../../packages/coordination
       '@coracle/embedded':
         specifier: workspace:*
         version: link:../../packages/embedded

@@ -1,6 +1,6 @@
 /**
- * Starts and stops application processes for the row expiry and migration scenarios. These
- * scenarios run in a separate database that is not checked for serializability.
+ * Starts and stops application processes for the row expiry, migration and schedule scenarios.
+ * These scenarios run in a separate database that is not checked for serializability.
  */
 import { database, type Definitions, type OpenDatabase } from '@coracle/tables'
 import { VirtualLink } from '@coracle/test-fixtures/tables'

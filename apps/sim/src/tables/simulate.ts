@@ -6,6 +6,7 @@ import { processJobs } from './jobs.ts'
 import { isSame, readLog, readPuts } from './serializability-checker.ts'
 import { migrateRows } from './migration.ts'
 import { RACES } from './races.ts'
+import { runSchedule } from './schedule.ts'
 import { expireSessions } from './sessions.ts'
 import { World } from './world.ts'
 
@@ -34,6 +35,7 @@ async function serve(world: World): Promise<void> {
   const isAboutRows = random.chance(0.2)
   if (isAboutRows) await random.pick([expireSessions, migrateRows])(deployment)
   else if (random.chance(0.2)) await processJobs(deployment)
+  else if (random.chance(0.15)) await runSchedule(deployment)
   await close(deployment)
 }
 
