@@ -17,11 +17,13 @@ const POLLING = { timeout: 60_000, interval: 200 }
 const LONG = { timeout: 240_000 }
 const MEMBERS = [0, 1, 2]
 /**
- * Extra routes for testing graceful shutdown. `/slow` waits for SIGTERM and then runs a
- * transaction. The test polls `/arrived` to confirm that the server received the `/slow` request.
+ * Extra routes for tests. `/reported` fails until the schedule has run. `/slow` waits for SIGTERM
+ * and then runs a transaction. The test polls `/arrived` to confirm that the server received the
+ * `/slow` request.
  */
 const SLOW_ROUTES = `let arrived
 const routes = {
+  'GET /reported': () => db.read(async ({ reports }) => (await reports.list())[0].key),
   'GET /arrived': () => arrived.toString(),
   async 'POST /slow'() {
     arrived = true
@@ -44,6 +46,7 @@ async function prepare(page: string, files: readonly string[]): Promise<string> 
       code
         .replace('startEmbedded({', '$& tickMs: 40,')
         .replace('backup: {', '$& intervalMs: 200,')
+        .replace('@hourly', '*/2 * * * * *')
         .replace('const routes = {', SLOW_ROUTES),
     )
   return cwd
@@ -157,6 +160,7 @@ test(
     let processes = MEMBERS.map(startMember)
     for (const port of web) await fetchText(port, 'GET /ready')
     const id = await order(0, 'first')
+    expect(await fetchText(web[0]!, 'GET /reported')).toMatch(/\.000Z$/)
 
     const slow = fetch(`http://127.0.0.1:${web[0]}/slow`, { method: 'POST' })
     await fetchText(web[0]!, 'GET /arrived')
