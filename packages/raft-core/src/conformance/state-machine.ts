@@ -11,6 +11,7 @@ import {
   stream,
 } from './applying.ts'
 import { check, checkEqual, collect, type TestFunction } from './check.ts'
+import { holdContinuations } from './held-continuations.ts'
 import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import { restartTests } from './state-machine-restarts.ts'
 import { syncPointTests } from './sync-points.ts'
@@ -105,6 +106,18 @@ function hookTests(test: TestFunction, bench: Bench): void {
     await bench.checkEquivalent(machine, await bench.after(bench.half), bench.half)
   })
 
+  test('a snapshot includes the changes made after an unused prepareSnapshot', async () => {
+    const { commands, half } = bench
+    const machine = await bench.after(0)
+    await machine.prepareSnapshot?.()
+    await applyEach(machine, commands.slice(0, half))
+    const copy = await bench.after(0)
+    await copy.prepareSnapshot?.()
+    await copy.restore(await snapshotOf(machine))
+    const second = await restored(bench, await snapshotOf(copy))
+    await bench.checkEquivalent(second, await bench.after(half), half)
+  })
+
   test('canSnapshot returns a boolean synchronously', async () => {
     const machine = await bench.after(bench.half)
     await machine.prepareSnapshot?.()
@@ -115,6 +128,8 @@ function hookTests(test: TestFunction, bench: Bench): void {
 
 /** A late read only races with the next command, so one attempt would often miss it. */
 const RACES = 40
+/** In these first attempts, the command overtakes any read that needs another step in JavaScript. */
+const HELD_RACES = 8
 
 function snapshotTests(test: TestFunction, bench: Bench): void {
   const { commands, half } = bench
@@ -134,11 +149,15 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
       if (at === 0 && race > 0) machine = await bench.after(0)
       const next = commands.slice(at, at + 1)
       await machine.prepareSnapshot?.()
-      const { chunks, isLive } = beginSnapshot(machine)
-      if (isLive) return void (await collect(chunks))
-      const reading = prefetchFirst(chunks)
+      const { value, release } = holdContinuations(() => {
+        const { chunks, isLive } = beginSnapshot(machine)
+        return { reading: prefetchFirst(chunks), isLive }
+      })
+      if (value.isLive || race >= HELD_RACES) release()
+      if (value.isLive) return void (await collect(value.reading))
       const results = await machine.apply(next)
-      await copy.restore(stream([await collect(reading)]))
+      release()
+      await copy.restore(stream([await collect(value.reading)]))
       const late =
         'the snapshot includes a later command: start an asynchronous read in prepareSnapshot'
       check((copy.durableIndex ?? 0) <= at, late)

@@ -67,6 +67,14 @@ function writeTests(test: BenchTest): void {
     await bench.session((storage) => checkSnapshot(storage, 3, new Uint8Array()))
   })
 
+  test('stores a disposable snapshot like any other if there is space', async (bench) => {
+    const bytes = seededBytes(1 << 20, 3)
+    await bench.session((storage) =>
+      storage.writeSnapshot(metaAt(1), chunksOf(bytes, 50_000), { isDisposable: true }),
+    )
+    await bench.session((storage) => checkSnapshot(storage, 1, bytes))
+  })
+
   test('preserves empty member lists in snapshot metadata', async (bench) => {
     const meta = { ...metaAt(1), membership: bootstrapMembership([{ id: 'a', address: '' }]) }
     await bench.session((storage) => storage.writeSnapshot(meta, chunksOf(BYTES, 50_000)))

@@ -62,7 +62,7 @@ export interface StateMachine<Result = unknown> {
    *
    * Return undefined if the state machine is ready. Otherwise, return a promise. The node stops
    * applying commands until the promise resolves, and then calls this hook again if it still needs
-   * a snapshot.
+   * a snapshot. If it does not, `apply` or `restore` follows, and must discard what was prepared.
    */
   prepareSnapshot?(): Promise<void> | undefined
 

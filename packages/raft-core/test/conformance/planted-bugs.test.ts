@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { collect, type TestFunction } from '../../src/conformance/check.ts'
 import { stateMachineConformance } from '../../src/conformance/index.ts'
+import { pause } from '../../src/conformance/transport-cluster.ts'
 import { type Command, type StateMachine, UnknownCommandError } from '../../src/index.ts'
 import { read, text } from '../support/messages.ts'
 
@@ -146,6 +147,44 @@ test.each<[bug: string, title: string, error: RegExp, Machine: typeof Table]>([
     },
   ],
   [
+    'an asynchronous read that is faster than the next command',
+    'captures the state',
+    /includes a later command/,
+    class extends Table {
+      override async apply(commands: readonly Command[]): Promise<unknown[]> {
+        await pause(0)
+        return await super.apply(commands)
+      }
+
+      override snapshot(): AsyncGenerator<Uint8Array> {
+        return this.#generate()
+      }
+
+      async *#generate(): AsyncGenerator<Uint8Array> {
+        await pause(0)
+        yield text(JSON.stringify(this.database))
+      }
+    },
+  ],
+  [
+    'a prepared read that is kept after later commands',
+    'an unused prepareSnapshot',
+    /observed state/,
+    class extends Table {
+      #prepared: string | null = null
+
+      prepareSnapshot(): undefined {
+        this.#prepared ??= JSON.stringify(this.database)
+      }
+
+      override async *snapshot(): AsyncGenerator<Uint8Array> {
+        const prepared = this.#prepared!
+        this.#prepared = null
+        yield text(prepared)
+      }
+    },
+  ],
+  [
     'an unknown command that is skipped',
     'an unknown command throws',
     /would diverge/,
@@ -232,5 +271,29 @@ describe('the suite accepts an idempotent state machine that always reports dura
         return false
       }
     },
+  )
+})
+
+describe('a state machine that queues its asynchronous read before later commands', () => {
+  class Queued extends Table {
+    #reading: Promise<string> = Promise.resolve('')
+
+    override async apply(commands: readonly Command[]): Promise<unknown[]> {
+      await this.#reading
+      return await super.apply(commands)
+    }
+
+    override snapshot(): AsyncGenerator<Uint8Array> {
+      this.#reading = pause(0).then(() => JSON.stringify(this.database))
+      return this.#generate(this.#reading)
+    }
+
+    async *#generate(reading: Promise<string>): AsyncGenerator<Uint8Array> {
+      yield text(await reading)
+    }
+  }
+  register(
+    (title, body) => void (title.includes('captures the state') && test(title, body)),
+    Queued,
   )
 })
