@@ -4,13 +4,15 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
 import { eventually } from '@coracle/tooling-test-support'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Disk, SYSTEM_CALLS } from '../src/disk.ts'
+import { writeFully } from '../src/files.ts'
 import { fileStateFiles } from '../src/index.ts'
-import { ALL, batchOf, smallStorage, testDirectory } from './support.ts'
+import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
 vi.mock('node:fs', { spy: true })
 vi.mock('node:fs/promises', { spy: true })
+vi.mock('../src/files.ts', { spy: true })
 
 const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
 const directory = testDirectory()
@@ -126,3 +128,37 @@ test.each(['ENOSPC', 'EMFILE', 'ENFILE'])(
     expect(Buffer.from(await files.read('file', 0, Infinity))).toEqual(content)
   },
 )
+
+test.each([
+  {
+    cause: 'little free space',
+    inject: () =>
+      vi
+        .mocked(statfs)
+        .mockResolvedValue({ blocks: 2 ** 30, bavail: 4 << 20, bsize: 1 } as StatsFs),
+  },
+  { cause: 'a failed write', inject: () => vi.mocked(writeFully).mockRejectedValueOnce(full) },
+])('a disposable snapshot is rejected after $cause, without waiting', async ({ inject }) => {
+  const onFull = vi.fn(() => () => {})
+  const waitForSpace = { onFull, signal: new AbortController().signal, retryMs: 1 }
+  await using storage = smallStorage(directory.data, { waitForSpace })
+  await storage.load()
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  const write = (bytes: number, isDisposable: boolean) =>
+    storage.writeSnapshot(meta, Readable.from([Buffer.alloc(bytes)]), { isDisposable })
+  await write(10, true)
+
+  onTestFinished(() => void vi.mocked(statfs).mockReset())
+  inject()
+  await expect(write(3 << 20, true)).rejects.toMatchObject({ cause: { code: 'ENOSPC' } })
+  expect(onFull).not.toHaveBeenCalled()
+  await storage.dropUnfinished()
+  const snapshots = (await filesIn(directory.data)).filter((name) => name.startsWith('snapshot-'))
+  expect(snapshots).toEqual(['snapshot-1'])
+  expect(await buffer((await storage.readSnapshot())!.chunks)).toHaveLength(10)
+  await storage.append(batchOf(1, 2, 1))
+  expect(await storage.entries(1, 2, ALL)).toHaveLength(1)
+
+  // A snapshot from the leader may use the reserve.
+  await write(3 << 20, false)
+})
