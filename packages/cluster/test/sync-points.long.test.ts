@@ -48,6 +48,30 @@ class Database {
   }
 }
 
+function gate(): { readonly opened: Promise<void>; open(): void } {
+  let open = (): void => {}
+  const opened = new Promise<void>((resolve) => (open = resolve))
+  return { opened, open }
+}
+
+test('recoverMember asks for the state machine of a member with sync points', async () => {
+  const [database, location] = [new Database(), join(root, 'a')]
+  const options = { location, snapshotEntries: 5, keepEntries: 0 }
+  const member = await startInRealTime({ ...options, stateMachine: database.open() })
+  for (let n = 0; n < 10; n++) await member.node.propose(COMMAND)
+  await eventually(() => expect(member.node.status().firstIndex).toBeGreaterThan(5))
+  await member.close()
+
+  const error = await recoverMember({ location }).catch((reason: unknown) => reason)
+  expect(error).toMatchObject({
+    code: 'STATE_MISSING',
+    message: expect.stringContaining('stateMachine'),
+  })
+  await recoverMember({ location, stateMachine: database.open() })
+  const { node } = await startInRealTime({ ...options, stateMachine: database.open() })
+  expect((await node.propose(COMMAND)).result).toBe(11)
+})
+
 describe.each([false, true])('with workerThread: %s', (workerThread) => {
   const start = (name: string, database: Database, options = {}) =>
     startInRealTime({
@@ -119,6 +143,55 @@ describe.each([false, true])('with workerThread: %s', (workerThread) => {
     await expect(start('restored', database, { stateMachine })).rejects.toThrow('crash')
     const { node } = await start('restored', database)
     expect((await node.propose(COMMAND)).result).toBe(2)
+  })
+
+  test('a command that a late snapshot includes is not applied again', async () => {
+    const location = join(root, 'a')
+    const [begun, applied] = [gate(), gate()]
+    const open = (): StateMachine<number> => {
+      let state = { count: 0, index: 0 }
+      async function* readLate(): AsyncGenerator<Uint8Array> {
+        begun.open()
+        await applied.opened
+        yield Buffer.from(JSON.stringify(state))
+      }
+      return {
+        get durableIndex() {
+          return state.index
+        },
+        apply: (commands) =>
+          commands.map(({ index }) => (state = { count: state.count + 1, index }).count),
+        snapshot: () => readLate(),
+        async restore(chunks) {
+          state = (await json(chunks)) as typeof state
+        },
+      }
+    }
+    const first = await startInRealTime({ workerThread, location, stateMachine: open() })
+    const snapshot = first.node.snapshot()
+    await begun.opened
+    await first.node.propose(COMMAND)
+    applied.open()
+    await snapshot
+    await first.close()
+
+    const { node } = await startInRealTime({ workerThread, location, stateMachine: open() })
+    expect((await node.propose(COMMAND)).result).toBe(2)
+  })
+
+  test.each(['generator', 'function'])('close() finishes if a snapshot %s hangs', async (kind) => {
+    const begun = gate()
+    async function* hang(): AsyncGenerator<Uint8Array> {
+      begun.open()
+      yield await new Promise<never>(() => {})
+    }
+    const database = new Database()
+    const snapshot = kind === 'generator' ? hang : () => hang()
+    const member = await start('a', database, { stateMachine: { ...database.open(), snapshot } })
+    const outcome = member.node.snapshot().catch((error: unknown) => error)
+    await begun.opened
+    await member.close()
+    expect(await outcome).toMatchObject({ code: 'STOPPED' })
   })
 
   test('an error from apply names the entry', async () => {

@@ -1,3 +1,4 @@
+import { runAfter, systemEnvironment } from '@coracle/raft-core'
 import { checkBytes } from '@coracle/raft-core/checks'
 import type { Handlers } from './channel.ts'
 
@@ -32,6 +33,8 @@ interface Source {
  */
 const BATCH_BYTES = 256 << 10
 const BATCH_CHUNKS = 1_024
+/** How long disposal waits for the streams to close. A generator that hangs never does. */
+const CLOSE_GRACE_MS = 1_000
 
 /** Byte streams between threads. The reader pulls one batch at a time, which bounds memory use. */
 export class Streams {
@@ -94,7 +97,11 @@ export class Streams {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(Array.from(this.#sources.keys(), (id) => this.close(id)))
+    const closing = Promise.all(Array.from(this.#sources.keys(), (id) => this.close(id)))
+    await new Promise<unknown>((resolve, reject) => {
+      const stopTimer = runAfter(systemEnvironment(), CLOSE_GRACE_MS, () => resolve(undefined))
+      closing.finally(stopTimer).then(resolve, reject)
+    })
   }
 
   async #read(id: StreamId): Promise<Chunks> {
