@@ -1,12 +1,21 @@
-import type { StateMachine } from '@coracle/raft-core'
+import { type Command, type StateMachine, UnknownCommandError } from '@coracle/raft-core'
 
-/** A counter. Each command adds its first byte and returns the new count. */
+/** A counter. The commands `increment` and `reset` return the new count. */
 export interface Counter extends StateMachine<number> {
   readonly count: number
 }
 
 export function counter(): Counter {
   let count = 0
+
+  function execute({ data }: Command): number {
+    const type = new TextDecoder().decode(data)
+    if (type === 'increment') return (count += 1)
+    if (type === 'reset') return (count = 0)
+    // A later release may know this command. Skipping it would make the counters differ.
+    throw new UnknownCommandError(type)
+  }
+
   return {
     get count() {
       return count
@@ -15,7 +24,7 @@ export function counter(): Counter {
     // The state is in memory, so it is rebuilt from the snapshot and log after a restart.
     durableIndex: 0,
 
-    apply: (commands) => commands.map(({ data }) => (count += data[0] ?? 0)),
+    apply: (commands) => commands.map(execute),
 
     // The value is captured now and encoded when the snapshot is read.
     snapshot() {

@@ -34,7 +34,8 @@ describe('counter state machine conformance', () => {
   stateMachineConformance({
     test,
     create: counter,
-    commands: Array.from({ length: 20 }, (_, at) => Uint8Array.of(at + 1)),
+    commands: Array.from({ length: 20 }, (_, at) => Buffer.from(at === 6 ? 'reset' : 'increment')),
+    unknownCommands: [Buffer.from('decrement')],
     observe: (machine) => (machine as Counter).count,
   })
 })

@@ -1,5 +1,5 @@
 import { text } from 'node:stream/consumers'
-import type * as raft from '@coracle/raft-core'
+import * as raft from '@coracle/raft-core'
 
 /** A job and its assigned worker. Null is a tombstone for a finished job. */
 export type Job = { readonly text: string; readonly worker: string | null } | null
@@ -11,6 +11,12 @@ interface Snapshot {
   /** Rows changed since the previous snapshot, stored in the last file. */
   readonly rows: readonly (readonly [id: string, job: Job])[]
 }
+
+/**
+ * The first byte of any command that a later release adds. An unknown verb alone does not identify one,
+ * because existing logs may contain any command line. No command line contains this byte.
+ */
+const LATER_COMMAND = 0
 
 /** A replicated job queue. Commands: `add TEXT`, `take WORKER`, `finish ID`. */
 export class JobTable implements raft.DurableStateMachine<string | null> {
@@ -25,7 +31,9 @@ export class JobTable implements raft.DurableStateMachine<string | null> {
 
   apply(commands: readonly raft.Command[]): readonly (string | null)[] {
     return commands.map(({ index, data }) => {
-      const [, verb, rest = ''] = /^(\w+) (.+)$/.exec(new TextDecoder().decode(data)) ?? []
+      const line = new TextDecoder().decode(data)
+      if (data[0] === LATER_COMMAND) throw new raft.UnknownCommandError(line.slice(1).split(' ')[0])
+      const [, verb, rest = ''] = /^(\w+) (.+)$/.exec(line) ?? []
       if (verb === 'add') return this.#set(`${index}`, { text: rest, worker: null })
       if (verb === 'finish') return this.jobs.has(rest) ? this.#set(rest, null) : null
       const [id, job] = [...this.jobs].find(([, each]) => each?.worker === null) ?? []

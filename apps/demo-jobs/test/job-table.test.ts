@@ -1,6 +1,6 @@
 import { memoryStateDisk, type MemoryStateDisk } from '@coracle/raft-core'
 import { durableStateMachineConformance } from '@coracle/raft-core/conformance'
-import { describe, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { JobTable } from '../src/job-table.ts'
 
 const COMMANDS = ['a', 'b', 'c', 'd'].flatMap((worker, at) => [
@@ -18,6 +18,17 @@ describe('job table durable state machine conformance', () => {
     open: (disk) => new JobTable(disk.open()),
     crash: (disk) => disk.crash(),
     commands: COMMANDS.map((text) => new TextEncoder().encode(text)),
+    unknownCommands: [new TextEncoder().encode('\0retry 1')],
     observe: (machine) => [...(machine as JobTable).jobs],
   })
+})
+
+test('a mistyped command in an existing log has no effect', () => {
+  const table = new JobTable(memoryStateDisk().open())
+  const commands = ['add oars', 'tkae alice', 'take'].map((line, at) => ({
+    index: at + 1,
+    term: 1,
+    data: new TextEncoder().encode(line),
+  }))
+  expect(table.apply(commands)).toEqual(['1', null, null])
 })

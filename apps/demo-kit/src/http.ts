@@ -12,6 +12,8 @@ interface RouteInput {
   readonly body: Buffer
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal
+  /** Adds a header to the response. */
+  readonly setHeader: (name: string, value: string) => void
 }
 
 /**
@@ -35,7 +37,8 @@ export async function serve(port: number, routes: Routes): Promise<AsyncDisposab
   const server = createServer((request, response) => {
     const abort = new AbortController()
     response.on('close', () => abort.abort())
-    dispatch(routes, request, abort.signal)
+    const setHeader = response.setHeader.bind(response)
+    dispatch(routes, request, { signal: abort.signal, setHeader })
       .then((result) => send(response, result, abort.signal))
       .catch((error: Error) => sendError(response, error))
   })
@@ -52,7 +55,7 @@ export async function serve(port: number, routes: Routes): Promise<AsyncDisposab
 async function dispatch(
   routes: Routes,
   request: IncomingMessage,
-  signal: AbortSignal,
+  connection: Pick<RouteInput, 'signal' | 'setHeader'>,
 ): Promise<object> {
   // There is no authentication, so web pages must not reach this port, even by DNS rebinding.
   const { host = '', origin } = request.headers
@@ -67,7 +70,8 @@ async function dispatch(
     const unknown = Object.keys(query).find((parameter) => !parameters.includes(parameter))
     if (unknown !== undefined)
       throw new HttpError(400, `unknown parameter ${unknown}: use ${pattern}`)
-    return handler({ name: decodeURIComponent(name), query, body: await readBody(request), signal })
+    const body = await readBody(request)
+    return handler({ name: decodeURIComponent(name), query, body, ...connection })
   }
   throw new HttpError(404, `unknown route: use ${Object.keys(routes).join(', ')}`)
 }

@@ -54,10 +54,11 @@ await using node = await startNode({
 })
 
 await using _ = await serve(config.httpPort, {
-  async 'POST /execute'({ body }) {
+  async 'POST /execute'({ body, setHeader }) {
     const { result } = await node.propose(encodeCommand(readScript(body)))
     if ('error' in result) throw new HttpError(400, result.error)
-    return result.value
+    setHeader('Changed-Rows', String(result.value.changes))
+    return result.value.rows
   },
 
   async 'POST /query'({ body, signal }) {

@@ -1,5 +1,6 @@
 /** Runs the SQL of clients, and rejects statements that reach outside the replicated database. */
 import { createHash, randomUUID } from 'node:crypto'
+import { UnknownCommandError } from '@coracle/raft-core'
 import { constants, type DatabaseSyncInstance as Database } from '@photostructure/sqlite'
 import { checkNewestTable, checkRowIds, quote } from './checks.ts'
 import { type Context, replaceFunctions } from './functions.ts'
@@ -52,15 +53,21 @@ export function encodeCommand(script: Script): Uint8Array {
   return Buffer.from(JSON.stringify({ ...script, ...newContext() }))
 }
 
+/** A script has no `type`. A later release must set one for any command that it adds or changes. */
 function decodeCommand(command: Uint8Array): Script & Context {
-  const text = new TextDecoder().decode(command)
-  try {
-    const decoded = JSON.parse(text) as (Script & Context) | null
-    if (typeof decoded?.sql === 'string') return decoded
-  } catch {
-    // Reported below.
-  }
+  const decoded = parseJson(command) as (Script & Context & { readonly type?: string }) | null
+  if (decoded?.type !== undefined) throw new UnknownCommandError(decoded.type)
+  if (typeof decoded?.sql === 'string') return decoded
   throw new InvalidCommandError('the command is not an SQL script')
+}
+
+function parseJson(bytes: Uint8Array): unknown {
+  const text = new TextDecoder().decode(bytes)
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw new InvalidCommandError('the command is not JSON')
+  }
 }
 
 export class Sql {

@@ -14,7 +14,8 @@ export type Result<Value> = { readonly value: Value } | { readonly error: string
 export interface Executor<Value> {
   /**
    * Runs a command inside a transaction. Must be deterministic. An `InvalidCommandError` or an SQL
-   * error rolls the command back and becomes its result. Any other exception stops the member.
+   * error rolls the command back and becomes its result. Any other exception stops the member, so
+   * throw an `UnknownCommandError` for a command that a later release may know.
    */
   execute(command: Uint8Array): Value
 }
@@ -73,9 +74,9 @@ export class SqliteStateMachine<
         this.#db.exec(`UPDATE _raft SET applied = ${index}; COMMIT`)
         return { value }
       } catch (error) {
+        if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
         if (!isSameOnEveryMember(error as Error)) throw error
         // The index need not advance. A replay of this command fails in the same way.
-        if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
         return { error: (error as Error).message }
       }
     })

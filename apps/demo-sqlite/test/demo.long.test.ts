@@ -11,6 +11,12 @@ const WRITES_PER_KILL = 80
 
 const built = (name: string): string => join(import.meta.dirname, '../dist', name)
 
+async function createCluster(): Promise<LocalCluster> {
+  const port = await freePortRange(2 * MAX_MEMBERS)
+  const flags = { storage: 'level', transport: 'tcp', port, scripted: false, help: false } as const
+  return new LocalCluster(built('member.js'), flags, new AbortController().signal)
+}
+
 test.each([
   ['level', 'tcp'],
   ['memory', 'grpc'],
@@ -38,19 +44,26 @@ test('a file that is not a database is rejected', async () => {
   })
 })
 
+test('/execute returns the rows as its body, and the number of changed rows in a header', async () => {
+  await using cluster = await createCluster()
+  const importFrom = join(cluster.directory, 'existing.db')
+  {
+    using db = new DatabaseSync(importFrom)
+    db.exec('CREATE TABLE t (n)')
+  }
+  await cluster.start('n1', { importFrom })
+  await cluster.findLeader()
+  const body = 'INSERT INTO t VALUES (1), (2); SELECT sum(n) AS sum FROM t'
+  const response = await fetch(`${cluster.url('n1')}/execute`, { method: 'POST', body })
+  expect(await response.json()).toEqual([{ sum: 3 }])
+  expect(response.headers.get('Changed-Rows')).toBe('2')
+})
+
 test(
   'each write is applied once while members are killed',
   { timeout: 180_000 + KILLS * 30_000 },
   async () => {
-    const port = await freePortRange(2 * MAX_MEMBERS)
-    const flags = {
-      storage: 'level',
-      transport: 'tcp',
-      port,
-      scripted: false,
-      help: false,
-    } as const
-    await using cluster = new LocalCluster(built('member.js'), flags, new AbortController().signal)
+    await using cluster = await createCluster()
     const importFrom = join(cluster.directory, 'existing.db')
     {
       using db = new DatabaseSync(importFrom)

@@ -17,6 +17,7 @@ import { DatabaseSync } from '@photostructure/sqlite'
 import { afterAll, describe, expect, test } from 'vitest'
 import { encodeCommand, type Outcome, Sql } from '../src/sql.ts'
 import { existingDatabase, SqliteStateMachine } from '../src/state-machine.ts'
+import { parseScript } from '../src/statements.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'demo-sqlite-'))
 const opened: Machine[] = []
@@ -64,12 +65,20 @@ describe('conformance', () => {
     test,
     create: () => new Machine(),
     commands: statements.map((sql) => encodeCommand({ sql })),
+    unknownCommands: [Buffer.from(JSON.stringify({ type: 'batch', sql: 'DELETE FROM t' }))],
     observe: (machine: StateMachine) => (machine as Machine).app.digest(),
     reopen(machine: StateMachine) {
       ;(machine as Machine)[Symbol.dispose]()
       return new Machine((machine as Machine).path)
     },
     losePower: (machine: StateMachine) => (machine as Machine).losePower(),
+  })
+})
+
+test('a client cannot propose an unknown command', () => {
+  const script = parseScript('{"type": "batch", "sql": "SELECT 1 AS n"}')!
+  expect(new Machine().run('', encodeCommand(script))).toMatchObject({
+    value: { rows: [{ n: 1 }] },
   })
 })
 
