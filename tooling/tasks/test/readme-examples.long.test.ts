@@ -123,6 +123,40 @@ test.each(guides.flatMap(examplesOf))(
   },
 )
 
+test('the recipe for an async engine passes the conformance suite', async () => {
+  const code = `
+    import { json } from 'node:stream/consumers'
+    import { test } from 'node:test'
+    import { setImmediate } from 'node:timers/promises'
+    import { stateMachineConformance } from '@coracle/raft-core/conformance'
+    import { stateMachineOn } from './async-engine.mjs'
+
+    function open(data = { count: 0, durableIndex: 0, syncPoint: null }) {
+      const methods = {
+        async apply(commands) {
+          data.durableIndex = commands.at(-1)?.index ?? data.durableIndex
+          return commands.map(() => ++data.count)
+        },
+        saveSyncPoint: async (text) => void (data.syncPoint = text),
+        restore: async (chunks) => void Object.assign(data, await json(chunks)),
+        async beginRead() {
+          await setImmediate()
+          const bytes = Buffer.from(JSON.stringify(data))
+          return { async *chunks() { yield bytes }, async close() {} }
+        },
+      }
+      return Object.assign(stateMachineOn(Object.assign(data, methods)), { data })
+    }
+    stateMachineConformance({
+      test,
+      create: () => open(),
+      reopen: ({ data }) => open({ ...data }),
+      commands: Array.from({ length: 12 }, () => Uint8Array.of(1)),
+    })`
+  const { installed, modules } = examplesOf('apps/docs/build/state-machine-recipes.md')[0]!
+  expect(await runExample({ code, installed, modules })).toMatch(/ pass [1-9]/)
+})
+
 test(
   'the three replicas in the tutorial reach the same state and exit on SIGINT',
   { timeout: 2 * TIMEOUT_MS },
