@@ -72,8 +72,8 @@ describe('a snapshot stream that produces nothing', () => {
     ['compaction', false],
     ['commands', true],
   ])('is abandoned if it blocks %s', async (_, isLive) => {
-    const { world, node, request } = await stall(isLive)
-    await using _world = world
+    const { world: stalled, node, request } = await stall(isLive)
+    await using world = stalled
     await write(world, 5)
     await world.tick(119)
     expect(node.status().firstIndex).toBe(1)
