@@ -1,6 +1,6 @@
 import { type Command, type StateMachine, UnknownCommandError } from '@coracle/raft-core'
 
-/** A counter. The commands `increment` and `reset` return the new count. */
+/** A counter. Each command is one byte, which it adds. It returns the new count. */
 export interface Counter extends StateMachine<number> {
   readonly count: number
 }
@@ -9,11 +9,9 @@ export function counter(): Counter {
   let count = 0
 
   function execute({ data }: Command): number {
-    const type = new TextDecoder().decode(data)
-    if (type === 'increment') return (count += 1)
-    if (type === 'reset') return (count = 0)
-    // A later release may know this command. Skipping it would make the counters differ.
-    throw new UnknownCommandError(type)
+    // A later release may know a longer command. Skipping it would make the counters differ.
+    if (data.length > 1) throw new UnknownCommandError(data[0])
+    return (count += data[0] ?? 0)
   }
 
   return {

@@ -17,7 +17,7 @@ const members = await Promise.all(
 
 // Any node accepts proposals. Followers forward them to the leader.
 for (const { node } of members) {
-  const { index, result } = await node.propose(Buffer.from('increment'))
+  const { index, result } = await node.propose(Uint8Array.of(1))
   console.log(`${node.id}: the counter is ${result}, as of entry ${index}`)
 }
 

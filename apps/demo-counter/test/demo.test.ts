@@ -34,8 +34,8 @@ describe('counter state machine conformance', () => {
   stateMachineConformance({
     test,
     create: counter,
-    commands: Array.from({ length: 20 }, (_, at) => Buffer.from(at === 6 ? 'reset' : 'increment')),
-    unknownCommands: [Buffer.from('decrement')],
+    commands: Array.from({ length: 20 }, (_, at) => Uint8Array.of(at + 1)),
+    unknownCommands: [Uint8Array.of(1, 2)],
     observe: (machine) => (machine as Counter).count,
   })
 })

@@ -16,7 +16,8 @@ export function listWarnings(
     const isVoter = voters.includes(peer.id)
     const member = `the ${isVoter ? 'voter' : 'learner'} ${describePeer(peer)}`
     if (silentMs >= electionMs) return isVoter ? `${member} is not responding` : []
-    return isStalled ? `${member} responds, but is not storing log entries: check its disk` : []
+    if (!isStalled) return []
+    return `${member} responds, but is not storing log entries: check its disk, and whether the leader can take snapshots`
   })
   return [...members, ...describeCrowding(progress.filter(({ id }) => voters.includes(id)))]
 }

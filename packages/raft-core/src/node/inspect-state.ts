@@ -15,7 +15,9 @@ import { syncedAdapter } from './snapshots/synced-state.ts'
 import { isSynced } from './sync-point.ts'
 
 /** @internal */
-export interface InspectedState<Result> extends StateAdapter<Result> {
+export interface InspectedState<Result> {
+  /** The state machine in a form that can be inspected again. */
+  readonly machine: StateMachine<Result> | DurableStateMachine<Result>
   /** The latest snapshot or sync point, in the state machine or the storage. */
   readonly snapshot: SnapshotMeta | null
   /** Describes a check that the storage or the state machine does not support, or is null. */
@@ -28,10 +30,16 @@ export interface InspectedState<Result> extends StateAdapter<Result> {
  *
  * @internal
  */
-export async function inspectState<Result>(
+export const inspectState: <Result>(
   machine: StateMachine<Result> | DurableStateMachine<Result>,
   inspection: Inspection,
-): Promise<InspectedState<Result>> {
+) => Promise<InspectedState<Result>> = openState
+
+/** Like `inspectState`, but also returns the adapter, which stays inside this package. */
+export async function openState<Result>(
+  machine: StateMachine<Result> | DurableStateMachine<Result>,
+  inspection: Inspection,
+): Promise<InspectedState<Result> & StateAdapter<Result>> {
   const { stored } = inspection
   const adapter = await selectAdapter(machine, inspection)
   const { own } = adapter

@@ -17,7 +17,7 @@ import {
 } from '../types.ts'
 import { checkStorage, idFrom, peersFrom } from './arguments.ts'
 import { commitFirstCommands, type FirstCommands } from './first-commands.ts'
-import { checkNoGap, inspectState } from './inspect-state.ts'
+import { checkNoGap, openState } from './inspect-state.ts'
 import { checkOwner } from './owner.ts'
 import { indexOf } from './snapshots/state-snapshots.ts'
 
@@ -115,7 +115,7 @@ export async function recoverCluster(
   const stored = await storage.load()
   checkOwner(stored, id)
   const { signal } = new AbortController()
-  const state = stateMachine && (await inspectState(stateMachine, { id, stored, signal }))
+  const state = stateMachine && (await openState(stateMachine, { id, stored, signal }))
   const snapshot = state?.snapshot ?? stored.snapshot
   checkNoGap(stored, snapshot, NO_STATE_MACHINE)
   const survivor = restoreProtocol({ ...stored, snapshot }, id)
