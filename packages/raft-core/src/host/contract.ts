@@ -122,6 +122,7 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    * Deletes a group on all processes, and resolves once a majority of its voters have deleted their data.
    * The others do so when they return. Can be called on any process, and does nothing if there is no such
    * group. After `OUTCOME_UNKNOWN`, the group may keep running elsewhere until this process reaches it.
+   * Rejects with `UNAVAILABLE` if it finds no replica, but an unresponsive process may have one.
    */
   delete(name: string): Promise<void>
 

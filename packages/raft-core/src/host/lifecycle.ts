@@ -129,7 +129,7 @@ export async function deleteGroup<Group extends HostedGroup>({
 }: Operation<Group>): Promise<void> {
   await Promise.allSettled([replicas.get(name)?.get()])
   const before = await replicas.survey(name)
-  const target = await replicas.change(name, async (replica) => {
+  const { target, isSeen } = await replicas.change(name, async (replica) => {
     const running = [...before.values()].flatMap((report) =>
       hasMembers(report?.replica) ? [report.replica.identity] : [],
     )
@@ -142,35 +142,50 @@ export async function deleteGroup<Group extends HostedGroup>({
         replica.record.left)
     if (identity !== undefined)
       await replica.discard(withDeleted(replica.record, identity, context.id))
-    return identity ?? replica.record.deleted.at(-1)
+    const isSeen = own !== undefined || running.length > 0
+    return { target: identity ?? replica.record.deleted.at(-1), isSeen }
   })
-  if (target === undefined) return checkNoReplica(before)
+  if (target === undefined) return checkNoReplica(before, [])
   const after = new Map(await replicas.survey(name)).set(context.id, replicas.reportOn(name))
   const missing = target.voters
     .map(processOf)
     .filter((process) => !hasDeleted(after.get(process), target))
   // A process that is no longer in `peers` will not return.
-  if (
-    2 * missing.filter((process) => after.has(process)).length <
-    Math.max(1, target.voters.length)
-  )
-    return
-  throw new RaftError(
-    'OUTCOME_UNKNOWN',
-    `it is deleted on this process, but ${missing.join(' and ')} did not confirm that. They delete it when a host there reaches this process. Retry to make sure`,
-  )
+  const awaited = missing.filter((process) => after.has(process))
+  if (2 * awaited.length >= Math.max(1, target.voters.length))
+    throw new RaftError(
+      'OUTCOME_UNKNOWN',
+      `it is deleted on this process, but ${missing.join(' and ')} did not confirm that. They delete it when a host there reaches this process. Retry to make sure`,
+    )
+  // The target may be an earlier group of this name.
+  const [survivor] = [...after].find(([, report]) => hasMembers(report?.replica)) ?? []
+  if (survivor !== undefined)
+    throw new RaftError(
+      'OUTCOME_UNKNOWN',
+      `${survivor} runs another group of this name. Retry to delete that group too`,
+    )
+  if (!isSeen) checkNoReplica(after, awaited)
 }
 
 function hasDeleted(report: Report | null | undefined, group: Identity): boolean {
   return report?.deleted.some((identity) => isSameGroup(identity, group)) ?? false
 }
 
-/** No process runs the group, but one may have a replica that has failed. */
-function checkNoReplica(reports: Survey): void {
-  const [process] = [...reports].find(([, report]) => report?.state === 'live') ?? []
-  if (process === undefined) return
-  throw new RaftError(
-    'UNAVAILABLE',
-    `it was not deleted, because no replica is running: call delete on ${process}`,
-  )
+/**
+ * No process runs the group, but one may have a replica that has failed, or may not have responded. A retry
+ * must succeed without `excused`, the minority that has missed the deletion.
+ */
+function checkNoReplica(reports: Survey, excused: readonly NodeId[]): void {
+  for (const [process, report] of reports) {
+    if (report?.state === 'live')
+      throw new RaftError(
+        'UNAVAILABLE',
+        `it was not deleted, because no replica is running: call delete on ${process}`,
+      )
+    if (report === null && !excused.includes(process))
+      throw new RaftError(
+        'UNAVAILABLE',
+        `it may exist on ${process}, which does not respond. Retry later, or remove lost processes from peers`,
+      )
+  }
 }

@@ -180,6 +180,33 @@ describe('delete', () => {
     await hosts.at('a').delete('room')
   })
 
+  test('does not take unresponsive processes for a missing group', async () => {
+    const hosts = await withRoom('abcd')
+    hosts.network.partition('d')
+    await expect(hosts.at('d').delete('room')).rejects.toThrow('it may exist on a')
+  })
+
+  test('does not report the deletion of an earlier group as its own', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.at('d').delete('room')
+    await hosts.at('a').create('room', ABC)
+    await pass(5_000)
+    hosts.network.partition('d')
+    const deleting = hosts.at('d').delete('room')
+    await pass(100)
+    hosts.network.heal()
+    await expect(deleting).rejects.toThrow('a runs another group of this name')
+    await hosts.at('d').delete('room')
+    expect(hosts.storing('room')).toBe('')
+  })
+
+  test('can be retried while a member is down', async () => {
+    const hosts = await withRoom('abc')
+    await hosts.stop('c')
+    await hosts.at('a').delete('room')
+    await expect(hosts.at('a').delete('room')).resolves.toBeUndefined()
+  })
+
   test('retries deleteState, also after a restart', async () => {
     const hosts = await Hosts.start('a', { deleteState: () => Promise.reject(new Error('EBUSY')) })
     await hosts.at('a').create('room', ['a'])
