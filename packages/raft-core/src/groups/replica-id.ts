@@ -10,7 +10,7 @@ export interface ReplicaId {
   readonly generation: number
 }
 
-const SUFFIX = /~([1-9]\d*)$/
+const SUFFIX = /~([1-9]\d{0,8})$/
 
 export function formatReplicaId(process: NodeId, generation: number): NodeId {
   return generation === 0 ? process : `${process}~${generation}`

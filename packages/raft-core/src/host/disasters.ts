@@ -8,14 +8,9 @@ import { untilAborted } from '../node/snapshots/snapshot-stream.ts'
 import { AbortScope } from '../waiting.ts'
 import { decodeBackup, encodeBackup } from './backup-format.ts'
 import type { HostedGroup, RecoverGroupOptions, RestoreGroupOptions } from './contract.ts'
-import {
-  checkUnused,
-  nextGeneration,
-  type Operation,
-  runningGroup,
-  type Survey,
-} from './lifecycle.ts'
-import { isSameGroup, type ReplicaState } from './reports.ts'
+import { checkUnused, nextGeneration } from './create.ts'
+import { type Operation, runningGroup } from './operation.ts'
+import { isSameGroup, type ReplicaState, type Survey } from './reports.ts'
 
 export async function* backUpGroup<Group extends HostedGroup>(
   operation: Operation<Group>,
@@ -48,7 +43,7 @@ export async function restoreGroup<Group extends HostedGroup>(
   await replicas.change(name, async (replica) => {
     const reports = new Map(survey).set(context.id, { ...replica.record, replica: null })
     checkUnused(reports, 'WRONG_STORAGE')
-    await replica.create(nextGeneration(reports), 'importing')
+    await replica.create({ generation: nextGeneration(reports), state: 'importing' })
     try {
       await using storage = context.disk.group(name, { createIfMissing: false })
       await storage.load()
@@ -81,8 +76,11 @@ export async function recoverGroup<Group extends HostedGroup>(
     const { id, state } = replica
     if (state === null) refuse('this process has no running replica')
     if (state.peers.length === 1 && state.peers[0]?.id === id && !options.firstCommands) return
-    checkSurvivor(state, survey)
+    checkSurvivor(state, new Map([...survey].filter(([process]) => process !== context.id)))
     await replica.stop()
+    // From now on, the old members' reports must not affect this replica, even if it cannot start.
+    const identity = { ...state.identity, term: state.last.term + RECOVERY_TERM_STEP }
+    await replica.save({ ...replica.record, identity })
     try {
       await using storage = context.disk.group(name, { createIfMissing: false })
       const members = [{ ...context.self(), id }]

@@ -7,6 +7,7 @@ import {
   checkOptional,
   wrongType,
 } from '../checks.ts'
+import type { CatalogEntry, GroupDisk } from '../contracts/group-catalog.ts'
 import { RaftError } from '../errors.ts'
 import { checkGroupName } from '../groups/records.ts'
 import { processOf } from '../groups/replica-id.ts'
@@ -17,11 +18,13 @@ import { describeUnknownOption, emitWarning, inGroup, warnUnknownOptions } from 
 import type { HostContext } from './context.ts'
 import type { GroupHost, GroupHostOptions, HostedGroup, Move } from './contract.ts'
 import { backUpGroup, recoverGroup, restoreGroup } from './disasters.ts'
-import { createGroup, deleteGroup, type Operation } from './lifecycle.ts'
+import { createGroup } from './create.ts'
+import { deleteGroup } from './delete.ts'
+import type { Operation } from './operation.ts'
 import { Moves } from './moves.ts'
 import { Replicas } from './replicas.ts'
 import { Requests } from './requests.ts'
-import { RollbackCheck } from './rollback-check.ts'
+import { checkProcess, RollbackCheck } from './rollback-check.ts'
 import { statusOf } from './status.ts'
 
 /** The interval at which the host looks for replicas without a leader, and saves its peers' marks. */
@@ -100,7 +103,9 @@ export async function startGroupHost<Group extends HostedGroup>(
   )
   const { id, environment } = shared
   let self = findProcess(peers, id)
-  const rollbacks = new RollbackCheck(catalog, stored.record, {
+  if (stored.record === null) checkProcess(id, await findOwner(disk, stored.groups))
+  const rollbacks = new RollbackCheck(catalog, stored, {
+    id,
     random: environment.random(),
     allowRollback,
   })
@@ -142,7 +147,7 @@ export async function startGroupHost<Group extends HostedGroup>(
 
   let saving: Promise<void> | null = null
   const stopChecks = environment.every(CHECK_MS, () => {
-    replicas.checkLeaders()
+    replicas.check()
     if (rollbacks.isChanged)
       saving ??= rollbacks.save().then(
         () => void (saving = null),
@@ -266,6 +271,20 @@ export async function startGroupHost<Group extends HostedGroup>(
     close: () => stop(null),
     [Symbol.asyncDispose]: () => stop(null),
   }
+}
+
+/** A directory that no host has used names its process only in its groups. */
+async function findOwner(
+  disk: GroupDisk,
+  groups: readonly CatalogEntry[],
+): Promise<NodeId | undefined> {
+  const first = groups.find(({ hasStorage }) => hasStorage)
+  if (first === undefined) return undefined
+  await using storage = disk.group(first.name, { createIfMissing: false })
+  // A group that cannot be loaded is reported when it is started.
+  const [loaded] = await Promise.allSettled([storage.load()])
+  const owner = loaded.status === 'fulfilled' ? loaded.value.owner?.node : undefined
+  return owner && processOf(owner)
 }
 
 function processesFrom(peers: readonly Peer[]): readonly Peer[] {

@@ -96,9 +96,7 @@ export class Moves<Group extends HostedGroup> {
     const survey = await this.#replicas.survey(name)
     const leaders = [...survey.values()].flatMap((report) => report?.replica?.leader ?? [])
     if (leaders[0] !== undefined) return processOf(leaders[0])
-    const isUnknown = [...survey.values(), this.#replicas.reportOn(name)].every(
-      (report) => report?.state === 'gone',
-    )
+    const isUnknown = [...survey.values()].every((report) => report?.state === 'gone')
     if (isUnknown) throw new RaftError('MEMBERSHIP_CHANGE_REFUSED', 'no process has this group')
     return null
   }
@@ -155,41 +153,51 @@ export class Moves<Group extends HostedGroup> {
       return
     }
     const replacement = await this.#prepare(name, node, to)
-    await (old === undefined
-      ? node.addMember(replacement)
-      : node.replaceMember({ old: old.id, replacement }))
+    try {
+      await (old === undefined
+        ? node.addMember(replacement)
+        : node.replaceMember({ old: old.id, replacement }))
+    } catch (error) {
+      if (!node.status().membership.removed.some(({ id }) => id === replacement.id)) throw error
+      throw new RaftError(
+        'MEMBERSHIP_CHANGE_REFUSED',
+        `the move was cancelled, because the replica on ${to} was removed`,
+      )
+    }
   }
 
   /** Returns the replica that `process` has in the group, or the next one that it can create. */
   async #prepare(name: string, node: StartedNode, process: NodeId): Promise<Peer> {
     const address = this.#context.peers().find(({ id }) => id === process)?.address
     const member = node.status().membership.peers.find(({ id }) => processOf(id) === process)
-    if (member !== undefined && node.status().membership.voters.includes(member.id)) return member
+    if (member !== undefined && process === this.#context.id) return member
     if (address === undefined) refuse(`${process} is not in the peers of the leader's process`)
     // The exchange also makes the process delete a replica that was removed.
     const report = await this.#replicas.exchange(name, process)
-    if (report === null && !this.#requests.isWithoutHost(process))
+    if (member !== undefined) {
+      const isAbandoned =
+        report?.state === 'gone' && report.generation >= parseReplicaId(member.id).generation
+      if (!isAbandoned) return member
+      await node.changeMembership([{ type: 'remove', id: member.id }])
+    } else if (report === null && !this.#requests.isWithoutHost(process))
       throw new RaftError('UNAVAILABLE', `${process} does not respond`)
-    const isAbandoned = member !== undefined && report?.state === 'gone'
-    if (isAbandoned) await node.changeMembership([{ type: 'remove', id: member.id }])
-    else if (member !== undefined) return member
     const { peers, removed } = node.status().membership
-    const used = generationAmong(
-      removed.map(({ id }) => id),
-      process,
+    const earlier = removed.map(({ id }) => id)
+    // An earlier group of this name may have had lower generations than the initial members.
+    const initial = Math.min(
+      ...[...peers, ...removed].map(({ id }) => parseReplicaId(id).generation),
     )
+    const lowest = Math.max(initial, generationAmong(earlier, process) + 1)
     // An empty replica remains if an earlier leader's change was overwritten.
-    const isEmpty = report?.replica?.peers.length === 0 && report.generation > used
+    const isEmpty = report?.replica?.peers.length === 0 && report.generation >= lowest
     if (report !== null && report.state !== 'gone' && !isEmpty)
       refuse(`${process} has another replica or group of this name: check its status`)
-    const generation = isEmpty ? report.generation : 1 + Math.max(used, report?.generation ?? -1)
-    const ids = [...peers.map(({ id }) => id), formatReplicaId(process, generation)]
-    const outdated = ids.map(processOf).find((each) => this.#requests.isWithoutHost(each))
-    if (outdated !== undefined && ids.some((id) => parseReplicaId(id).generation > 0))
-      refuse(
-        `a process can have a second replica of a group only if all its members run a group host of release 0.8 or later, and ${outdated} does not`,
-      )
-    return { id: formatReplicaId(process, generation), address }
+    const generation = isEmpty
+      ? report.generation
+      : Math.max(lowest, (report?.generation ?? -1) + 1)
+    const id = formatReplicaId(process, generation)
+    this.#replicas.checkGenerations([...peers.map((peer) => peer.id), id])
+    return { id, address }
   }
 }
 

@@ -11,11 +11,11 @@ import type { HostContext } from './context.ts'
 import type { GroupOptions, HostedGroup } from './contract.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
 import {
+  asRemoved,
   type GroupRecord,
   type Identity,
   identityOf,
   type ReplicaState,
-  type Report,
 } from './reports.ts'
 
 const MIN_RETRY_MS = 1_000
@@ -44,7 +44,9 @@ export class Replica<Group extends HostedGroup> {
   readonly #context: HostContext<Group>
   #run: Run<Group> | null = null
   /** What the latest run knew. */
-  #identity: Identity | null = null
+  #identity: Identity | undefined
+  /** The index of the membership that the record reflects, in this run. */
+  #savedIndex = 0
   #retryMs = MIN_RETRY_MS
   #cancelRetry: (() => void) | null = null
   #lastChange: Promise<unknown> = Promise.resolve()
@@ -78,11 +80,31 @@ export class Replica<Group extends HostedGroup> {
     return this.group && (this.#run?.transport.member ?? null)
   }
 
-  get identity(): Identity {
+  /** The node's view of its group, unless the record knows more. */
+  get identity(): Identity | undefined {
+    const stored = this.#identity ?? this.record.identity
     const raft = this.#run?.transport.member?.raft
-    if (raft === undefined) return this.#identity ?? identityOf(this.id, null)
-    const cluster = raft.commitIndex >= CLUSTER_ID_INDEX ? raft.clusterId : null
-    return identityOf(this.id, cluster, raft.membership)
+    if (raft === undefined || raft.membership.peers.length === 0) return stored
+    const cluster =
+      raft.commitIndex >= CLUSTER_ID_INDEX ? raft.clusterId : (stored?.cluster ?? null)
+    return identityOf(this.id, raft.membership, { cluster, term: raft.termAt(raft.lastIndex) })
+  }
+
+  /** Whether the stored identity lacks the cluster id or a membership change. */
+  get hasOutdatedRecord(): boolean {
+    const raft = this.member?.raft
+    if (raft === undefined || raft.commitIndex < CLUSTER_ID_INDEX || !this.isLive) return false
+    return this.#savedIndex !== raft.membershipIndex
+  }
+
+  async saveIdentity(): Promise<void> {
+    if (!this.hasOutdatedRecord) return
+    const { identity, record } = this
+    const index = this.member?.raft.membershipIndex ?? 0
+    const withoutTerm = (each: Identity | undefined): string => JSON.stringify({ ...each, term: 0 })
+    if (withoutTerm(identity) !== withoutTerm(record.identity))
+      await this.save({ ...record, identity })
+    this.#savedIndex = index
   }
 
   get state(): ReplicaState | null {
@@ -90,17 +112,13 @@ export class Replica<Group extends HostedGroup> {
     const { raft } = this.member
     const { membership, membershipIndex, commitIndex, leader, lastIndex: index } = raft
     return {
-      identity: this.identity,
+      identity: this.identity ?? identityOf(this.id, membership, { cluster: null, term: 0 }),
       peers: membership.peers,
       removed: membershipIndex <= commitIndex ? membership.removed.map(({ id }) => id) : [],
       isInitial: membershipIndex <= 1,
       leader,
       last: { term: raft.termAt(index), index },
     }
-  }
-
-  get report(): Report {
-    return { ...this.record, replica: this.state }
   }
 
   /** Runs the changes of the record or the data one at a time. The methods below are called in `work`. */
@@ -115,9 +133,9 @@ export class Replica<Group extends HostedGroup> {
   }
 
   /** Creates the storage of a new generation. */
-  async create(generation: number, state: 'live' | 'importing'): Promise<void> {
+  async create(fields: Omit<GroupRecord, 'deleted'>): Promise<void> {
     await this.#deleteData()
-    const record = { generation, state, deleted: this.record.deleted }
+    const record = { ...fields, deleted: this.record.deleted }
     await this.#context.catalog.createGroup(this.name, JSON.stringify(record))
     this.record = record
     this.hasStorage = true
@@ -126,13 +144,14 @@ export class Replica<Group extends HostedGroup> {
   async save(record: GroupRecord): Promise<void> {
     await this.#context.catalog.saveGroup(this.name, JSON.stringify(record))
     this.record = record
+    this.#identity = undefined
   }
 
   /** Stops the replica permanently, and deletes its data. A failed deletion is retried in the background. */
   async discard(record: GroupRecord): Promise<void> {
     await this.stop()
     await this.save(record)
-    this.#identity = null
+    this.#savedIndex = 0
     await this.#deleteData().catch(() => {})
   }
 
@@ -191,6 +210,7 @@ export class Replica<Group extends HostedGroup> {
 
   /** Resolves with the running group, or with undefined if there is no replica. */
   async get(): Promise<Group | undefined> {
+    if (!this.isLive) return undefined
     if (this.group !== null && !this.isChanging) return this.group
     const run = await this.change(async () => {
       if (!this.isLive) return undefined
@@ -234,6 +254,7 @@ export class Replica<Group extends HostedGroup> {
     const { environment } = this.#context.shared
     const startMs = environment.now()
     let cause: unknown = null
+    let isRemoved = false
     try {
       const group = await starting
       this.group = group
@@ -244,6 +265,7 @@ export class Replica<Group extends HostedGroup> {
         void group.node.stopped.then(resolve)
       })
       this.group = null
+      isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
       await closeGroup(group)
     } catch (error) {
       cause ??= error
@@ -251,22 +273,25 @@ export class Replica<Group extends HostedGroup> {
     await release().catch((error: unknown) => (cause ??= error))
     this.#run = null
     if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
-    if (!signal.aborted) this.#handleStop(cause)
-    else if (cause !== null && cause !== signal.reason)
+    if (!signal.aborted) return isRemoved ? this.#handleRemoval() : this.#handleStop(cause)
+    if (cause !== null && cause !== signal.reason)
       this.#context.warn(inGroup(this.name, `it failed while it was stopping (${String(cause)})`))
   }
 
+  #handleRemoval(): void {
+    const { name, id, identity } = this
+    const discarding = this.change(async () => {
+      if (this.isLive && this.id === id) await this.discard(asRemoved(this.record, identity))
+    })
+    this.#context.spawn(name, discarding)
+  }
+
   #handleStop(cause: unknown): void {
-    const { name, record, identity: left } = this
+    const { name } = this
     if (cause instanceof LostLogError)
       this.#context.onRollback(inGroup(name, 'its leader has seen entries that it lacks'))
     if (cause === null) this.#retry()
-    else if (cause instanceof RaftError && cause.code === 'REMOVED') {
-      const discarding = this.change(async () => {
-        if (this.record === record) await this.discard({ ...record, state: 'gone', left })
-      })
-      this.#context.spawn(name, discarding)
-    } else
+    else
       this.#fail(
         cause,
         `this replica has failed (${String(cause)}). Other groups are not affected. If its data is ` +

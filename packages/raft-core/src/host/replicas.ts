@@ -1,12 +1,22 @@
 import type { CatalogEntry } from '../contracts/group-catalog.ts'
+import { RaftError } from '../errors.ts'
 import type { Contact } from '../groups/dispatcher.ts'
+import { parseReplicaId, processOf } from '../groups/replica-id.ts'
 import { bootstrapMembership, type NodeId } from '../types.ts'
 import { AbortScope, sleep } from '../waiting.ts'
 import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
 import { Replica } from './replica.ts'
-import { findEnd, findInvitation, type GroupRecord, NO_RECORD, type Report } from './reports.ts'
+import {
+  findEnd,
+  findInvitation,
+  findUnconfirmed,
+  type GroupRecord,
+  NO_RECORD,
+  type Report,
+  type Survey,
+} from './reports.ts'
 import type { Requests } from './requests.ts'
 
 /** How long a report waits for its replica to start, which shows the replica's members. */
@@ -21,17 +31,23 @@ export class Replicas<Group extends HostedGroup> {
   readonly #context: HostContext<Group>
   readonly #requests: Requests
   readonly #replicas = new Map<string, Replica<Group>>()
-  /** For each replica without a leader, the number of checks so far, and that of its next inquiry. */
-  readonly #leaderless = new Map<Replica<Group>, { checks: number; due: number }>()
+  /** The records of the names without a replica, which need no work and much less memory. */
+  readonly #ended = new Map<string, GroupRecord>()
+  /** The names for which the host has warned that it cannot join. */
+  readonly #warned = new Set<string>()
+  /** For each replica that must ask around, the number of checks so far, and that of its next inquiry. */
+  readonly #inquiries = new Map<Replica<Group>, { checks: number; due: number }>()
 
   constructor(context: HostContext<Group>, requests: Requests, entries: readonly CatalogEntry[]) {
     this.#context = context
     this.#requests = requests
-    for (const entry of entries)
-      this.#replicas.set(
-        entry.name,
-        new Replica(context, entry.name, recordOf(entry), entry.hasStorage),
-      )
+    for (const entry of entries) {
+      const { name, hasStorage } = entry
+      const record = recordOf(entry)
+      if (hasStorage || record.isDeleting)
+        this.#replicas.set(name, new Replica(context, name, record, hasStorage))
+      else this.#ended.set(name, record)
+    }
   }
 
   get(name: string): Replica<Group> | undefined {
@@ -42,22 +58,51 @@ export class Replicas<Group extends HostedGroup> {
     return this.#replicas.values()
   }
 
-  /** Changes a replica exclusively. A name that remains unused is not remembered. */
+  /** Changes a replica exclusively. */
   async change<Value>(
     name: string,
     work: (replica: Replica<Group>) => Promise<Value>,
   ): Promise<Value> {
-    const replica = this.#replicas.get(name) ?? new Replica(this.#context, name, NO_RECORD, false)
+    const replica =
+      this.#replicas.get(name) ?? new Replica(this.#context, name, this.#recordOf(name), false)
     this.#replicas.set(name, replica)
     try {
       return await replica.change(() => work(replica))
     } finally {
-      if (replica.record === NO_RECORD && !replica.isChanging) this.#replicas.delete(name)
+      this.#forgetIfEnded(replica)
     }
   }
 
+  #forgetIfEnded(replica: Replica<Group>): void {
+    const { name, record, hasStorage, isChanging } = replica
+    if (hasStorage || isChanging || record.isDeleting || this.#replicas.get(name) !== replica)
+      return
+    this.#replicas.delete(name)
+    this.#inquiries.delete(replica)
+    if (record !== NO_RECORD) this.#ended.set(name, record)
+  }
+
+  #recordOf(name: string): GroupRecord {
+    return this.#replicas.get(name)?.record ?? this.#ended.get(name) ?? NO_RECORD
+  }
+
   reportOn(name: string): Report {
-    return this.#replicas.get(name)?.report ?? { ...NO_RECORD, replica: null }
+    return { ...this.#recordOf(name), replica: this.#replicas.get(name)?.state ?? null }
+  }
+
+  isWithoutHost(process: NodeId): boolean {
+    return this.#requests.isWithoutHost(process)
+  }
+
+  /** Throws unless the processes of these members can all run them. */
+  checkGenerations(ids: readonly NodeId[]): void {
+    const outdated = ids.map(processOf).find((process) => this.#requests.isWithoutHost(process))
+    if (outdated === undefined || ids.every((id) => parseReplicaId(id).generation === 0)) return
+    throw new RaftError(
+      'MEMBERSHIP_CHANGE_REFUSED',
+      'a process can have a second replica of a group only if all its members run a group host ' +
+        `of release 0.8 or later, and ${outdated} does not; nothing was changed`,
+    )
   }
 
   /** Exchanges reports with a process. Resolves with its report, or null if it does not reply. */
@@ -67,30 +112,52 @@ export class Replicas<Group extends HostedGroup> {
     return report
   }
 
-  /** Exchanges reports with all other processes. */
-  async survey(name: string): Promise<ReadonlyMap<NodeId, Report | null>> {
+  /** Exchanges reports with all other processes. The result also has this process's report. */
+  async survey(name: string): Promise<Survey> {
     const others = this.#context.peers().filter(({ id }) => id !== this.#context.id)
     const reports = others.map(async ({ id }) => [id, await this.exchange(name, id)] as const)
-    return new Map(await Promise.all(reports))
+    return new Map(await Promise.all(reports)).set(this.#context.id, this.reportOn(name))
   }
 
   /** Deletes or creates the replica if another process's report requires that. */
   async accept(name: string, report: Report): Promise<void> {
     const { id } = this.#context
+    // A restore takes long, and the sender must learn in the meantime that the name is in use.
+    if (this.#recordOf(name).state === 'importing') return
     await this.#awaitStart(name)
     await this.change(name, async (replica) => {
       const end = findEnd(id, { record: replica.record, own: replica.identity }, report)
       if (end !== null) await replica.discard(end)
-      const generation = findInvitation(id, replica.record, report)
-      if (generation === null || report.replica === null) return
+      const { record, isLive } = replica
+      const generation = findInvitation(id, record, report)
+      if (generation < 0 || report.replica === null) return
+      if (isLive ? generation > record.generation : generation <= record.generation)
+        return this.#warnOfObstacle(replica)
+      if (isLive) return
       const { peers, isInitial, identity } = report.replica
+      await replica.create({
+        generation,
+        state: 'live',
+        identity,
+        predatesHost: report.predatesHost,
+      })
       const isBootstrapping = isInitial && identity.cluster === null
-      await replica.create(generation, 'live')
       void replica.start(
         isBootstrapping ? { membership: bootstrapMembership(peers) } : { contacts: peers },
       )
     })
     await this.#awaitStart(name)
+  }
+
+  #warnOfObstacle({ name, isLive }: Replica<Group>): void {
+    if (this.#warned.has(name)) return
+    this.#warned.add(name)
+    const obstacle = isLive
+      ? 'it has a replica of an earlier group of this name. If that group is obsolete, delete it here'
+      : 'an earlier group of this name has used the same node id here. Call move with this process as to'
+    this.#context.warn(
+      inGroup(name, `this process is a member, but cannot join, because ${obstacle}`),
+    )
   }
 
   async #awaitStart(name: string): Promise<void> {
@@ -106,7 +173,7 @@ export class Replicas<Group extends HostedGroup> {
   noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
     const { shared, spawn, onRollback } = this.#context
     const replica = this.#replicas.get(name)
-    const record = replica?.record ?? NO_RECORD
+    const record = this.#recordOf(name)
     if (replica?.isLive && generation === record.generation) {
       if (replica.failure === null) shared.pacer.add(name, () => replica.resume(), true)
     } else if (hadEntries && generation > record.generation && !replica?.isChanging)
@@ -120,35 +187,61 @@ export class Replicas<Group extends HostedGroup> {
   #join(name: string): Promise<void> {
     return this.change(name, async (replica) => {
       if (replica.record.generation >= 0) return
-      await replica.create(0, 'live')
+      await replica.create({ generation: 0, state: 'live', predatesHost: true })
       void replica.start()
     })
   }
 
   /**
-   * Lets a replica without a leader find out whether it was removed, or its group was deleted. Its former
-   * members may all have left, so it asks every process. Called at regular intervals.
+   * Called at regular intervals. A replica without a leader asks every process whether it was removed or
+   * its group was deleted, because its former members may all have left. An unconfirmed deletion is
+   * announced in the same way.
    */
-  checkLeaders(): void {
+  check(): void {
+    const { spawn } = this.#context
     let inquiries = 0
     for (const replica of this.#replicas.values()) {
-      const isLeaderless = replica.failure !== null || replica.member?.raft.leader === null
-      if (!replica.isLive || !isLeaderless) {
-        this.#leaderless.delete(replica)
+      const { name, isLive, failure, member, record } = replica
+      if (replica.hasOutdatedRecord && !replica.isChanging)
+        spawn(
+          name,
+          replica.change(() => replica.saveIdentity()),
+        )
+      if (!(isLive ? failure !== null || member?.raft.leader === null : record.isDeleting)) {
+        this.#inquiries.delete(replica)
+        this.#forgetIfEnded(replica)
         continue
       }
-      const wait = this.#leaderless.get(replica) ?? { checks: 0, due: FIRST_INQUIRY }
-      this.#leaderless.set(replica, wait)
+      const wait = this.#inquiries.get(replica) ?? { checks: 0, due: FIRST_INQUIRY }
+      this.#inquiries.set(replica, wait)
       if (++wait.checks < wait.due || inquiries++ >= MAX_INQUIRIES_PER_CHECK) continue
       wait.due = wait.checks + Math.min(wait.checks, MAX_INQUIRY_INTERVAL)
-      this.#context.spawn(replica.name, this.survey(replica.name))
+      spawn(name, this.announce(name))
     }
+  }
+
+  /** Like `survey`, but also records that a majority has confirmed a deletion. */
+  async announce(name: string): Promise<Survey> {
+    const survey = await this.survey(name)
+    await this.change(name, async (replica) => {
+      const { record } = replica
+      const group = record.isDeleting ? record.deleted.at(-1) : undefined
+      if (group && findUnconfirmed(group, survey) === null)
+        await replica.save({ ...record, isDeleting: false })
+    })
+    return survey
   }
 }
 
 /** A group that was created or deleted without a host has no record, and generation 0. */
 function recordOf({ record, hasStorage }: CatalogEntry): GroupRecord {
   const stored = JSON.parse(record ?? '{}') as Partial<GroupRecord>
-  const known: GroupRecord = { generation: 0, state: 'live', deleted: [], ...stored }
+  const known: GroupRecord = {
+    generation: 0,
+    state: 'live',
+    deleted: [],
+    predatesHost: record === null,
+    ...stored,
+  }
   return hasStorage ? known : { ...known, state: 'gone' }
 }

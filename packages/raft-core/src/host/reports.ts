@@ -3,8 +3,9 @@
  * deleted, only because of such a report or a call of the application. Raft messages only prompt hosts
  * to exchange reports, so a delayed message can neither destroy a replica nor bring one back.
  */
-import { formatReplicaId, parseReplicaId } from '../groups/replica-id.ts'
-import type { ClusterId, Membership, NodeId, Peer, Position } from '../types.ts'
+import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
+import { RECOVERY_TERM_STEP } from '../node/recover-cluster.ts'
+import type { ClusterId, Membership, NodeId, Peer, Position, Term } from '../types.ts'
 
 /** Distinguishes the groups that have had the same name. */
 export interface Identity {
@@ -13,6 +14,8 @@ export interface Identity {
   /** The current and the removed members. */
   readonly replicas: readonly NodeId[]
   readonly voters: readonly NodeId[]
+  /** The term of the last log entry. */
+  readonly term: Term
 }
 
 /** What a process remembers about a name, even after it has deleted its replica. */
@@ -21,6 +24,12 @@ export interface GroupRecord {
   readonly generation: number
   /** `importing` while a backup is restored. The data of such a replica is incomplete. */
   readonly state: 'live' | 'importing' | 'gone'
+  /** The group of a live replica, for when it cannot start. Unknown until a host has run the replica. */
+  readonly identity?: Identity | undefined
+  /** True if the group was created without a host, so that its members may have no marks of each other. */
+  readonly predatesHost?: boolean | undefined
+  /** True until a majority has confirmed the latest deletion, which was requested on this process. */
+  readonly isDeleting?: boolean | undefined
   /** The group from which the latest replica was removed, and which may still exist elsewhere. */
   readonly left?: Identity | undefined
   /** The latest groups of this name that were deleted. */
@@ -45,13 +54,27 @@ export interface Report extends GroupRecord {
   readonly replica: ReplicaState | null
 }
 
+/** The reports of the processes in `peers`. Null if a process has not replied. */
+export type Survey = ReadonlyMap<NodeId, Report | null>
+
+export function hasMembers(state: ReplicaState | null | undefined): state is ReplicaState {
+  return (state?.peers.length ?? 0) > 0
+}
+
 export const NO_RECORD: GroupRecord = { generation: -1, state: 'gone', deleted: [] }
 const MAX_DELETED = 8
 
-/** A replica's list of members only grows, so of two views of one group, one contains the other. */
-export function isSameGroup(a: Identity, b: Identity): boolean {
-  if (a.cluster !== null && b.cluster !== null) return a.cluster === b.cluster
-  return contains(a, b) || contains(b, a)
+/**
+ * Whether what is known about `other` also concerns `own`. A recovery keeps the cluster id, but starts a
+ * new group as far as its old members are concerned.
+ */
+export function isSameGroup(own: Identity, other: Identity): boolean {
+  if (own.term - other.term >= RECOVERY_TERM_STEP / 2) return false
+  // Without a cluster id, `own` is an early view, and a group's list of members only grows.
+  if (own.cluster === null) return contains(other, own)
+  return other.cluster === null
+    ? contains(own, other) && contains(other, own)
+    : own.cluster === other.cluster
 }
 
 function contains(a: Identity, b: Identity): boolean {
@@ -60,12 +83,11 @@ function contains(a: Identity, b: Identity): boolean {
 
 export function identityOf(
   self: NodeId,
-  cluster: ClusterId | null,
-  membership?: Membership,
+  { peers, removed, voters }: Membership,
+  { cluster, term }: Pick<Identity, 'cluster' | 'term'>,
 ): Identity {
-  const { peers = [], removed = [], voters = [] } = membership ?? {}
   const replicas = [...new Set([self, ...[...peers, ...removed].map(({ id }) => id)])]
-  return { cluster, replicas, voters }
+  return { cluster, replicas, voters, term }
 }
 
 /** Returns the highest generation that `process` has among `ids`, or -1. */
@@ -80,13 +102,27 @@ export function withDeleted(record: GroupRecord, identity: Identity, process: No
   return { generation, state: 'gone', deleted: [...others, identity].slice(-MAX_DELETED) }
 }
 
+/** Returns the voters of a deleted group whose confirmation is missing, unless they are a minority. */
+export function findUnconfirmed(group: Identity, reports: Survey): readonly NodeId[] | null {
+  const missing = awaitedVoters(group, reports)
+  return 2 * missing.length < group.voters.length ? null : missing
+}
+
+/** A process that is no longer in `peers` will not return, and is not awaited. */
+export function awaitedVoters(group: Identity, reports: Survey): readonly NodeId[] {
+  const hasDeleted = (report: Report | null | undefined): boolean =>
+    report?.deleted.some((identity) => isSameGroup(group, identity)) ?? false
+  const voters = group.voters.map(processOf)
+  return voters.filter((process) => reports.has(process) && !hasDeleted(reports.get(process)))
+}
+
 /**
  * Returns the record with which `process` must replace its own, because its replica was removed or the
- * group was deleted. `own` describes that replica. Returns null if the report shows nothing new.
+ * group was deleted. `own` describes a live replica, if possible. Returns null if there is nothing new.
  */
 export function findEnd(
   process: NodeId,
-  { record, own }: { readonly record: GroupRecord; readonly own: Identity },
+  { record, own }: { readonly record: GroupRecord; readonly own: Identity | undefined },
   { deleted, replica }: Report,
 ): GroupRecord | null {
   const isLive = record.state !== 'gone'
@@ -98,23 +134,33 @@ export function findEnd(
       (!isLive && generationAmong(identity.replicas, process) > record.generation),
   )
   if (deletion !== undefined) return withDeleted(record, deletion, process)
-  if (!isLive || replica === null || !isSameGroup(own, replica.identity)) return null
+  if (!isLive || replica === null) return null
+  if (own !== undefined && !isSameGroup(own, replica.identity)) return null
   const isRemoved = replica.removed.includes(formatReplicaId(process, record.generation))
-  return isRemoved ? { ...record, state: 'gone', left: replica.identity } : null
+  return isRemoved ? asRemoved(record, replica.identity) : null
 }
 
-/** Returns the generation of a new replica that `process` has in the sender's membership, or null. */
-export function findInvitation(
-  process: NodeId,
-  record: GroupRecord,
-  report: Report,
-): number | null {
-  const { replica } = report
-  if (record.state !== 'gone' || replica === null) return null
-  if (record.deleted.some((identity) => isSameGroup(identity, replica.identity))) return null
+export function asRemoved({ generation, deleted }: GroupRecord, left?: Identity): GroupRecord {
+  return { generation, state: 'gone', left, deleted }
+}
+
+/**
+ * Returns the generation that `process` has in the sender's membership. Returns -1 if it has none, or if
+ * the report must not create a replica.
+ */
+export function findInvitation(process: NodeId, record: GroupRecord, report: Report): number {
+  const { replica, predatesHost } = report
+  if (replica === null) return -1
+  const { identity, peers, leader } = replica
   const generation = generationAmong(
-    replica.peers.map(({ id }) => id),
+    peers.map(({ id }) => id),
     process,
   )
-  return generation > record.generation ? generation : null
+  if (record.deleted.some((other) => isSameGroup(identity, other))) return -1
+  const hasLeft = record.left !== undefined && isSameGroup(identity, record.left)
+  if (hasLeft && generation <= record.generation) return -1
+  // Without marks, this process may have voted before, and lost its directory. It must then not help
+  // to elect a leader that lacks its entries.
+  const mayHaveVoted = predatesHost === true && generation === 0 && identity.cluster !== null
+  return mayHaveVoted && leader === null ? -1 : generation
 }

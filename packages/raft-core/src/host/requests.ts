@@ -78,9 +78,11 @@ export class Requests {
 
   /** Throws a CodecError on invalid input. */
   receive(from: NodeId, name: string, bytes: Uint8Array): void {
+    if (name === '' || this.#shared.links.get(from) === undefined) return
     const body = parse(bytes)
     if ('result' in body) return this.#pending.get(body.id)?.(body.result)
-    if (this.#served >= MAX_SERVED || !Object.hasOwn(this.#calls, body.call)) return
+    const isKnown = typeof body.call === 'string' && Object.hasOwn(this.#calls, body.call)
+    if (!isKnown || this.#served >= MAX_SERVED) return
     this.#served += 1
     this.#calls[body.call](name, body.argument)
       .then((result) => this.#send(from, name, { id: body.id, result }))

@@ -9,11 +9,13 @@
  */
 import { Reader, Writer } from '../codec/bytes.ts'
 import type { GroupCatalog } from '../contracts/group-catalog.ts'
+import { RaftError } from '../errors.ts'
 import type { NodeId } from '../types.ts'
 
 type Mark = readonly [run: number, writes: number]
 
 interface ProcessRecord {
+  readonly id: NodeId
   /** The latest runs, oldest first, each with the number of writes at its start. */
   readonly runs: readonly Mark[]
   readonly peers: readonly (readonly [NodeId, Mark])[]
@@ -36,13 +38,23 @@ export class RollbackCheck {
   /** The run of this process that each peer has named last, and that was found in the directory. */
   readonly #checked = new Map<NodeId, number>()
   readonly #isAllowed: boolean
+  readonly #id: NodeId
+  /** A directory without groups has nothing to lose, and may just be a wrong location. It has no mark. */
+  readonly #isUsed: () => boolean
 
+  /** Throws `WRONG_STORAGE` if the directory belongs to another process. */
   constructor(
     catalog: GroupCatalog,
-    record: string | null,
-    { random, allowRollback }: { readonly random: number; readonly allowRollback: boolean },
+    { record, groups }: Awaited<ReturnType<GroupCatalog['load']>>,
+    options: { readonly id: NodeId; readonly random: number; readonly allowRollback: boolean },
   ) {
-    const { runs = [], peers = [], rollback } = JSON.parse(record ?? '{}') as Partial<ProcessRecord>
+    const { id, random, allowRollback } = options
+    const stored = JSON.parse(record ?? '{}') as Partial<ProcessRecord>
+    const { runs = [], peers = [], rollback } = stored
+    checkProcess(id, stored.id)
+    const [hasGroups, writesAtStart] = [groups.length > 0, catalog.writes]
+    this.#isUsed = () => hasGroups || catalog.writes > writesAtStart
+    this.#id = id
     this.#catalog = catalog
     // The number of writes distinguishes runs even if a test injects a constant `random`.
     this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
@@ -54,9 +66,9 @@ export class RollbackCheck {
 
   stampFor(peer: NodeId): Uint8Array {
     const writer = new Writer(40)
+    const ours = this.#isUsed() ? [this.#run, this.#catalog.writes] : NO_MARK
     const theirs = this.#marks.get(peer) ?? NO_MARK
-    for (const value of [this.#run, this.#catalog.writes, ...theirs, this.#checked.get(peer) ?? 0])
-      writer.u64(value)
+    for (const value of [...ours, ...theirs, this.#checked.get(peer) ?? 0]) writer.u64(value)
     return writer.finish()
   }
 
@@ -73,7 +85,7 @@ export class RollbackCheck {
     // A peer's new run replaces the mark only after the peer has checked that mark.
     const known = this.#marks.get(peer)
     const isLater = known?.[0] === theirs[0] ? theirs[1] > known[1] : checkedRun === known?.[0]
-    if (known !== undefined && !isLater) return
+    if (theirs[0] === NO_MARK[0] || (known !== undefined && !isLater)) return
     this.#marks.set(peer, theirs)
     this.isChanged = true
   }
@@ -86,7 +98,12 @@ export class RollbackCheck {
 
   async save(): Promise<void> {
     this.isChanged = false
-    const record = { runs: this.#runs, peers: [...this.#marks], rollback: this.rollback }
+    const record = {
+      id: this.#id,
+      runs: this.#runs,
+      peers: [...this.#marks],
+      rollback: this.rollback,
+    }
     await this.#catalog.saveProcess(JSON.stringify(record satisfies ProcessRecord))
   }
 
@@ -97,4 +114,12 @@ export class RollbackCheck {
     // A run that is no longer listed must precede the first one.
     return writes <= (this.#runs[at + 1]?.[1] ?? this.#catalog.writes)
   }
+}
+
+export function checkProcess(id: NodeId, owner: NodeId = id): void {
+  if (owner === id) return
+  throw new RaftError(
+    'WRONG_STORAGE',
+    `the directory belongs to the process ${JSON.stringify(owner)}, not to ${JSON.stringify(id)}, and was not changed: start each process with its own directory`,
+  )
 }

@@ -67,6 +67,51 @@ test('without marks, a leader that has seen lost entries stops the whole process
   expect(cause?.message).toContain('group "room": its leader has seen entries')
 })
 
+test('a lost directory that no mark reveals does not vote without its data', async () => {
+  const hosts = await withRoom()
+  await hosts.stop('b')
+  await hosts.write('a', 'room', 'second')
+  await hosts.stop('ac')
+  await pass(1000)
+  // Release 0.7 wrote no records.
+  for (const id of ABC)
+    hosts.directory(id).record = hosts.directory(id).groups.get('room')!.record = null
+  hosts.directories.set('c', new Directory())
+  for (const id of 'bc') await hosts.start(id)
+  await pass(10_000)
+  await hosts.start('a')
+  await pass(5000)
+  expect(await hosts.read('a', 'room')).toEqual(['first', 'second'])
+})
+
+test('the directory of another process is rejected', async () => {
+  const hosts = await withRoom()
+  await hosts.stop('bc')
+  await expect(hosts.start('b', { disk: hosts.directory('c').open() })).rejects.toThrow(
+    'belongs to the process',
+  )
+})
+
+test('one start at a wrong location does not condemn the right directory', async () => {
+  const hosts = new Hosts([...'abcd'])
+  for (const id of ABC) await hosts.start(id)
+  await hosts.at('a').create('room', ABC)
+  await hosts.write('a', 'room', 'first')
+  await hosts.stop('c')
+  await pass(1000)
+  // A new process sees the wrong directory before the others do.
+  await hosts.start('d')
+  hosts.network.partition('cd')
+  await hosts.start('c', { disk: new Directory().open() })
+  await pass(500)
+  hosts.network.heal()
+  await hosts.at('c').stopped
+  await hosts.stop('c')
+  await hosts.start('c')
+  await pass(3000)
+  expect(await hosts.read('c', 'room')).toEqual(['first'])
+})
+
 test('allowRollback starts directories that were all restored from copies', async () => {
   const hosts = await withRoom()
   const copies = new Map<string, Directory>()
@@ -87,6 +132,21 @@ test('allowRollback starts directories that were all restored from copies', asyn
 })
 
 describe('a backup', () => {
+  test('that is being restored reserves its name', async () => {
+    const hosts = await withRoom()
+    const backup = await collect(hosts.at('a').backup('room'))
+    await hosts.at('a').delete('room')
+    async function* slowly() {
+      await pass(10_000)
+      yield backup
+    }
+    const restoring = hosts.at('b').restore('room', slowly())
+    await pass(1000)
+    await expect(hosts.at('a').create('room', ABC)).rejects.toThrow('it already exists on b')
+    await restoring
+    expect(await hosts.read('b', 'room')).toEqual(['first'])
+  })
+
   test('is restored under its own name, with first commands and a higher term', async () => {
     const hosts = await withRoom()
     const backup = await collect(hosts.at('b').backup('room'))
@@ -136,6 +196,21 @@ describe('recover', () => {
     for (const to of 'bf') await hosts.at('a').move('room', { to })
     expect(await hosts.read('b', 'room')).toEqual(['first', 'second', 'bump'])
     expect(await hosts.voters('f', 'room')).toBe('a,b~1,f')
+  })
+
+  test('is not undone by a former member that knows a later membership', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.stop('a')
+    await hosts.at('b').move('room', { from: 'a', to: 'd' })
+    await pass(1000)
+    await hosts.stop('bcd')
+    await hosts.start('a')
+    await pass(3000)
+    await hosts.at('a').recover('room')
+    await hosts.write('a', 'room', 'second')
+    await hosts.start('b')
+    await pass(15_000)
+    expect(await hosts.read('a', 'room')).toEqual(['first', 'second'])
   })
 
   test('is rejected while a majority is running', async () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { encodeRecord, envelope, Kind } from '../../src/groups/records.ts'
 import { bootstrapMembership, sharedTransport, startNode } from '../../src/index.ts'
 import { pass, until, virtualTime } from '../groups/network.ts'
 import { Disk } from '../support/disk.ts'
@@ -7,6 +8,7 @@ import { ListMachine, TestStorage } from '../support/world.ts'
 import { Hosts, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
+const FAILING = { start: () => Promise.reject(new Error('too many open files')) }
 
 async function withRoom(ids: string): Promise<Hosts> {
   const hosts = await Hosts.start(ids)
@@ -58,6 +60,16 @@ describe('create', () => {
     await until(() => hosts.warnings.length > 0)
     expect(hosts.warnings[0]).toMatch(/^group "room": .*created twice/)
     expect(await hosts.read('c', 'room')).toEqual(['right'])
+  })
+
+  test('does not return the replica of a group whose deletion this process has missed', async () => {
+    const hosts = await withRoom('abc')
+    await hosts.stop('c')
+    await hosts.at('a').delete('room')
+    await hosts.start('c')
+    await hosts.at('c').create('room', ABC)
+    await until(() => hosts.storing('room') === 'abc')
+    expect(await hosts.read('c', 'room')).toEqual([])
   })
 
   test('does not wait for a silent process, which joins when it returns', async () => {
@@ -138,6 +150,18 @@ describe('move', () => {
     expect(await hosts.voters('a', 'room')).toBe('a,b,c')
   })
 
+  test('is cancelled by the removal of its target', async () => {
+    const hosts = await withRoom('abcd')
+    hosts.network.loses = ({ to }) => to === 'd' && hosts.storing('room').includes('d')
+    const moving = hosts.at('a').move('room', { from: 'c', to: 'd' }).catch(String)
+    await pass(5000)
+    await hosts.at('a').move('room', { from: 'd' })
+    await pass(1000)
+    hosts.network.heal()
+    expect(await moving).toMatch('the move was cancelled')
+    expect(await hosts.voters('a', 'room')).toBe('a,b,c')
+  })
+
   test('fails with the reason if the target is down', async () => {
     const hosts = await withRoom('abcd')
     await hosts.stop('d')
@@ -200,6 +224,61 @@ describe('delete', () => {
     expect(hosts.storing('room')).toBe('')
   })
 
+  test('on a replica that has failed needs a majority, and spares a later group', async () => {
+    const hosts = await withRoom('abc')
+    await pass(2000)
+    await hosts.stop('c')
+    hosts.network.partition('c')
+    await hosts.start('c', FAILING)
+    await expect(hosts.at('c').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    await hosts.stop('c')
+    hosts.network.heal()
+    await hosts.at('a').delete('room')
+    await hosts.at('a').create('room', ['a', 'b'])
+    await hosts.write('a', 'room', 'later')
+    await hosts.start('c')
+    await pass(10_000)
+    expect(await hosts.read('a', 'room')).toEqual(['later'])
+  })
+
+  test('of an earlier group spares a later replica that cannot start', async () => {
+    const hosts = await Hosts.start('abcd')
+    await hosts.stop('c')
+    await hosts.at('a').create('room', ABC)
+    await hosts.write('a', 'room', 'earlier')
+    await hosts.at('a').delete('room')
+    await hosts.start('c')
+    await hosts.at('d').create('room', ['d'])
+    await hosts.write('d', 'room', 'later')
+    await hosts.at('d').move('room', { from: 'd', to: 'c' })
+    await pass(3000)
+    await hosts.stop('c')
+    await hosts.start('c', FAILING)
+    await pass(6000)
+    expect(hosts.storing('room')).toBe('c')
+  })
+
+  test('on a former member takes effect as soon as it reaches the others', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.at('a').move('room', { from: 'a', to: 'd' })
+    await pass(3000)
+    hosts.network.partition('a')
+    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    hosts.network.heal()
+    await until(() => hosts.storing('room') === '')
+  })
+
+  test('lets deleteState call the host', async () => {
+    const hosts = new Hosts(['a'])
+    const seen: unknown[] = []
+    await hosts.start('a', {
+      deleteState: async (name) => seen.push(await hosts.at('a').get(name)),
+    })
+    await hosts.at('a').create('room', ['a'])
+    await hosts.at('a').delete('room')
+    expect(seen).toEqual([undefined])
+  })
+
   test('can be retried while a member is down', async () => {
     const hosts = await withRoom('abc')
     await hosts.stop('c')
@@ -241,6 +320,20 @@ test('a failing group affects only itself, and is retried with backoff', async (
     '2000',
     '4000',
   ])
+})
+
+test.each([
+  'null',
+  '{"id":1,"call":{"toString":0}}',
+  '{"id":1,"call":"move"}',
+  '{"id":1,"call":"exchange"}',
+  '{"id":1,"call":"exchange","argument":{"deleted":[{"cluster":null,"replicas":[]}],"replica":null}}',
+])('the malformed request %s has no effect', async (json) => {
+  const hosts = await withRoom('abc')
+  const record = encodeRecord(Kind.host, 'room', new TextEncoder().encode(json)).slice()
+  hosts.network.handlers.get('a')!.onMessage(envelope('z', 'a', record, false))
+  await pass(5000)
+  expect(await hosts.read('a', 'room')).toEqual(['first'])
 })
 
 test('a restarted host serves a requested group before it has started the others', async () => {
