@@ -218,3 +218,23 @@ test('each kind of directory rejects the other', async () => {
     'open it with sharedLevelStorage',
   )
 })
+
+test('a read error during a purge does not leave data to a later group of that name', async () => {
+  const engine = openEngine()
+  await engine.open()
+  await using disk = sharedStorageOn(engine as Engine)
+  await write(disk, 'room')
+  const keys = engine.keys.bind(engine)
+  const failure = new Error('too many open files')
+  let isFailing = true
+  // The collector reads 500 keys at a time.
+  const failing = (query: { limit?: number }) =>
+    isFailing && query.limit === 500 ? { all: () => Promise.reject(failure) } : keys(query)
+  Object.assign(engine, { keys: failing })
+  await expect(disk.delete('room')).rejects.toThrow('too many open files')
+  await expect(disk.catalog!.createGroup('room', '{}')).rejects.toThrow('too many open files')
+  isFailing = false
+  await disk.catalog!.createGroup('room', '{}')
+  await write(disk, 'room', Buffer.from('later'))
+  expect(await read(disk, 'room')).toEqual(['later'])
+})

@@ -46,9 +46,8 @@ export class SharedDirectory implements GroupCatalog {
   readonly #database: Keyspace
   readonly #commits: GroupCommit
   readonly #groups: Map<string, Group>
-  /** The whole database, with writes that go through the commits. */
-  readonly #root: Keyspace
-  readonly #collector: GarbageCollector
+  /** The collector of the latest pass. */
+  #collector: GarbageCollector | null = null
   /** The latest pass that removes the data of deleted groups. It never rejects. */
   #purging: Promise<unknown> = Promise.resolve()
   #isClosed = false
@@ -58,8 +57,6 @@ export class SharedDirectory implements GroupCatalog {
     this.#writes = writes
     this.#commits = new GroupCommit(writes)
     this.#groups = new Map(groups.map((group) => [group.name, group]))
-    this.#root = this.#keyspace('', new Uint8Array(), () => {})
-    this.#collector = new GarbageCollector(this.#root)
   }
 
   /** Takes over `database`. Verifies the list, because a group missing from it would be created again. */
@@ -195,7 +192,7 @@ export class SharedDirectory implements GroupCatalog {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#collector.stop()
+    await this.#collector?.stop()
     await this.#purging
     await this.#commits.settled()
     await this.#database.close()
@@ -231,13 +228,21 @@ export class SharedDirectory implements GroupCatalog {
     // A group must be durably deleted before it loses any record.
     await Promise.all(groups.map(({ saved }) => saved))
     const large: KeyRange[] = []
-    for (const range of groups.map(({ number }) => dataKeys(number)))
+    const small: KeyRange[] = []
+    for (const range of groups.map(({ number }) => dataKeys(number))) {
       if (await this.#database.hasBytes(range, MIN_RECLAIMED_BYTES)) large.push(range)
-      else this.#collector.add(range)
-    await this.#collector.reclaim(large)
-    await this.#collector.done()
+      else small.push(range)
+    }
+    if (this.#isClosed) return
+    // Each pass has its own keyspace, which remembers an error of the collector.
+    const root = this.#keyspace('', new Uint8Array(), () => {})
+    const collector = (this.#collector = new GarbageCollector(root))
+    for (const range of small) collector.add(range)
+    await collector.reclaim(large)
+    await collector.done()
     // The collector stops early if the directory is closed, or after an error that the next write throws.
     if (this.#isClosed) return
+    await root.write(() => {})
     const purged = groups.map(({ name, state }) =>
       this.#save(name, PURGED[state as keyof typeof PURGED]),
     )
