@@ -69,7 +69,12 @@ export function busy(reason: string): TablesError {
   return new TablesError('BUSY', `${reason}; nothing was written, so try again later`)
 }
 
-export function notReady(index: string): TablesError {
+/** `cause` is the error that has stopped the backfill, if any. */
+export function notReady(index: string, cause?: TablesError): TablesError {
+  if (cause !== undefined) {
+    const message = `the index ${index} could not be built: fix the row, and call ready()`
+    return new TablesError('INDEX_NOT_READY', message, { index, cause })
+  }
   const message = `the index ${index} is still being backfilled: wait for ready()`
   return new TablesError('INDEX_NOT_READY', message, { index })
 }

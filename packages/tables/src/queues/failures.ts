@@ -82,10 +82,13 @@ export function withFailure(before: Job, error: unknown, failedAt: number): Job 
 /**
  * Whether a handler failed because an index is being built. A call that timed out during a rebuild
  * has that error as its cause. A JobError is the handler's own decision, so it takes precedence.
+ * An index whose build has failed, which the error's own cause shows, is not worth waiting for.
  */
 export function isWaitingForIndex(error: unknown): boolean {
   if (error instanceof JobError) return false
-  return [error, ...listCauses(error)].some((each) => isTablesError(each, 'INDEX_NOT_READY'))
+  return [error, ...listCauses(error)].some(
+    (each) => isTablesError(each, 'INDEX_NOT_READY') && findCause(each) === undefined,
+  )
 }
 
 function formatCauses(error: unknown): string {

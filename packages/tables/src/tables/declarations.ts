@@ -46,7 +46,7 @@ export class Declarations {
    * Indexes that could not be built because of an invalid row. The build is retried only when the
    * application calls `ready()`.
    */
-  readonly #blocked = new Set<string>()
+  readonly #blocked = new Map<string, TablesError>()
   readonly #filling = new Map<string, Promise<void>>()
   readonly #waits = new WeakMap<Promise<void>, Promise<void>>()
   #declaring: Promise<void> | null = null
@@ -141,7 +141,7 @@ export class Declarations {
     if (stored?.ready) return stored
     const wait = this.#restore(name, stored)
     if (wait !== null) attempt.postpone(wait, notReady(name))
-    throw notReady(name)
+    throw notReady(name, this.#blocked.get(name))
   }
 
   /**
@@ -223,7 +223,7 @@ export class Declarations {
       this.#reported = null
     } catch (error) {
       if (error instanceof TablesError && error.code !== 'CLOSED') {
-        this.#blocked.add(name)
+        this.#blocked.set(name, error)
         this.#previouslyReady.delete(name)
       }
       throw error

@@ -72,3 +72,16 @@ test('a JobError counts as an attempt even if an unfinished index caused it', as
   expect(await db.read(({ jobs }) => jobs.listDead())).toHaveLength(2)
   await Promise.all([db.close(), working])
 })
+
+test('a job does not wait for an index whose build has failed', async () => {
+  const { open, old, clock } = await start()
+  await old.transaction(({ users }) => ['8', '9'].forEach((id) => users.put(id, { name: 'twin' })))
+  const users = table<{ name: string }>({ indexes: { byName: { on: ['name'], unique: true } } })
+  const db = open({ ...NEW, users } as typeof NEW)
+  await expect(db.ready()).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' })
+  const query = () => db.read((tables) => tables.users.byName.get('a'))
+  const working = db.work('jobs', query, { maxAttempts: 2 })
+  await clock.sleep(10_000)
+  expect(await db.read(({ jobs }) => jobs.listDead())).toHaveLength(2)
+  await Promise.all([db.close(), working])
+})
