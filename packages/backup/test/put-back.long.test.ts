@@ -212,7 +212,7 @@ test('a write with an unknown outcome is reported as a partial restore', async (
 
 /** Writes idempotency results, and returns their lease. */
 async function putResults(client: EtcdClient, results: Record<string, string>): Promise<bigint> {
-  const { id: lease } = await client.leases.grant(600)
+  const { id: lease } = await client.leases.grant(500)
   for (const [name, result] of Object.entries(results))
     await client.put(`db/.results/${name}`, JSON.stringify({ result }), { lease })
   return lease
@@ -245,7 +245,7 @@ test('restores idempotency results, except those that have expired', async () =>
     'db/.results/same': old,
   })
   const { lease } = (await client.get('db/.results/deleted'))!
-  expect((await client.leases.get(lease))?.ttl).toBeGreaterThan(60)
+  expect((await client.leases.get(lease))?.ttl).toBeGreaterThanOrEqual(600)
   expect((await plan('db/')).changes).toEqual([])
 })
 

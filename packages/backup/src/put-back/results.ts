@@ -9,6 +9,9 @@ import type { KeyValue } from '@coracle/kv-state-machine'
 import { toLatin1 } from '../base/bytes.ts'
 import type { Step } from './apply.ts'
 
+/** In seconds. A result that expired during the restore would be found missing by every pass. */
+const MIN_TTL = 600
+
 type Entry = Pick<KeyValue, 'value' | 'lease'>
 
 /** Returns the prefix of the database if the key is an idempotency result, and otherwise null. */
@@ -41,7 +44,10 @@ export class ResultPlanner {
     // complete without a conflict.
     const write = { key: Buffer.from(key, 'latin1'), modRevision: null }
     const ttl = saved ? await this.#fetchTtl(saved.lease, signal) : 0
-    if (ttl > 0) return { ...write, type: current ? 'change' : 'create', value: saved?.value, ttl }
+    if (ttl > 0) {
+      const type = current ? 'change' : 'create'
+      return { ...write, type, value: saved?.value, ttl: Math.max(ttl, MIN_TTL) }
+    }
     return current ? { ...write, type: 'delete', value: undefined } : null
   }
 
