@@ -87,7 +87,10 @@ export async function runJob(
   }
   const working = Promise.race(limited === null ? [call()] : [call(), timeOut()])
   const settled = Promise.allSettled([working])
-  await Promise.race([settled, reportOverdue(lock, run, rules, running.signal)])
+  // If `onError` throws, the lock must still be held until the job has ended.
+  await Promise.race([settled, reportOverdue(lock, run, rules, running.signal)]).finally(
+    () => settled,
+  )
   const [result] = await settled
   if (result.status === 'rejected') {
     limited?.abort(result.reason)

@@ -172,3 +172,20 @@ test('schedule rejects invalid retry and timeoutMs options', async () => {
   await expect(call({ timeoutMs: 0 })).rejects.toThrow(RangeError)
   await expect(call({ timeoutMs: NaN })).rejects.toThrow(RangeError)
 })
+
+test('an onError that throws does not end the schedule before its overdue run', async () => {
+  const world = virtualWorld()
+  const cluster = await VirtualCluster.start(world)
+  onTestFinished(() => cluster.stop())
+  const onError = (error: Error): never => {
+    throw error
+  }
+  const { schedule } = coordination(new VirtualLink(world, cluster, 1).client, { onError })
+  const events: string[] = []
+  const job = () => sleep(15_000).then(() => events.push('run ended'))
+  schedule('a', { cron: '* * * * * *', runs: 'at-least-once' }, job).catch(() =>
+    events.push('rejected'),
+  )
+  await sleep(20_000)
+  expect(events).toEqual(['run ended', 'rejected'])
+})
