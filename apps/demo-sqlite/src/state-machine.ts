@@ -76,7 +76,7 @@ export class SqliteStateMachine<
       } catch (error) {
         if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
         if (!isSameOnEveryMember(error as Error)) throw error
-        // The index need not advance. A replay of this command fails in the same way.
+        this.#db.exec(`UPDATE _raft SET applied = ${index}`)
         return { error: (error as Error).message }
       }
     })

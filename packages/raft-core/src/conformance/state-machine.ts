@@ -142,11 +142,11 @@ function snapshotTests(test: TestFunction, bench: Bench): void {
   })
 
   test('a snapshot captures the state before snapshot() returns', async () => {
-    const copy = await bench.after(0)
+    let copy = await bench.after(0)
     let machine = await bench.after(0)
     for (let race = 0; race < RACES; race++) {
       const at = race % commands.length
-      if (at === 0 && race > 0) machine = await bench.after(0)
+      if (at === 0 && race > 0) [machine, copy] = [await bench.after(0), await bench.after(0)]
       const next = commands.slice(at, at + 1)
       await machine.prepareSnapshot?.()
       const { value, release } = holdContinuations(() => {

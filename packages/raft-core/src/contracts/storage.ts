@@ -72,9 +72,10 @@ export interface Storage extends AsyncDisposable {
    * offset rejects with a RangeError and has no effect. The partial data is discarded when a new
    * snapshot write starts, when `dropUnfinished` is called, or when the storage is reopened.
    *
-   * If `isDisposable` is true, the node can do without the snapshot. A storage should then reject
-   * before the disk is full, and not wait for space. If the error or one of its causes has the code
-   * `ENOSPC` or `EDQUOT`, the node calls `dropUnfinished` and keeps running.
+   * If `isDisposable` is true, the node can compact the log without the snapshot. A storage should then
+   * reject before the disk is full, and not wait for space. If a snapshot of the node's own state fails
+   * with the code `ENOSPC` or `EDQUOT`, on the error or one of its causes, the node calls
+   * `dropUnfinished` and keeps running.
    */
   writeSnapshot(
     meta: SnapshotMeta,

@@ -45,7 +45,7 @@ export async function openState<Result>(
   const { own } = adapter
   const snapshot = indexOf(stored.snapshot) > indexOf(own) ? stored.snapshot : own
   checkNoGap(stored, snapshot, adapter.describeGap(indexOf(snapshot)))
-  return { ...adapter, snapshot, warning: findMissingSafeguard(stored, own) }
+  return { ...adapter, snapshot, warning: adapter.warning ?? findMissingSafeguard(stored, own) }
 }
 
 function selectAdapter<Result>(

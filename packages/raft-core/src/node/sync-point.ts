@@ -17,6 +17,8 @@ import { checkStateOwner } from './owner.ts'
 
 const FORMAT = 1
 const REPLAY_BYTES = 1 << 20
+/** The longest run of entries that is taken for failed commands, whose index was not stored. */
+const MAX_FAILED_ENTRIES = 100
 
 /**
  * What the data must include. The position does not show that, because the last entries need not be
@@ -79,11 +81,19 @@ export function loadSyncPoint(
     reject(`the state belongs to node ${point.node}, not to ${id}`)
   const lastIndex = Math.max(stored.lastIndex, snapshotIndex, syncedIndex)
   if (durableIndex > lastIndex)
-    reject(`the state has data up to entry ${durableIndex}, but the log ends at ${lastIndex}`)
+    reject(
+      `the state has data up to entry ${durableIndex}, but the log ends at ${lastIndex}: it belongs ` +
+        'to another log, or was restored from a snapshot that its sender began to read too late',
+    )
   if (point === null || needsRestore) return null
   const { position, membership, membershipIndex, clusterId, dataIndex = 0 } = point
-  const canReplay = durableIndex > 0 && durableIndex >= stored.compacted.index
-  const neededIndex = canReplay ? dataIndex : Math.max(dataIndex, point.commandIndex ?? 0)
+  const { commandIndex = 0 } = point
+  // A `durableIndex` that has not advanced since the previous start may be a constant.
+  const lacksCommands =
+    durableIndex > dataIndex &&
+    !canReplay(stored, durableIndex) &&
+    commandIndex - durableIndex > MAX_FAILED_ENTRIES
+  const neededIndex = lacksCommands ? commandIndex : dataIndex
   if (durableIndex < neededIndex)
     throw new RaftError(
       'STATE_MISSING',
@@ -95,13 +105,36 @@ export function loadSyncPoint(
 }
 
 /** Applies the commands that the sync point covers, and that the data may lack (`commandIndex`). */
-export async function replayToSyncPoint(storage: Storage, machine: StateMachine): Promise<void> {
+export async function replayToSyncPoint(
+  storage: Storage,
+  stored: Stored,
+  machine: StateMachine,
+): Promise<void> {
+  const durableIndex = machine.durableIndex ?? 0
+  if (!canReplay(stored, durableIndex)) return
   const end = (decodeSyncPoint(machine.syncPoint)?.commandIndex ?? 0) + 1
-  for (let from = (machine.durableIndex ?? 0) + 1; from < end;) {
+  for (let from = durableIndex + 1; from < end;) {
     const entries = await storage.entries(from, end, { maxBytes: REPLAY_BYTES })
     await machine.apply(entries.filter(({ type }) => type === 'command'))
     from += entries.length
   }
+}
+
+/** Returns a warning if the data may lack commands that the log no longer has, and otherwise null. */
+export function findUnverifiedCommands(stored: Stored, machine: StateMachine): string | null {
+  const durableIndex = machine.durableIndex ?? 0
+  const commandIndex = decodeSyncPoint(machine.syncPoint)?.commandIndex ?? 0
+  if (durableIndex >= commandIndex || canReplay(stored, durableIndex)) return null
+  return (
+    `the state machine's durableIndex is ${durableIndex}, but its sync point covers the command at ` +
+    `entry ${commandIndex}. The node assumes that the data is complete: if it is an older copy, ` +
+    'replace this member. To avoid this warning, store the index of every command, also if it fails'
+  )
+}
+
+/** At index 0, the data may be complete, because a state machine need not store an index at all. */
+function canReplay({ compacted }: Stored, durableIndex: LogIndex): boolean {
+  return durableIndex > 0 && durableIndex >= compacted.index
 }
 
 function decodeSyncPoint(text: string | null | undefined): SyncPoint | null {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { StateMachine } from '../../src/contracts/state-machine.ts'
 import { bootstrapFromState } from '../../src/node/bootstrap-from-state.ts'
 import { recoverCluster } from '../../src/node/recover-cluster.ts'
@@ -12,6 +12,11 @@ const OPTIONS = { snapshotEntries: 4, keepEntries: 0 }
 
 const machineOf = (world: World, id: string) => world.at(id).machine as SyncedListMachine
 const numbers = (count: number) => Array.from({ length: count }, (_, n) => `${n}`)
+
+/** Replaces members of a state machine, and keeps the gate that the world opens when it ends. */
+function changed(machine: SyncedListMachine, members: Partial<StateMachine<string>>) {
+  return Object.assign(wrapStateMachine(machine, members), { applies: machine.applies })
+}
 
 async function startCluster(...ids: readonly string[]): Promise<World> {
   const world = new World()
@@ -98,6 +103,43 @@ test('a state machine can start to use sync points', async () => {
   await losePower(world, 'a', emptyDatabase())
   await losePower(world, 'a')
   expect(machineOf(world, 'a')).toMatchObject({ state: numbers(7), restores: 0 })
+})
+
+test('a durableIndex from before a restore at startup skips no command', async () => {
+  await using world = await startCluster('a')
+  await write(world, numbers(4))
+  watchOutcome(world.at('a').node.snapshot())
+  await world.settle()
+  await write(world, ['4', '5'])
+  // The snapshot of another member, installed without sync points, has left that member's sync point.
+  const syncPoint = machineOf(world, 'a').database.syncPoint!.replace('"node":"a"', '"node":"b"')
+  const machine = new SyncedListMachine({ state: numbers(6), durableIndex: 8, syncPoint })
+  await world.restart('a', { ...OPTIONS, stateMachine: changed(machine, { durableIndex: 8 }) })
+  expect(machine).toMatchObject({ state: numbers(6), restores: 1 })
+})
+
+test('only the copy of a state machine with sync points is disposable', async () => {
+  const options: unknown[] = []
+  for (const world of [await startCluster('a'), await World.of(['a'])]) {
+    const writeSnapshot = vi.spyOn(world.at('a').storage, 'writeSnapshot')
+    watchOutcome(world.at('a').node.snapshot())
+    await world.settle()
+    options.push(writeSnapshot.mock.calls[0]?.[2]?.isDisposable)
+    await world.at('a').node.close()
+  }
+  expect(options).toEqual([true, false])
+})
+
+test('a prepareSnapshot that hangs does not block close', async () => {
+  await using world = new World()
+  const prepareSnapshot = () => new Promise<void>(() => {})
+  const stateMachine = changed(new SyncedListMachine(), { prepareSnapshot })
+  const { node } = await world.start('a', { membership: voters('a'), stateMachine })
+  watchOutcome(node.snapshot())
+  await world.settle()
+  const closing = watchOutcome(node.close())
+  await world.tick(300)
+  expect(closing.state()).toBe('done')
 })
 
 describe('a lagging follower', () => {
@@ -265,12 +307,12 @@ describe('data that is older than its sync point', () => {
     return wrapStateMachine(machine, { durableIndex: machine.durableIndex })
   }
 
-  async function rollBack(wrap: typeof withFixedIndex, keepEntries: number) {
+  async function rollBack(wrap: typeof withFixedIndex, keepEntries: number, commands = 12) {
     const world = new World()
     const machine = new SyncedListMachine()
     const options = { snapshotEntries: 4, keepEntries, membership: voters('a') }
     const { storage } = await world.start('a', { ...options, stateMachine: wrap(machine) })
-    await write(world, numbers(12))
+    await write(world, numbers(commands))
     await world.at('a').node.close()
     const older = new SyncedListMachine({ ...machine.database, state: ['0'], durableIndex: 3 })
     const restart = () => new World().start('a', { stateMachine: wrap(older) }, storage.disk)
@@ -281,8 +323,29 @@ describe('data that is older than its sync point', () => {
     ['keeps durableIndex up to date', (machine: SyncedListMachine) => machine, 100],
     ['reads durableIndex only once', withFixedIndex, 0],
   ])('is rejected if the state machine %s', async (_, wrap, keepEntries) => {
-    const { restart } = await rollBack(wrap, keepEntries)
+    const { restart } = await rollBack(wrap, keepEntries, 120)
     await expect(restart()).rejects.toMatchObject({ code: 'STATE_MISSING' })
+  })
+
+  test('causes a warning if the few compacted commands that it lacks may have failed', async () => {
+    const { node, warnings } = await (await rollBack(withFixedIndex, 0)).restart()
+    await node.close()
+    expect(warnings).toEqual([expect.stringContaining('assumes that the data is complete')])
+  })
+
+  test('is not suspected of a state machine that stores no index', async () => {
+    const withoutIndex = (machine: SyncedListMachine) => changed(machine, { durableIndex: 0 })
+    await using world = new World()
+    const machine = new SyncedListMachine()
+    await world.start('a', {
+      ...OPTIONS,
+      membership: voters('a'),
+      stateMachine: withoutIndex(machine),
+    })
+    await write(world, numbers(120))
+    const reopened = new SyncedListMachine(machine.database)
+    await world.restart('a', { ...OPTIONS, stateMachine: withoutIndex(reopened) })
+    expect(reopened.state).toEqual(numbers(120))
   })
 
   test('is completed from the log if it may only lack the indexes of failed commands', async () => {

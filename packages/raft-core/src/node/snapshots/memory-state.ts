@@ -51,10 +51,17 @@ export class MemoryState implements StateSnapshots {
   readonly #signal: AbortSignal
   readonly #scheduler: RunningNode['scheduler']
   readonly #environment: Environment
+  readonly #isDisposable: boolean
   #isReadingState = false
   reader: StateReader | null = null
 
-  constructor(machine: StateMachine, { storage, lifetime, scheduler, environment }: RunningNode) {
+  /** A snapshot is not disposable if it is the only way to compact the log, and so to free space. */
+  constructor(
+    machine: StateMachine,
+    { storage, lifetime, scheduler, environment }: RunningNode,
+    { isDisposable = false } = {},
+  ) {
+    this.#isDisposable = isDisposable
     this.#environment = environment
     this.#storage = storage
     this.#machine = machine
@@ -76,7 +83,8 @@ export class MemoryState implements StateSnapshots {
     if (preparing === undefined) return undefined
     this.#isReadingState = true
     this.reader = new StateReader(this.#environment, this.#signal)
-    return Promise.resolve(preparing)
+    return this.reader
+      .awaitPreparation(Promise.resolve(preparing))
       .finally(() => (this.reader = null))
       .then(
         () => this.#resume(),
@@ -88,14 +96,17 @@ export class MemoryState implements StateSnapshots {
     return this.#machine.canSnapshot?.() ?? true
   }
 
-  /** The copy is disposable, because the previous snapshot or sync point and the log are intact. */
+  /** A failed copy can be discarded, because the previous snapshot or sync point and the log are intact. */
   async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
     const reader = new StateReader(this.#environment, this.#signal)
     const size = { bytes: 0 }
     const chunks = measured(this.#reportingFailure(this.#begin(reader)), size)
     this.reader = reader
     try {
-      await this.#storage.writeSnapshot(meta, chunks, { after: 0, isDisposable: true })
+      await this.#storage.writeSnapshot(meta, chunks, {
+        after: 0,
+        isDisposable: this.#isDisposable,
+      })
       return size.bytes
     } catch (error) {
       if (!(error instanceof CopyError || isDiskFull(error))) throw error

@@ -37,6 +37,16 @@ export class StateReader {
     return true
   }
 
+  /** Waits for `prepareSnapshot`, but only briefly once the node is stopping. */
+  async awaitPreparation(preparing: Promise<void>): Promise<void> {
+    try {
+      await unlessAborted(preparing, this.#stopping)
+    } catch (error) {
+      if (this.#stopping.aborted) await this.#awaitBriefly(preparing)
+      throw error
+    }
+  }
+
   async *read(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     using ended = new AbortScope(this.#abandoned.signal, this.#stopping)
     const source = chunks[Symbol.asyncIterator]()
@@ -52,15 +62,15 @@ export class StateReader {
         yield next.value
       }
     } finally {
-      if (!isDone) await this.#close(source)
+      if (!isDone) await this.#awaitBriefly(source.return?.())
     }
   }
 
-  /** The copy has already failed, so an error from closing its stream adds nothing. */
-  async #close(source: AsyncIterator<Uint8Array>): Promise<void> {
+  /** The copy has already failed, so an error from `work` adds nothing. */
+  async #awaitBriefly(work: unknown): Promise<void> {
     using grace = new AbortScope(this.#abandoned.signal)
     const stopTimer = runAfter(this.#environment, CLOSE_GRACE_MS, () => grace.abort())
-    await Promise.allSettled([unlessAborted(Promise.resolve(source.return?.()), grace.signal)])
+    await Promise.allSettled([unlessAborted(Promise.resolve(work), grace.signal)])
     stopTimer()
   }
 }

@@ -29,6 +29,8 @@ export interface StateAdapter<Result> {
   readonly durable?: DurableStateMachine<Result>
   /** The state machine's own snapshot or sync point, or null if it has no usable one. */
   readonly own: DurableSnapshotMeta | null
+  /** Describes a doubt about the state that does not prevent a start. */
+  readonly warning?: string | null
   /** Says that the state ends at `index`, before the start of the log, and what to do. */
   describeGap(index: LogIndex): string
   /** Restores the snapshot in the storage, if the state needs it. Called once, at startup. */

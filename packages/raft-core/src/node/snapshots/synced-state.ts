@@ -3,6 +3,7 @@ import { assert } from '../../errors.ts'
 import type { LogIndex, SnapshotMeta } from '../../types.ts'
 import {
   encodeSyncPoint,
+  findUnverifiedCommands,
   loadSyncPoint,
   replayToSyncPoint,
   type SyncedStateMachine,
@@ -31,6 +32,7 @@ export function syncedAdapter<Result>(
   return {
     machine,
     own,
+    warning: own === null ? null : findUnverifiedCommands(stored, machine),
     describeGap: (index) =>
       `the newest sync point of the state machine ends at ${index}: ${FIND_THE_STATE}`,
     // The storage has a newer snapshot only if a restore is pending: after a crash, a backup restore
@@ -38,14 +40,13 @@ export function syncedAdapter<Result>(
     async start(storage) {
       const copy = indexOf(stored.snapshot) > 0 ? stored.snapshot : null
       let appliedIndex = Math.max(indexAtStart, indexOf(own))
-      if (own !== null) await replayToSyncPoint(storage, machine)
+      if (own !== null) await replayToSyncPoint(storage, stored, machine)
       else if (copy !== null) {
         assert(id !== undefined, 'a node has an id when it starts')
-        const isFirstUse = !machine.syncPoint
         await restoreSnapshot(storage, machine, signal)
-        // `durableIndex` may keep its initial value, which at first use is that of the replaced state.
+        // `durableIndex` may keep its initial value, which is that of the replaced state.
         const reported = machine.durableIndex ?? 0
-        const restoredIndex = isFirstUse && reported === indexAtStart ? 0 : reported
+        const restoredIndex = reported === indexAtStart ? 0 : reported
         appliedIndex = indexAfterRestore(stored, restoredIndex)
         const meta = withClusterId(copy, stored.owner?.cluster ?? null)
         await machine.saveSyncPoint(encodeSyncPoint(id, meta))
@@ -53,8 +54,10 @@ export function syncedAdapter<Result>(
       if (copy !== null) await discardSnapshot(storage)
       return { appliedIndex, interval: 0 }
     },
-    snapshots: (node) =>
-      new SyncedState({ ...node, machine, indexAtStart, copies: new MemoryState(machine, node) }),
+    snapshots(node) {
+      const copies = new MemoryState(machine, node, { isDisposable: true })
+      return new SyncedState({ ...node, machine, indexAtStart, copies })
+    },
   }
 }
 
