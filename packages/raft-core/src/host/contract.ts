@@ -58,7 +58,16 @@ export interface RestoreGroupOptions extends Waiting {
   readonly firstCommands?: FirstCommands | undefined
 }
 
-export type RecoverGroupOptions = Pick<RecoveryOptions, 'firstCommands' | 'stateMachine'>
+export interface RecoverGroupOptions extends Pick<RecoveryOptions, 'firstCommands'> {
+  /**
+   * Opens a state machine that has files of its own. The host calls it after it has stopped the replica,
+   * and calls `close` before it starts the replica again.
+   */
+  openState?(): Promise<{
+    readonly stateMachine: NonNullable<RecoveryOptions['stateMachine']>
+    close(): Promise<void>
+  }>
+}
 
 export interface GroupHostStatus {
   /** The number of groups with a replica on this process. */
@@ -146,7 +155,7 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
   /**
    * Makes this process the only member of a group that has permanently lost a majority. **Writes that only
    * the lost members had are lost.** Rejects with `RECOVERY_REFUSED`, and changes nothing, if a majority
-   * responds, or another process has a more recent log. Pass a `stateMachine` that has files of its own.
+   * responds, or another process has a more recent log. A state machine with files needs `openState`.
    */
   recover(name: string, options?: RecoverGroupOptions): Promise<Group>
 

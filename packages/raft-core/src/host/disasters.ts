@@ -84,7 +84,12 @@ export async function recoverGroup<Group extends HostedGroup>(
     try {
       await using storage = context.disk.group(name, { createIfMissing: false })
       const members = [{ ...context.self(), id }]
-      await recoverCluster(storage, { ...options, id, members, commitUncertain: true })
+      const recovery = { id, members, commitUncertain: true, firstCommands: options.firstCommands }
+      const opened = await options.openState?.()
+      await recoverCluster(storage, {
+        ...recovery,
+        ...(opened && { stateMachine: opened.stateMachine }),
+      }).finally(() => opened?.close())
     } finally {
       void replica.start()
     }

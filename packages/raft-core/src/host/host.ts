@@ -259,6 +259,7 @@ export async function startGroupHost<Group extends HostedGroup>(
     recover: (name, how = {}) =>
       run(name, (operation) => {
         checkObject('options', how)
+        checkOptional(how, { firstCommands: 'function', openState: 'function' })
         return recoverGroup(operation, how)
       }),
     setPeers(changed) {

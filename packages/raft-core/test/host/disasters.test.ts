@@ -3,7 +3,8 @@ import { collect } from '../../src/conformance/check.ts'
 import { stream } from '../../src/conformance/applying.ts'
 import { pass, until } from '../groups/network.ts'
 import { text } from '../support/messages.ts'
-import { Directory, Hosts } from './hosts.ts'
+import { ListMachine } from '../support/world.ts'
+import { Directory, Hosts, startRoom } from './hosts.ts'
 
 const ABC = ['a', 'b', 'c']
 
@@ -211,6 +212,27 @@ describe('recover', () => {
     await hosts.start('b')
     await pass(15_000)
     expect(await hosts.read('a', 'room')).toEqual(['first', 'second'])
+  })
+
+  test('opens the state of a group only while its replica is stopped', async () => {
+    const steps: string[] = []
+    const hosts = await withRoom()
+    await hosts.stop('abc')
+    await hosts.start('a', {
+      async start(options, name) {
+        steps.push('start')
+        const room = await startRoom(options, name)
+        return { ...room, close: () => room.node.close().then(() => void steps.push('stop')) }
+      },
+    })
+    await hosts.at('a').recover('room', {
+      async openState() {
+        steps.push('open')
+        return { stateMachine: new ListMachine(), close: async () => void steps.push('close') }
+      },
+    })
+    expect(steps).toEqual(['start', 'stop', 'open', 'close', 'start'])
+    expect(await hosts.read('a', 'room')).toEqual(['first'])
   })
 
   test('is rejected while a majority is running', async () => {
