@@ -3,9 +3,9 @@ import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import type { Storage } from '@coracle/raft-core'
+import { bootstrapFromState, type Storage } from '@coracle/raft-core'
 import { ClassicLevel } from 'classic-level'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import type { Engine } from '../src/engine.ts'
 import {
   levelStorage,
@@ -14,6 +14,9 @@ import {
   sharedStorageOn,
 } from '../src/index.ts'
 import { dataKeys, groupKey } from '../src/keys.ts'
+
+/** The size from which a deletion forces a compaction. */
+const LARGE_BYTES = 4 << 20
 
 let location = ''
 beforeEach(async () => {
@@ -126,9 +129,21 @@ test('concurrent deletions run one compaction at a time', async () => {
   }
   await using disk = sharedStorageOn(engine)
   const names = ['a', 'b', 'c']
-  for (const name of names) await write(disk, name)
+  for (const name of names) await write(disk, name, randomBytes(LARGE_BYTES))
   await Promise.all(names.map((name) => disk.delete(name)))
   expect(compactions.most).toBe(1)
+})
+
+test('deleting a small group removes its records without a forced compaction', async () => {
+  const engine = openEngine()
+  await engine.open()
+  const compactRange = vi.spyOn(engine, 'compactRange')
+  await using disk = sharedStorageOn(engine)
+  await write(disk, 'small', randomBytes(LARGE_BYTES / 2))
+  await write(disk, 'neighbor', randomBytes(LARGE_BYTES))
+  await disk.delete('small')
+  expect(await engine.keys(dataKeys(0)).all()).toEqual([])
+  expect(compactRange).not.toHaveBeenCalled()
 })
 
 test('a missing group or directory is not created without createIfMissing', async () => {
@@ -142,7 +157,7 @@ test('deleting a group frees its space, and its name never returns', async () =>
   {
     await using disk = open()
     await write(disk, 'kept')
-    await write(disk, 'large', randomBytes(3 << 20))
+    await write(disk, 'large', randomBytes(LARGE_BYTES))
     await Promise.all([disk.delete('large'), disk.delete('large'), disk.delete('never created')])
     const files = await Promise.all(
       (await readdir(location)).map((name) => stat(join(location, name))),
@@ -237,4 +252,107 @@ test('a read error during a purge does not leave data to a later group of that n
   await disk.catalog!.createGroup('room', '{}')
   await write(disk, 'room', Buffer.from('later'))
   expect(await read(disk, 'room')).toEqual(['later'])
+})
+
+test('the catalog keeps its records across a restart, even for deleted groups', async () => {
+  {
+    await using disk = open()
+    const catalog = disk.catalog!
+    expect(await catalog.load()).toEqual({ record: null, groups: [] })
+    await write(disk, 'without a host')
+    await catalog.createGroup('live', 'first')
+    await catalog.saveGroup('live', 'second')
+    await catalog.createGroup('deleted', 'kept')
+    await disk.delete('deleted')
+    await catalog.saveGroup('never created', 'noted')
+    await catalog.saveProcess('process')
+  }
+  await using disk = open()
+  expect(await disk.catalog!.load()).toEqual({
+    record: 'process',
+    groups: [
+      { name: 'without a host', hasStorage: true, record: null },
+      { name: 'live', hasStorage: true, record: 'second' },
+      { name: 'deleted', hasStorage: false, record: 'kept' },
+      { name: 'never created', hasStorage: false, record: 'noted' },
+    ],
+  })
+  expect(await disk.list()).toEqual(['without a host', 'live'])
+})
+
+test("the catalog's write count increases with writes of groups, and never decreases", async () => {
+  let writes = 0
+  {
+    await using disk = open()
+    const catalog = disk.catalog!
+    await catalog.createGroup('a', '')
+    const created = catalog.writes
+    await write(disk, 'a')
+    writes = catalog.writes
+    expect(writes).toBeGreaterThan(created)
+    await catalog.saveProcess('')
+    expect(catalog.writes).toBe(writes)
+  }
+  await using disk = open()
+  await disk.catalog!.load()
+  expect(disk.catalog!.writes).toBeGreaterThanOrEqual(writes)
+})
+
+test('the catalog does not replace a live group', async () => {
+  await using disk = open()
+  await write(disk, 'a')
+  await expect(disk.catalog!.createGroup('a', '')).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+  expect(await read(disk, 'a')).toEqual(['a'])
+})
+
+test.each([1, 2, Infinity])(
+  'a reused name has none of the earlier records, if its deletion completed %d writes',
+  async (completed) => {
+    let left = Infinity
+    {
+      await using disk = await openIntercepted((commit) =>
+        left-- > 0 ? commit() : Promise.reject(new Error('crash')),
+      )
+      for (const text of ['one', 'two']) await write(disk, 'a', Buffer.from(text))
+      {
+        await using storage = disk.group('a')
+        await storage.load()
+        const hardState = { term: 7, votedFor: 'x', commitIndex: 2 }
+        await storage.append({ reset: null, entries: [], hardState })
+      }
+      left = completed
+      await Promise.allSettled([disk.delete('a')])
+    }
+    {
+      await using disk = await openIntercepted((commit) => commit())
+      await disk.catalog!.createGroup('a', '')
+      await write(disk, 'a', Buffer.from('new'))
+    }
+    await using disk = await openIntercepted((commit) => commit())
+    expect(await read(disk, 'a')).toEqual(['new'])
+    await using storage = disk.group('a')
+    expect((await storage.load()).hardState).toEqual({ term: 0, votedFor: null, commitIndex: 0 })
+  },
+)
+
+test('an interrupted import can be deleted and repeated, but a complete one cannot', async () => {
+  async function importState(disk: SharedLevelStorage, failure?: Error): Promise<void> {
+    async function* snapshot(): AsyncGenerator<Uint8Array> {
+      yield Buffer.from('state')
+      if (failure !== undefined) throw failure
+    }
+    const stateMachine = { durableIndex: 0, apply: () => [], restore: async () => {}, snapshot }
+    await using storage = disk.group('a')
+    await bootstrapFromState(storage, { id: 'a', address: 'a', stateMachine })
+  }
+  {
+    await using disk = open()
+    await expect(importState(disk, new Error('unreadable'))).rejects.toThrow('unreadable')
+    await disk.delete('a')
+  }
+  await using disk = open()
+  expect((await disk.catalog!.load()).groups).toEqual([])
+  await importState(disk)
+  await disk.delete('a')
+  await expect(importState(disk)).rejects.toMatchObject({ code: 'REMOVED' })
 })
