@@ -390,9 +390,6 @@ importers:
       '@coracle/coordination':
         specifier: workspace:*
         version: link:../../packages/coordination
-      '@coracle/demo-rooms':
-        specifier: workspace:*
-        version: link:../demo-rooms
       '@coracle/embedded':
         specifier: workspace:*
         version: link:../../packages/embedded

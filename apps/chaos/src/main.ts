@@ -23,7 +23,7 @@ Exits with code 1 if an invariant is violated.
   --store TRANSPORT     run startKvStore members on LevelDB, over tcp or grpc;
                         checks linearizability, watches, leases and locks
   --groups TRANSPORT    like --store, with 20 more Raft groups on the same port and directory;
-                        creates and deletes groups, and checks linearizability in each
+                        creates, moves and deletes groups, and checks linearizability in each
   --only TEXT           inject only faults whose name contains TEXT, e.g. "replaced"
   --other FILE          run a different server version on the first member
   --upgrade-from FILE   start on an earlier release, then upgrade, roll back and upgrade again`

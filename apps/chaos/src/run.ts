@@ -71,7 +71,8 @@ export async function run(options: RunOptions, report: Report): Promise<void> {
     const context = { cluster, history: new History(cluster.firstRevision), report, random }
     await supervise(context, () => testServers(context, options))
   } else if (hasGroups) {
-    await using cluster = await startStoreCluster('groups', store, size, report)
+    // Each group has `size` members, so one process is always free to receive a replica.
+    await using cluster = await startStoreCluster('groups', store, size + 1, report)
     const context = { cluster, report, random }
     const groups = newGroupWorkload(cluster, report)
     await supervise(context, async () => {

@@ -1,58 +1,66 @@
-/** A process with one `startKvStore` per group, which are started on demand as in demo-rooms. */
-import { Groups } from '@coracle/demo-rooms/groups'
-import { kvStateMachine, startKvStore } from '@coracle/kv-state-machine'
-import { describeEvent, type Peer } from '@coracle/raft-core'
+/** A process whose group host runs one `startKvStore` per group. */
+import { kvStateMachine, type StartedKvStore, startKvStore } from '@coracle/kv-state-machine'
+import { describeEvent, type Peer, RaftError } from '@coracle/raft-core'
+import { startGroupHost } from '@coracle/raft-core/groups'
 import { sharedLevelStorage } from '@coracle/storage-level'
 import { fail, flags, log, logSnapshots } from '../service-support.ts'
 import { serve } from '../store/front-end.ts'
 import { createTransport, listenerIn, prepareProcess } from '../store/setup.ts'
 
-/** Serves the requests that name no group, which include the watchers and leases. */
+/** Runs on all processes, and serves the requests that name no group, such as watches and leases. */
 const DEFAULT_GROUP = 'default'
 
 prepareProcess()
-// The shared transport reports a group that failed to start only as a warning.
 process.on('warning', fail)
 
+const peers = JSON.parse(String(flags['peers'])) as readonly Peer[]
 const disk = sharedLevelStorage({
   location: String(flags['data-dir']),
   createIfMissing: flags['first-start'] === 'true',
 })
-const groups = new Groups({
-  peers: JSON.parse(String(flags['peers'])) as readonly Peer[],
+const host = await startGroupHost({
+  peers,
   transport: createTransport(),
   disk,
-  async startGroup(parts, group) {
-    const kv = await startKvStore({
-      ...parts,
+  // The host restarts a failed group, so only its warning shows the failure.
+  onWarning(message) {
+    // This is correct if a member joins a group late, and a partition hides the leader.
+    if (message.includes('does not bootstrap a new cluster')) log(message)
+    else fail(new Error(message))
+  },
+  start: (options, group) =>
+    startKvStore({
+      ...options,
       stateMachine: kvStateMachine(),
       // Low enough that several groups need a snapshot after most faults.
       snapshotEntries: 50,
       keepEntries: 10,
-      onWarning(message) {
-        // This is correct if a member joins a group late, and a partition hides the leader.
-        if (message.includes('does not bootstrap a new cluster')) log(message, { group })
-        else fail(new Error(message))
-      },
       trace(event) {
         if (event.type === 'role-changed') log(describeEvent(event), { group })
         logSnapshots(event)
       },
-    })
-    // `Groups` would restart a failed group, and hide the failure.
-    kv.node.stopped.then((error) => error !== null && fail(error)).catch(fail)
-    return kv
-  },
+    }),
 })
-await groups.start()
+await host.create(
+  DEFAULT_GROUP,
+  peers.map(({ id }) => id),
+)
+
+async function open(group: string = DEFAULT_GROUP): Promise<StartedKvStore> {
+  const kv = await host.get(group)
+  if (kv === undefined) throw new RaftError('NOT_LEADER', `this process has no replica of ${group}`)
+  return kv
+}
 
 const stopping = new AbortController()
 const terminated = new Promise((resolve) => process.once('SIGTERM', resolve))
 const frontEnd = serve(
   {
-    open: (group = DEFAULT_GROUP) => groups.open(group),
-    listGroups: () => groups.list(),
-    deleteGroup: (group) => groups.delete(group),
+    open,
+    listGroups: async () => host.list(),
+    createGroup: async (group, members) => void (await host.create(group, members)),
+    moveGroup: (group, from, to) => host.move(group, { from, to }),
+    deleteGroup: (group) => host.delete(group),
   },
   listenerIn('listen-client-urls'),
   stopping.signal,
@@ -60,6 +68,6 @@ const frontEnd = serve(
 await terminated
 stopping.abort()
 // The front end closes last, so that the groups close under load. A leaked handle blocks the exit.
-await groups[Symbol.asyncDispose]()
+await host.close()
 await disk.close()
 frontEnd.close()

@@ -28,6 +28,8 @@ export interface Operations {
 /** The additional requests of a process with many groups. */
 export interface GroupOperations {
   listGroups(): Promise<readonly string[]>
+  createGroup(name: string, members: readonly string[]): Promise<void>
+  moveGroup(name: string, from: string, to: string): Promise<void>
   deleteGroup(name: string): Promise<void>
 }
 
