@@ -1,7 +1,3 @@
-import { library } from '@coracle/tooling-tsup'
+import { application } from '@coracle/tooling-tsup'
 
-// The chaos test imports groups.ts, so it needs declarations.
-export default library(
-  { main: 'src/main.ts', member: 'src/member.ts', groups: 'src/groups.ts' },
-  { platform: 'node' },
-)
+export default application({ main: 'src/main.ts', member: 'src/member.ts' })

@@ -5,7 +5,7 @@ import { runScripted } from './scripted.ts'
 
 await launch({
   name: 'rooms',
-  scripted: 'create 200 rooms, kill a process and verify every room',
+  scripted: 'create 200 rooms, kill, add, drain and refill processes, and verify every room',
   hasFixedStorage: true,
   member: join(import.meta.dirname, 'member.js'),
   async run(cluster) {
@@ -27,8 +27,9 @@ Crash a process, and write again:
   kill -9 ${cluster.processes.get('n1')?.pid}
   curl ${second}/rooms/lobby -d 'Still here'
 
-When it has restarted, delete a room on every process:
-  curl -X DELETE ${first}/rooms/lobby ${second}/rooms/lobby ${third}/rooms/lobby
+Delete a room, and look at a process:
+  curl -X DELETE ${second}/rooms/lobby
+  curl ${third}/status
 
 Press Ctrl-C to stop the cluster and delete its data.`)
   await Promise.all(INITIAL_MEMBERS.map((id) => supervise(cluster, id)))

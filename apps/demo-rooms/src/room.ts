@@ -1,7 +1,7 @@
 /** One chat room: a Raft node whose state machine keeps the latest messages. */
 import { json } from 'node:stream/consumers'
 import { type Command, type StartedNode, startNode, type StateMachine } from '@coracle/raft-core'
-import type { Group, GroupParts } from './groups.ts'
+import type { GroupOptions } from '@coracle/raft-core/groups'
 
 export interface Message {
   /** Counts the room's messages from 1. */
@@ -9,7 +9,7 @@ export interface Message {
   readonly text: string
 }
 
-export interface Room extends Group {
+export interface Room {
   readonly node: StartedNode<Message>
   readonly history: History
 }
@@ -40,14 +40,14 @@ class History implements StateMachine<Message> {
   }
 }
 
-export async function startRoom(parts: GroupParts): Promise<Room> {
+export async function startRoom(options: GroupOptions): Promise<Room> {
   const history = new History()
   const node = await startNode({
-    ...parts,
+    ...options,
     stateMachine: history,
     // A snapshot is no larger than this many entries, so a longer log would only waste space.
     snapshotEntries: KEPT_MESSAGES,
     keepEntries: KEPT_MESSAGES,
   })
-  return { node, history, close: () => node.close() }
+  return { node, history }
 }

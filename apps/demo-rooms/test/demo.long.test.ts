@@ -12,7 +12,8 @@ test('the scripted mode finds every message on every process', async () => {
   const { ended } = startProgram(process.execPath, [built('main.js'), ...flags])
   const { code, stdout, stderr } = await ended
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
-  expect(stdout).toContain('201 rooms are identical on n1, n2, n3')
+  expect(stdout).toContain('201 rooms are identical on n1, n2, n3, n4')
+  expect(stdout).toContain('n1 stores 0, n2 stores 201, n3 stores 201, n4 stores 201')
 })
 
 test('a process that lost its directory does not restart', async () => {

@@ -5,31 +5,37 @@ import { HOST, TRANSPORTS } from '@coracle/demo-kit'
 import { sharedLevelStorage } from '@coracle/storage-level'
 import { eventually, freePorts, REAL_TICKS } from '@coracle/tooling-test-support'
 import { expect, onTestFinished, test } from 'vitest'
-import { Groups } from '../src/groups.ts'
-import { startRoom } from '../src/room.ts'
+import { forwarder } from '../src/forward.ts'
+import { CATALOG, Rooms } from '../src/rooms.ts'
 import { serveRooms } from '../src/server.ts'
 
 const MAX_ROOMS = 2
 
-/** Runs `size` members in this process. They are numbered from 0. */
-async function startCluster(size: number) {
+/** Runs `size` members in this process. They are numbered from 0, and one more can be started. */
+async function startCluster(size: number, { hasCatalog = true } = {}) {
   const directory = await mkdtemp(join(tmpdir(), 'coracle-rooms-'))
-  const raftPorts = await freePorts(size)
-  const httpPorts = await freePorts(size)
+  const raftPorts = await freePorts(size + 1)
+  const httpPorts = await freePorts(size + 1)
   const peers = raftPorts.map((port, i) => ({ id: `n${i}`, address: `${HOST}:${port}` }))
   const running = new Map<number, readonly AsyncDisposable[]>()
+
+  const hosts = new Map<number, Rooms['host']>()
+  const forward = forwarder((id) => httpPorts[Number(id.slice(1))]!)
 
   async function start(i: number): Promise<void> {
     const disk = sharedLevelStorage({ location: join(directory, `${i}`), fsync: false })
     const listen = { host: HOST, port: raftPorts[i]! }
-    const rooms = new Groups({
-      peers,
+    const rooms = await Rooms.start({
+      self: peers[i]!,
+      initial: peers.slice(0, size),
+      isFirstStart: hasCatalog && !hosts.has(i),
+      maxRooms: MAX_ROOMS,
       disk,
       transport: TRANSPORTS.tcp({ id: `n${i}`, cluster: 'test', listen }),
-      startGroup: (parts) => startRoom({ ...parts, ...REAL_TICKS }),
+      nodeOptions: REAL_TICKS,
     })
-    await rooms.start()
-    running.set(i, [await serveRooms(httpPorts[i]!, rooms, MAX_ROOMS), rooms, disk])
+    hosts.set(i, rooms.host)
+    running.set(i, [await serveRooms(httpPorts[i]!, rooms, forward), rooms, disk])
   }
 
   async function stop(i: number): Promise<void> {
@@ -47,15 +53,17 @@ async function startCluster(size: number) {
   const expectBody = (i: number, line: string, expected: object) =>
     eventually(async () => expect((await send(i, line)).body).toMatchObject(expected))
 
-  const post = (i: number, path: string, text: string) =>
-    eventually(async () => expect((await send(i, `POST ${path}`, text)).status).toBe(200))
+  const expectStatus = (status: number, i: number, line: string, body?: string) =>
+    eventually(async () => expect(await send(i, line, body)).toMatchObject({ status }))
+
+  const post = (i: number, path: string, text: string) => expectStatus(200, i, `POST ${path}`, text)
 
   onTestFinished(async () => {
     await Promise.all([...running.keys()].map(stop))
     await rm(directory, { recursive: true })
   })
-  await Promise.all(peers.map((_, i) => start(i)))
-  return { start, stop, send, expectBody, post }
+  await Promise.all(peers.slice(0, size).map((_, i) => start(i)))
+  return { peers, hosts, start, stop, send, expectBody, expectStatus, post }
 }
 
 test('a process starts a room that was created while it was down, and restores its quorum', async () => {
@@ -73,18 +81,62 @@ test('a process starts a room that was created while it was down, and restores i
   })
 })
 
-test('a deletion affects one process, and is permanent', async () => {
-  const { start, stop, send, post, expectBody } = await startCluster(3)
+test('a deletion affects all processes, and is permanent', async () => {
+  const { start, stop, post, expectBody, expectStatus } = await startCluster(3)
   await post(0, '/rooms/a', 'one')
-  const deletions = await Promise.all([send(0, 'DELETE /rooms/a'), send(0, 'DELETE /rooms/a')])
-  expect(deletions).toMatchObject([{ status: 200 }, { status: 200 }])
-  expect((await send(0, 'GET /rooms/a')).status).toBe(410)
-  await stop(0)
-  await start(0)
-  await expectBody(2, 'GET /rooms', ['a'])
-  await post(1, '/rooms/a', 'two')
-  expect((await send(0, 'POST /rooms/a', 'three')).status).toBe(410)
-  expect((await send(0, 'GET /rooms')).body).toEqual([])
+  await stop(2)
+  await Promise.all([0, 0, 1].map((i) => expectStatus(200, i, 'DELETE /rooms/a')))
+  await start(2)
+  for (const i of [0, 1, 2]) {
+    await expectBody(i, 'GET /rooms', [])
+    await expectStatus(410, i, 'POST /rooms/a', 'two')
+  }
+})
+
+test.each([true, false])(
+  'a drained process forwards requests, and can be refilled (initial catalog: %s)',
+  async (hasCatalog) => {
+    const cluster = await startCluster(1, { hasCatalog })
+    const { peers, start, stop, send, post, expectBody, expectStatus } = cluster
+    await post(0, '/rooms/a', 'one')
+    await expectStatus(409, 0, 'DELETE /processes/n0')
+    await start(1)
+    expect((await send(1, 'GET /rooms/a')).status).toBe(503)
+    await expectStatus(200, 0, 'PUT /processes/n1', peers[1]!.address)
+    await expectStatus(409, 0, 'PUT /processes/n1', peers[0]!.address)
+    await expectStatus(200, 0, 'DELETE /processes/n0')
+    await expectBody(0, 'GET /rooms', [])
+
+    // After a restart, only the catalog has the address of the new process.
+    await stop(0)
+    await start(0)
+    await post(0, '/rooms/a', 'two')
+    await expectStatus(200, 1, 'PUT /processes/n0', peers[0]!.address)
+    await expectStatus(200, 1, 'DELETE /processes/n1')
+    await expectBody(0, 'GET /rooms', ['a'])
+    await expectBody(1, 'GET /rooms/a', {
+      leader: 'n0',
+      messages: expect.arrayContaining([
+        { number: 1, text: 'one' },
+        expect.objectContaining({ text: 'two' }),
+      ]),
+    })
+  },
+)
+
+test('a missing catalog is not created until all processes report their status', async () => {
+  const { peers, hosts, stop, expectStatus } = await startCluster(3, { hasCatalog: false })
+  await stop(2)
+  await expectStatus(409, 0, 'PUT /processes/n3', peers[3]!.address)
+  expect(hosts.get(0)!.list()).toEqual([])
+})
+
+test('the catalog stops at an unknown command', async () => {
+  const { hosts, post } = await startCluster(1)
+  await post(0, '/rooms/a', 'one')
+  const { node } = (await hosts.get(0)!.get(CATALOG))!
+  await expect(node.propose(Buffer.from('{"type":"rename-room"}'))).rejects.toThrow()
+  expect(await node.stopped).toMatchObject({ name: 'UnknownCommandError' })
 })
 
 test('a room keeps its latest 100 messages across a restart', async () => {
@@ -103,6 +155,10 @@ test('bad input is rejected, and the number of rooms is limited', async () => {
   expect(await statusOf(`POST /rooms/${'x'.repeat(256)}`, 'text')).toBe(400)
   expect(await statusOf(`DELETE /rooms/${'x'.repeat(256)}`)).toBe(400)
   expect(await statusOf('GET /rooms/%ff')).toBe(400)
+  expect(await statusOf(`DELETE /rooms/${encodeURIComponent(CATALOG)}`)).toBe(400)
+  expect(await statusOf('PUT /processes/n1~1', '127.0.0.1:1')).toBe(400)
+  expect(await statusOf('PUT /processes/n1', 'no address')).toBe(400)
+  expect(await statusOf('DELETE /processes/n1')).toBe(404)
   expect(await statusOf('POST /rooms/', 'text')).toBe(404)
   expect(await statusOf('POST /rooms/a', '')).toBe(400)
   expect(await statusOf('POST /rooms/a', Uint8Array.of(0xff))).toBe(400)
