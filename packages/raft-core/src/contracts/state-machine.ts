@@ -86,7 +86,8 @@ export interface StateMachine<Result = unknown> {
    *
    * If this method, `prepareSnapshot` or reading a chunk fails, the node warns, keeps running and
    * tries again later. The failure must therefore leave the state unchanged. The node also abandons
-   * a stream that produces nothing for 60 election timeouts, if it blocks commands or compaction.
+   * a stream that produces nothing for 60 election timeouts, if it blocks commands, compaction or a
+   * follower that needs a snapshot.
    */
   snapshot(): AsyncIterable<Uint8Array>
 

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { text, voters } from '../support/messages.ts'
 import { SyncedListMachine } from '../support/synced-machine.ts'
 import { Gate, ListMachine, watchOutcome, World } from '../support/world.ts'
@@ -97,5 +97,39 @@ describe('a snapshot stream that produces nothing', () => {
     gate.open()
     await closing
     expect(gate.isClosed).toBe(true)
+  })
+})
+
+describe('a hung copy is abandoned without further commands', () => {
+  /** Makes `c` need a snapshot from `a`. The first copy of `hanging` never ends. */
+  async function lagBehind(hanging: string): Promise<World> {
+    const world = Object.assign(new World(), { tickMs: 100 })
+    for (const id of ['a', 'b', 'c']) {
+      const stateMachine = new SyncedListMachine()
+      await world.start(id, { ...OPTIONS, membership: voters('a', 'b', 'c'), stateMachine })
+    }
+    await world.elect('a')
+    await write(world, 1)
+    world.isolate('c')
+    await write(world, 9)
+    const { node, machine } = world.at(hanging)
+    vi.spyOn(machine, 'snapshot').mockImplementationOnce(async function* () {
+      yield await new Promise<Uint8Array>(() => {})
+    })
+    watchOutcome(node.snapshot())
+    await world.settle()
+    world.heal()
+    return world
+  }
+
+  test.each([
+    ['a follower waits for it', 'a'],
+    ["it blocks the leader's snapshot", 'c'],
+  ])('if %s', async (_, hanging) => {
+    await using world = await lagBehind(hanging)
+    await world.tick(110)
+    expect(world.at('c').machine.state).toHaveLength(1)
+    await world.tick(40)
+    expect(world.at('c').machine.state).toHaveLength(10)
   })
 })

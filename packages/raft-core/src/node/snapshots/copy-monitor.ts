@@ -23,8 +23,8 @@ export class CopyMonitor {
   }
 
   /**
-   * Abandons a stalled copy only if it blocks commands or compaction, and waits twice as long the next
-   * time, because an engine may work for a long time before its first chunk.
+   * Abandons a stalled copy only if it blocks other work, and waits twice as long the next time,
+   * because an engine may work for a long time before its first chunk.
    */
   tick(reader: StateReader, isBlocking: () => boolean): void {
     const { electionTicks, tickMs } = this.#options
