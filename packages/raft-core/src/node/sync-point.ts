@@ -14,6 +14,7 @@ import { RaftError } from '../errors.ts'
 import type { LogIndex, NodeId } from '../types.ts'
 import { checkMembership } from './arguments.ts'
 import { checkStateOwner } from './owner.ts'
+import { lastIndexWith } from './snapshots/state-snapshots.ts'
 
 const FORMAT = 1
 const REPLAY_BYTES = 1 << 20
@@ -79,7 +80,7 @@ export function loadSyncPoint(
   if (!isFromSnapshot) checkStateOwner(stored, point)
   if (point !== null && !isOwn && !needsRestore)
     reject(`the state belongs to node ${point.node}, not to ${id}`)
-  const lastIndex = Math.max(stored.lastIndex, snapshotIndex, syncedIndex)
+  const lastIndex = lastIndexWith(stored, snapshotIndex > syncedIndex ? stored.snapshot : point)
   if (durableIndex > lastIndex)
     reject(
       `the state has data up to entry ${durableIndex}, but the log ends at ${lastIndex}: it belongs ` +

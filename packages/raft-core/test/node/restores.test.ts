@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { bootstrapFromState } from '../../src/node/bootstrap-from-state.ts'
+import { inspectState } from '../../src/node/inspect-state.ts'
+import { ORIGIN } from '../../src/types.ts'
 import { Disk } from '../support/disk.ts'
 import { read, text, voters } from '../support/messages.ts'
 import { SyncedListMachine } from '../support/synced-machine.ts'
@@ -114,6 +116,28 @@ describe('a snapshot that includes later commands', () => {
     await world.tick(4)
     expect(engineOf(world, 'c').state).toHaveLength(13)
   })
+
+  test.each(['before', 'after'])(
+    'is rejected if only a conflicting log reaches those commands, %s the restore',
+    async (when) => {
+      await using world = await takeLateSnapshot()
+      const { syncs, database } = engineOf(world, 'c')
+      const { storage } = world.at('c')
+      syncs.isShut = when === 'before'
+      await world.tick(4)
+      // A crash has left the log that the snapshot replaces, with uncommitted entries of an old term.
+      const stale = { compacted: ORIGIN, termRuns: [{ from: 1, term: 1 }], lastIndex: 20 }
+      const stored = { ...(await storage.load()), ...stale }
+      syncs.failure = new Error('power failure')
+      syncs.open()
+      const signal = new AbortController().signal
+      const starting = inspectState(new Engine(database), { id: 'c', stored, signal })
+      await expect(starting.then((state) => state.start(storage))).rejects.toMatchObject({
+        code: 'WRONG_STORAGE',
+        message: expect.stringContaining('up to entry 15'),
+      })
+    },
+  )
 
   test('cannot start a new cluster, whose commands would get the same indexes', async () => {
     await using world = new World()

@@ -10,6 +10,7 @@ import { StateReader } from './state-reader.ts'
 import {
   indexOf,
   type Inspection,
+  lastIndexWith,
   type RunningNode,
   type SnapshotInterval,
   CopyError,
@@ -208,12 +209,9 @@ export async function restoreSnapshot(
  * later commands than its index says, which must not be applied again. If the log lacks them, as after
  * a backup was restored, the node would give their indexes to other commands.
  */
-export function indexAfterRestore(
-  { snapshot, lastIndex }: Stored,
-  durableIndex: LogIndex,
-): LogIndex {
-  const index = indexOf(snapshot)
-  if (durableIndex <= Math.max(index, lastIndex)) return Math.max(index, durableIndex)
+export function indexAfterRestore(stored: Stored, durableIndex: LogIndex): LogIndex {
+  const index = indexOf(stored.snapshot)
+  if (durableIndex <= lastIndexWith(stored, stored.snapshot)) return Math.max(index, durableIndex)
   throw new RaftError(
     'WRONG_STORAGE',
     `the snapshot of entry ${index} contains commands up to entry ${durableIndex}, which the log ` +

@@ -3,11 +3,12 @@ import type {
   DurableSnapshotMeta,
   DurableStateMachine,
 } from '../../contracts/durable-state-machine.ts'
+import { LogOutline } from '../../contracts/log-outline.ts'
 import type { StateMachine } from '../../contracts/state-machine.ts'
 import type { Storage, Stored, StoredSnapshot } from '../../contracts/storage.ts'
 import type { Environment } from '../../environment.ts'
 import type { Raft } from '../../protocol/raft.ts'
-import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
+import { type LogIndex, type NodeId, ORIGIN, type SnapshotMeta } from '../../types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Scheduler } from '../scheduler.ts'
 import type { StateReader } from './state-reader.ts'
@@ -56,6 +57,16 @@ export interface RunningNode {
 
 export function indexOf(snapshot: SnapshotMeta | null): LogIndex {
   return snapshot?.position.index ?? 0
+}
+
+/**
+ * The last index that the node has once it has started from `snapshot`. A log that conflicts with the
+ * snapshot does not count, because it is about to be discarded.
+ */
+export function lastIndexWith(stored: Stored, snapshot: SnapshotMeta | null): LogIndex {
+  const { index, term } = snapshot?.position ?? ORIGIN
+  const conflicts = (new LogOutline(stored).termAt(index) ?? term) !== term
+  return conflicts ? index : Math.max(index, stored.lastIndex)
 }
 
 /** The advice for a state machine whose own files are missing or outdated. */
