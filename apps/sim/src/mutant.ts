@@ -20,6 +20,7 @@ export const PATCHES: string = join(root, 'apps/sim/mutations')
 
 const MACHINES_BY_PREFIX: Readonly<Record<string, Machine>> = {
   C: 'core',
+  D: 'kv',
   G: 'groups',
   S: 'kv',
   K: 'backup',

@@ -45,6 +45,10 @@ export interface Plan {
   readonly priorities?: readonly number[]
   /** Fraction of nodes with a durable state machine. */
   readonly durableStates: number
+  /** Fraction of the other nodes whose state machine has sync points. Default: 0. */
+  readonly syncedStates?: number
+  /** Whether snapshots include later commands, which violates the contract. Default: false. */
+  readonly hasLateSnapshots?: boolean
   /** Whether the run ends with permanent quorum loss and recovery from a surviving node. */
   readonly losesQuorum: boolean
   /** Maximum value length, in characters. */
@@ -128,7 +132,7 @@ export function electionMsOf({ safetyMs }: Pick<Plan, 'safetyMs'>): number {
  * testing), because one fault can hide a bug that another would expose.
  */
 export function drawPlan(random: Random): Plan {
-  const plan = draw(random)
+  const plan = withSyncPoints(draw(random), random.derive('sync points'))
   const priorities = random.derive('priorities').chance(0.3) ? { priorities: [0, 0, 1, 2, 3] } : {}
   return { ...plan, ...priorities, ...drawOrigin(random.derive('origin')), troubles: plan.faults }
 }
@@ -218,6 +222,16 @@ function draw(random: Random): DrawnPlan {
   const mayLag = drawn.nodes >= 3 && drawn.faults.isolationMs === 0
   const lagging = random.derive('lagging')
   return mayLag && lagging.chance(0.4) ? withLaggingFollowers(drawn, lagging) : drawn
+}
+
+/** In some runs, gives state machines sync points. */
+function withSyncPoints(plan: DrawnPlan, random: Random): DrawnPlan {
+  if (!random.chance(0.35)) return plan
+  const hasRestores = (plan.faults.laggingMs ?? 0) > 0
+  if (!hasRestores || random.chance(0.5)) return { ...plan, syncedStates: random.pick([0.5, 1, 1]) }
+  // Only a node with an up-to-date `durableIndex` recognizes a late snapshot, and it needs a leader
+  // to supply the later entries.
+  return { ...plan, syncedStates: 1, durableStates: 0, hasLateSnapshots: true, losesQuorum: false }
 }
 
 /** Adds lagging followers to the other faults. Their proposals must outlast a leader change. */

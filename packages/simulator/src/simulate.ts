@@ -152,6 +152,12 @@ export async function simulate<Input, Output>(
     random: random.derive('clients'),
     recorded: observer.recorded,
   })
+  // A database reports index 0 when a restore has emptied it.
+  observers.add({
+    restored({ id }, index) {
+      if (index === 0 && cluster.host(id).synced !== null) clients.readAtEveryConsistency(id)
+    },
+  })
   const injection = injectFaults({ cluster, plan, random: random.derive('troubles'), clients })
   await clock.run(() => violation !== null || clock.now >= plan.safetyMs)
   injection.stop()
@@ -165,9 +171,15 @@ export async function simulate<Input, Output>(
   const electionMs = electionMsOf(plan)
   const requestMs = plan.options.tickMs * plan.options.requestTimeoutTicks * (1 + plan.drift)
   const deadline = clock.now + 150 * electionMs + 10 * requestMs
-  await clock.run(() => violation !== null || service.isUp || clock.now >= deadline)
+  // A late snapshot may leave a member that must be replaced, so only safety is required then.
+  const lacksMember = (): boolean => service.core.some((id) => cluster.host(id).synced?.isUnusable)
+  await clock.run(
+    () => violation !== null || service.isUp || lacksMember() || clock.now >= deadline,
+  )
   if (service.isUp) {
     await serving
+    // `node.snapshot()` has no timeout, so it completes only when a hung copy does.
+    for (const id of cluster.ids) cluster.host(id).synced?.endHangs()
     // Wait until all outstanding requests have timed out.
     const end = clock.now + 3 * requestMs + 30 * electionMs
     await clock.run(() => violation !== null || clock.now >= end)
@@ -180,7 +192,7 @@ export async function simulate<Input, Output>(
     for (const id of cluster.ids) if (!served.includes(id)) cluster.crash(id)
     await clock.run(() => true)
     observer.ended(served)
-  } else
+  } else if (!lacksMember())
     violated(
       'liveness',
       `${service.core.join(' ')} are healthy but do not serve: ${statuses(cluster)}`,

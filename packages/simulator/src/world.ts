@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { type DiskConditions, HEALTHY as HEALTHY_DISK } from './disk/conditions.ts'
+export { Database } from './disk/database.ts'
 export { VirtualDisk } from './disk/virtual-disk.ts'
 export { VirtualFiles } from './disk/virtual-files.ts'
 export { createRandom, type Random } from './environment/random.ts'

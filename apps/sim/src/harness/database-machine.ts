@@ -1,7 +1,18 @@
 import type { Command, RaftNode, StateMachine } from '@coracle/raft-core'
-import type { Database, Version } from './database.ts'
+import { Database } from '@coracle/simulator/world'
 import { succeeds } from './requests.ts'
 import type { HostWorld } from './world.ts'
+
+/** The state after one transaction. */
+export interface Version {
+  readonly writes: readonly number[]
+  readonly appliedIndex: number
+  readonly syncPoint: string | null
+}
+
+export function emptyDatabase(): Database<Version> {
+  return new Database<Version>({ writes: [], appliedIndex: 0, syncPoint: null })
+}
 
 /**
  * Behaves like `SequenceMachine`, but keeps its state in a database and implements sync points. It
@@ -12,9 +23,9 @@ export class DatabaseMachine implements StateMachine<number> {
   readonly durableIndex: number
   readonly syncPoint: string | null
   readonly #world: HostWorld
-  readonly #database: Database
+  readonly #database: Database<Version>
 
-  constructor(world: HostWorld, database: Database) {
+  constructor(world: HostWorld, database: Database<Version>) {
     this.#world = world
     this.#database = database
     this.durableIndex = database.current.appliedIndex

@@ -1,6 +1,6 @@
 import { type ClusterId, type StateFiles, type Storage, wrapStorage } from '@coracle/raft-core'
-import { VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
-import { Database } from './database.ts'
+import { type Database, VirtualDisk, VirtualFiles } from '@coracle/simulator/world'
+import { emptyDatabase, type Version } from './database-machine.ts'
 import { Process } from './process.ts'
 import type { HostWorld } from './world.ts'
 
@@ -24,7 +24,7 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
   /** The files of a durable state machine. */
   files: VirtualFiles
   /** The state of a `DatabaseMachine`. Replaced at each crash, so that the old process cannot reach it. */
-  database: Database = new Database()
+  database: Database<Version> = emptyDatabase()
   process: Process | null = null
   /** The value that the program passed to `ready`, or null while it is starting or down. */
   running: Running | null = null
@@ -110,7 +110,7 @@ export class SimulatedHost<Running, World extends HostWorld = HostWorld> {
     const parts = this.#diskParts(this.disk.conditions)
     this.disk = new VirtualDisk(parts)
     this.files = new VirtualFiles(parts)
-    this.database = new Database()
+    this.database = emptyDatabase()
   }
 
   /** Replaces the target's data directory with this host's durable data, like a volume snapshot. */

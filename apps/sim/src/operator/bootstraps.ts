@@ -1,8 +1,7 @@
 /** Cluster bootstrap scenarios. */
 import { bootstrapMember, restoreBackup } from '@coracle/cluster'
 import { steadyEnvironment } from '@coracle/simulator/world'
-import { DatabaseMachine } from '../harness/database-machine.ts'
-import { Database } from '../harness/database.ts'
+import { DatabaseMachine, emptyDatabase } from '../harness/database-machine.ts'
 import { encodeWrite, SequenceMachine } from '../harness/sequence-machine.ts'
 import { Deployment } from './deployment.ts'
 import type { Host } from './host.ts'
@@ -20,7 +19,7 @@ export const BOOTSTRAPS: Readonly<Record<string, (deployment: Deployment) => Pro
     const { world, invariants } = deployment
     const host = world.random.pick(addFounders(deployment))
     const stateMachine = world.capabilities.hasSyncPoints
-      ? new DatabaseMachine(world, new Database())
+      ? new DatabaseMachine(world, emptyDatabase())
       : new SequenceMachine(world)
     stateMachine.apply([{ index: 1, term: 1, data: encodeWrite(1) }])
     const environment = steadyEnvironment(world.clock, world.random)

@@ -89,6 +89,17 @@ export class Clients {
     return asked?.answer ?? null
   }
 
+  /** Sends a read of each consistency. Even a node that is far behind satisfies the weak ones. */
+  readAtEveryConsistency(id: NodeId): void {
+    if (this.#isOver) return
+    const levels = [
+      'linearizable',
+      { atLeast: 0 },
+      { maxLagMs: this.#parts.plan.safetyMs },
+    ] as const
+    for (const consistency of levels) this.#readLess(id, consistency).catch(failSimulation)
+  }
+
   /**
    * Picks a random consistency level: either a minimum log index that the read must reflect, or a
    * maximum staleness.
@@ -99,7 +110,7 @@ export class Clients {
     return { maxLagMs: random.pick([0, 1, 20, plan.safetyMs / 100, plan.safetyMs / 25]) }
   }
 
-  /** Performs a non-linearizable read. */
+  /** Waits for a read index without querying the state machine. */
   async #readLess(id: NodeId, consistency: Consistency): Promise<LogIndex | null> {
     const asked = await this.#parts.cluster.host(id).request(
       'read',

@@ -21,6 +21,7 @@ import { CheckedNetwork } from '../network/checked-network.ts'
 import type { Network } from '../network/network.ts'
 import type { TestedNetwork, TransportWorld } from '../network/under-test.ts'
 import { VirtualNetwork } from '../network/virtual-network.ts'
+import { StateInDatabase } from '../machine/state-in-database.ts'
 import type { Observer, Request, WorldView } from '../observers/observer.ts'
 import type { Plan } from '../plan.ts'
 import type { AnyWorkload } from '../workload/workload.ts'
@@ -108,6 +109,10 @@ export class Cluster implements WorldView {
     if (isEarlierVersion) this.injected('node of an earlier version')
     const isDurable = own.derive('durable').chance(plan.durableStates)
     if (isDurable) this.injected('durable state machine')
+    const isSynced = !isDurable && own.derive('synced').chance(plan.syncedStates ?? 0)
+    if (isSynced) this.injected('state machine with sync points')
+    const engine = { disk, random: own.derive('database'), injected }
+    const isLate = plan.hasLateSnapshots ?? false
     const priorities = isEarlierVersion ? undefined : plan.priorities
     const host = new Host({
       ...parts,
@@ -125,6 +130,7 @@ export class Cluster implements WorldView {
       isLaterVersion,
       isEarlierVersion,
       isDurable,
+      synced: isSynced ? new StateInDatabase({ ...engine, isLate }) : null,
       turnMs: plan.turnMs,
       applyMs: plan.isUneven && slowness < 1 ? 0 : plan.applyMs * slowness,
       removed: () => {

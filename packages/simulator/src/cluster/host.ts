@@ -12,6 +12,7 @@ import {
   recoverCluster,
   type Recovery,
   startNode,
+  type StateMachine,
   type Storage,
   wrapDurableStateMachine,
   wrapStateMachine,
@@ -27,6 +28,8 @@ import type { Ending, Life, Observer, Request } from '../observers/observer.ts'
 import { DurableMachine, logStorage } from '../machine/durable-machine.ts'
 import { emptySnapshot, ObservedMachine } from '../machine/observed-machine.ts'
 import { copySnapshot, MachineOnFiles, StateOnFiles } from '../machine/machine-on-files.ts'
+import type { StateInDatabase } from '../machine/state-in-database.ts'
+import { syncedMachine } from '../machine/synced-machine.ts'
 import type { AnyWorkload, TestedMachine } from '../workload/workload.ts'
 import { writeOrigin } from './origin.ts'
 
@@ -56,6 +59,8 @@ export interface HostParts {
   readonly workload: AnyWorkload
   /** Whether the state machine persists its own snapshots. */
   readonly isDurable: boolean
+  /** The database of a state machine with sync points, or null. */
+  readonly synced: StateInDatabase | null
   /** Mean state machine call latency, or 0 for synchronous calls. */
   readonly applyMs: number
   readonly observer: Required<Observer>
@@ -84,6 +89,7 @@ interface Running extends Life {
 export class Host {
   readonly id: NodeId
   readonly disk: Disk
+  readonly synced: StateInDatabase | null
   readonly #parts: HostParts
   readonly #state: StateOnFiles
   #running: Running | null = null
@@ -102,6 +108,7 @@ export class Host {
     this.id = parts.id
     this.#applyMs = parts.applyMs
     this.disk = parts.disk
+    this.synced = parts.synced
     this.#parts = parts
     this.#state = new StateOnFiles(parts.files, parts.origin.index)
   }
@@ -150,7 +157,12 @@ export class Host {
       corrupted: () => {},
     })
     const members = [{ id: this.id, address: this.id }]
-    const recovery = await recoverCluster(storage, { id: this.id, members, commitUncertain: true })
+    const recovery = await recoverCluster(storage, {
+      id: this.id,
+      members,
+      commitUncertain: true,
+      ...(this.synced && { stateMachine: this.synced.forInspection(this.#parts.workload.open()) }),
+    })
     await storage[Symbol.asyncDispose]()
     return recovery
   }
@@ -206,6 +218,7 @@ export class Host {
     this.#parts.network.leave(this.id)
     this.disk.crash()
     this.#parts.files.crash()
+    this.synced?.crash()
     for (const settle of life.open.values()) settle({ type: 'lost' })
   }
 
@@ -273,6 +286,7 @@ export class Host {
   endDiskFaults(): void {
     this.disk.endFaults()
     this.#parts.files.endFaults()
+    this.synced?.endFaults()
   }
 
   /** Stalls the event loop. */
@@ -333,9 +347,12 @@ export class Host {
 
   /** Simulates state machine latency. Never resolves after a power loss. */
   #work(life: { readonly isAlive: boolean }): Promise<void> | null {
-    if (this.#applyMs === 0) return null
+    return this.#applyMs === 0 ? null : this.#sleep(life, this.#applyMs)
+  }
+
+  #sleep(life: { readonly isAlive: boolean }, meanMs: number): Promise<void> {
     const { clock, random } = this.#parts
-    const time = random.exponential(this.#applyMs)
+    const time = random.exponential(meanMs)
     return new Promise((resolve) => clock.after(time, () => life.isAlive && resolve()))
   }
 
@@ -352,6 +369,8 @@ export class Host {
         observer.sent(life, message)
       },
     }
+    const synced = this.synced && (await this.#openDatabase(life, this.synced))
+    if (!life.isAlive) return
     const storage = this.disk.open({
       persisted: (batch) => observer.persisted(life, batch),
       corrupted: () => this.#expectStop(life),
@@ -361,11 +380,11 @@ export class Host {
       ...options,
       id: this.id,
       ...(founders === null ? { contacts } : { membership: founders }),
-      storage: isDurable ? logStorage(storage) : storage,
+      storage: isDurable ? logStorage(storage) : (this.synced?.withFullDisk(storage) ?? storage),
       transport: network.attach(endpoint),
       stateMachine: isDurable
         ? this.#durableMachine(life, storage)
-        : wrapStateMachine(life.machine.inner, life.machine),
+        : (synced ?? wrapStateMachine(life.machine.inner, life.machine)),
       environment: life.environment,
       checkInvariants: true,
       handOver: true,
@@ -381,6 +400,14 @@ export class Host {
     life.node = node
     const cause = await node.stopped
     if (cause !== null) this.#stopped(life, cause)
+  }
+
+  async #openDatabase(life: Running, state: StateInDatabase): Promise<StateMachine> {
+    const { base, commands } = state.database.current
+    await life.machine.load(base, commands)
+    return syncedMachine(life.machine, state, (writes) =>
+      this.#sleep(life, writes * this.disk.conditions.meanLatencyMs),
+    )
   }
 
   #durableMachine(
@@ -399,7 +426,10 @@ export class Host {
   #stopped(life: Running, cause: unknown): void {
     if (!life.isAlive) return
     const isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
-    const isInjected = isDiskError(cause) || this.#parts.files.explains(cause)
+    const isInjected =
+      isDiskError(cause) ||
+      this.#parts.files.explains(cause) ||
+      (life.node === null && this.synced?.handleRejection(cause))
     if (!isInjected && !isRemoved) this.#parts.failed(cause)
     this.turnOff()
     if (isRemoved) this.#parts.removed()

@@ -5,6 +5,7 @@ import {
   type NodeId,
   ORIGIN,
   type Position,
+  type SnapshotMeta,
   type Storage,
   type Term,
   wrapStorage,
@@ -18,7 +19,7 @@ import { DiskFailure } from './content.ts'
 import type { Disk, DiskHooks } from './disk.ts'
 import { StorageModel } from './storage-model.ts'
 import type { StorageWorld, TestedDisk } from './under-test.ts'
-import { later } from './virtual-disk.ts'
+import { later, newer } from './virtual-disk.ts'
 
 /**
  * Wraps a user-supplied disk and tracks its expected contents in a reference model. Data loaded
@@ -26,6 +27,7 @@ import { later } from './virtual-disk.ts'
  */
 export class CheckedDisk implements Disk {
   conditions: DiskConditions
+  syncPoint: SnapshotMeta | null = null
   onDurable: (what: 'batch' | 'snapshot') => void = () => {}
   readonly clock: VirtualClock
   readonly random: Random
@@ -141,11 +143,11 @@ export class CheckedDisk implements Disk {
   get lastPosition(): Position {
     const { model } = this
     const index = model.lastIndex
-    return later(model.snapshot?.position ?? ORIGIN, { term: model.termAt(index) ?? 0, index })
+    return later(this.#snapshot?.position ?? ORIGIN, { term: model.termAt(index) ?? 0, index })
   }
 
   get snapshotIndex(): LogIndex {
-    return this.model.snapshot?.position.index ?? 0
+    return this.#snapshot?.position.index ?? 0
   }
 
   termAt(index: LogIndex): Term | null {
@@ -157,7 +159,11 @@ export class CheckedDisk implements Disk {
   }
 
   get snapshotMembership(): Membership | null {
-    return this.model.snapshot?.membership ?? null
+    return this.#snapshot?.membership ?? null
+  }
+
+  get #snapshot(): SnapshotMeta | null {
+    return newer(this.model.snapshot, this.syncPoint)
   }
 }
 

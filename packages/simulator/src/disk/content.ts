@@ -5,7 +5,6 @@ import {
   INITIAL_HARD_STATE,
   LogOutline,
   type LogIndex,
-  type Membership,
   type Owner,
   type Position,
   type SnapshotMeta,
@@ -210,10 +209,6 @@ export class Content {
   repair(): void {
     for (const record of this.#corrupt) record.repair()
     this.#corrupt = []
-  }
-
-  get snapshotMembership(): Membership | null {
-    return this.#snapshot?.meta.membership ?? null
   }
 }
 

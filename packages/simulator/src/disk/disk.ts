@@ -1,4 +1,4 @@
-import type { AppendBatch, Storage } from '@coracle/raft-core'
+import type { AppendBatch, SnapshotMeta, Storage } from '@coracle/raft-core'
 import type { DiskView } from '../observers/observer.ts'
 import type { DiskConditions } from './conditions.ts'
 
@@ -13,6 +13,8 @@ export interface DiskHooks {
 /** A node's disk, which persists across restarts. */
 export interface Disk extends DiskView {
   conditions: DiskConditions
+  /** The durable sync point of the node's database. `DiskView` reports it as a snapshot. */
+  syncPoint: SnapshotMeta | null
   /** Called when a write becomes durable. */
   onDurable: (what: 'batch' | 'snapshot') => void
   open(hooks: DiskHooks): Storage

@@ -5,6 +5,7 @@ import {
   type NodeId,
   ORIGIN,
   type Position,
+  type SnapshotMeta,
   type Storage,
   type Term,
 } from '@coracle/raft-core'
@@ -22,6 +23,7 @@ import { DiskSession } from './session.ts'
  */
 export class VirtualDisk implements Disk {
   conditions: DiskConditions
+  syncPoint: SnapshotMeta | null = null
   onDurable: (what: 'batch' | 'snapshot') => void = () => {}
   /** If set, each write first waits for this function, to simulate a slow or hung disk. */
   beforeWrite: (() => Promise<void>) | null = null
@@ -108,17 +110,17 @@ export class VirtualDisk implements Disk {
   }
 
   get lastPosition(): Position {
-    const { snapshot, outline } = this.#content
+    const { outline } = this.#content
     const { compacted, lastIndex } = outline
     const term = outline.termAt(lastIndex)
     return later(
-      snapshot?.meta.position ?? ORIGIN,
+      this.#snapshot?.position ?? ORIGIN,
       term === undefined ? compacted : { term, index: lastIndex },
     )
   }
 
   get snapshotIndex(): LogIndex {
-    return this.#content.snapshot?.meta.position.index ?? 0
+    return this.#snapshot?.position.index ?? 0
   }
 
   termAt(index: LogIndex): Term | null {
@@ -132,8 +134,20 @@ export class VirtualDisk implements Disk {
   }
 
   get snapshotMembership(): Membership | null {
-    return this.#content.snapshotMembership
+    return this.#snapshot?.membership ?? null
   }
+
+  get #snapshot(): SnapshotMeta | null {
+    return newer(this.#content.snapshot?.meta ?? null, this.syncPoint)
+  }
+}
+
+/** Returns the sync point, unless the stored snapshot is newer. */
+export function newer(
+  stored: SnapshotMeta | null,
+  syncPoint: SnapshotMeta | null,
+): SnapshotMeta | null {
+  return (stored?.position.index ?? 0) > (syncPoint?.position.index ?? -1) ? stored : syncPoint
 }
 
 /** Returns the more up-to-date of two log positions (§5.4.1). */

@@ -67,6 +67,13 @@ export const FAULTS = [
   'node of an earlier version',
   'leader isolated with a follower',
   'proposals compacted before the reply',
+  'state machine with sync points',
+  'database rolled back',
+  'failed commands compacted',
+  'copy failed',
+  'copy hung',
+  'no space for a copy',
+  'snapshot taken late',
 ] as const
 
 export type Fault = (typeof FAULTS)[number]

@@ -33,6 +33,18 @@ export interface MachineHooks {
 export interface Header {
   readonly index: LogIndex
   readonly fingerprint: string
+  /** The `durableIndex` of a database. Default: `index`. */
+  readonly storedIndex?: LogIndex
+  /** The sync point of a database whose snapshot includes it. */
+  readonly syncPoint?: string
+}
+
+const UNOBSERVED: MachineHooks = {
+  applied() {},
+  reached() {},
+  digested() {},
+  restored() {},
+  work: () => null,
 }
 
 /**
@@ -101,8 +113,8 @@ export class ObservedMachine implements StateMachine {
     if (digest !== undefined && this.#index > 0) this.#hooks.digested(this.#index, digest)
   }
 
-  snapshot(): AsyncIterable<Uint8Array> {
-    const header = this.header()
+  snapshot(fields: Partial<Header> = {}): AsyncIterable<Uint8Array> {
+    const header = { ...this.header(), ...fields }
     const { chunks, isLive } = beginSnapshot(this.inner)
     if (!isLive) return this.withHeader(header, chunks)
     const all = collect(chunks)
@@ -127,6 +139,15 @@ export class ObservedMachine implements StateMachine {
     this.restoredTo(header)
   }
 
+  /** Rebuilds the state of a database. Observers see only the outcome, as after a restore. */
+  async load(base: readonly Uint8Array[] | null, commands: readonly Command[]): Promise<void> {
+    const settings = { random: this.#random, originIndex: this.#originIndex }
+    const loader = new ObservedMachine(this.inner, UNOBSERVED, settings)
+    if (base !== null) await loader.restore(replay(base))
+    await loader.apply(commands)
+    this.restoredTo(loader.header())
+  }
+
   /** Records that the state machine restored a snapshot. */
   restoredTo(header: Header): void {
     this.#index = header.index
@@ -147,13 +168,15 @@ function encodeHeader(header: Header): Uint8Array {
   return numbered(text.length, text)
 }
 
-async function collect(chunks: AsyncIterable<Uint8Array>): Promise<readonly Uint8Array[]> {
+export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<readonly Uint8Array[]> {
   const all: Uint8Array[] = []
   for await (const chunk of chunks) all.push(chunk)
   return all
 }
 
-async function* replay(chunks: Promise<readonly Uint8Array[]>): AsyncGenerator<Uint8Array> {
+export async function* replay(
+  chunks: readonly Uint8Array[] | Promise<readonly Uint8Array[]>,
+): AsyncGenerator<Uint8Array> {
   yield* await chunks
 }
 

@@ -1,18 +1,14 @@
-import type { Random } from '@coracle/simulator/world'
+import type { Random } from '../environment/random.ts'
 
-/** The state after one transaction. */
-export interface Version {
-  readonly writes: readonly number[]
-  readonly appliedIndex: number
-  readonly syncPoint: string | null
-}
-
-/** A database engine that does not sync its commits. A power failure rolls back any number of them. */
-export class Database {
+/**
+ * A database engine that does not sync its commits. A power failure rolls back any number of them.
+ * A version is the state after one transaction.
+ */
+export class Database<Version> {
   /** The synced version, followed by those that were committed since. */
   #versions: Version[]
 
-  constructor(version: Version = { writes: [], appliedIndex: 0, syncPoint: null }) {
+  constructor(version: Version) {
     this.#versions = [version]
   }
 
@@ -29,7 +25,7 @@ export class Database {
   }
 
   /** Returns a copy of the database as a power failure could leave it. */
-  afterPowerFailure(random: Random): Database {
+  afterPowerFailure(random: Random): Database<Version> {
     return new Database(this.#versions.length === 1 ? this.current : random.pick(this.#versions))
   }
 }

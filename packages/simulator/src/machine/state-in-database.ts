@@ -1,0 +1,147 @@
+import {
+  type Command,
+  type LogIndex,
+  RaftError,
+  type SnapshotMeta,
+  type StateMachine,
+  type Storage,
+  wrapStateMachine,
+  wrapStorage,
+} from '@coracle/raft-core'
+import { Database } from '../disk/database.ts'
+import type { Disk } from '../disk/disk.ts'
+import type { Fault } from '../environment/faults.ts'
+import type { Random } from '../environment/random.ts'
+
+/** The contents of a database. Any workload's state can be rebuilt from a snapshot and commands. */
+export interface Version {
+  /** The last restored snapshot, or null. */
+  readonly base: readonly Uint8Array[] | null
+  readonly commands: readonly Command[]
+  /** The last command that the data includes. */
+  readonly lastIndex: LogIndex
+  /** The stored `durableIndex`. The commands after it, up to `lastIndex`, count as failed. */
+  readonly storedIndex: LogIndex
+  readonly syncPoint: string | null
+  /** The last sync point that this node saved, for the invariant checks. A restore keeps it. */
+  readonly saved: SnapshotMeta | null
+}
+
+export const NO_DATA = { base: null, commands: [], lastIndex: 0 } as const
+
+interface Parts {
+  readonly disk: Disk
+  readonly random: Random
+  readonly injected: (fault: Fault) => void
+  /** Whether snapshots may include later commands, which violates the contract. */
+  readonly isLate: boolean
+}
+
+/** The probability of each fault of a copy. */
+const COPY_FAULT_PROBABILITY = 0.04
+
+/** The database of a node with sync points, its engine's behaviour and its faults, across restarts. */
+export class StateInDatabase {
+  database: Database<Version> = new Database<Version>({
+    ...NO_DATA,
+    storedIndex: 0,
+    syncPoint: null,
+    saved: null,
+  })
+  readonly random: Random
+  readonly isLate: boolean
+  /** Whether `durableIndex` is kept up to date, and not read once. */
+  readonly isIndexLive: boolean
+  readonly storesFailedIndex: boolean
+  /** Whether `snapshot` is a generator, so that the node pauses commands. */
+  readonly isSnapshotLive: boolean
+  /** True if the node cannot start, because its state is ahead of its log after a late snapshot. */
+  isUnusable = false
+  #hasFaults = true
+  readonly #parts: Parts
+  readonly #hanging: (() => void)[] = []
+
+  constructor(parts: Parts) {
+    const { random, isLate } = parts
+    this.#parts = parts
+    this.random = random
+    this.isLate = isLate
+    this.isIndexLive = isLate || random.chance(0.5)
+    this.storesFailedIndex = random.chance(0.5)
+    this.isSnapshotLive = !isLate && random.chance(0.3)
+  }
+
+  sync(): void {
+    this.database.sync()
+    this.#parts.disk.syncPoint = this.database.current.saved
+  }
+
+  crash(): void {
+    const before = this.database.current
+    this.database = this.database.afterPowerFailure(this.random)
+    if (this.database.current !== before) this.#parts.injected('database rolled back')
+    this.sync()
+  }
+
+  /** Makes `machine` report the stored index and sync point, which is all that recovery reads. */
+  forInspection(machine: StateMachine): StateMachine {
+    const { storedIndex: durableIndex, syncPoint } = this.database.current
+    return wrapStateMachine(machine, { durableIndex, syncPoint, saveSyncPoint() {} })
+  }
+
+  endFaults(): void {
+    this.#hasFaults = false
+  }
+
+  /** Decides whether to inject a fault into a copy of the state. */
+  injects(fault: Fault, probability: number = COPY_FAULT_PROBABILITY): boolean {
+    if (!this.#hasFaults || !this.random.chance(probability)) return false
+    this.#parts.injected(fault)
+    return true
+  }
+
+  /** Resolves when `endHangs` is called. */
+  hang(): Promise<void> {
+    return new Promise((resolve) => this.#hanging.push(resolve))
+  }
+
+  endHangs(): void {
+    for (const resume of this.#hanging.splice(0)) resume()
+  }
+
+  /** Makes the storage run out of space during some copies. */
+  withFullDisk(storage: Storage): Storage {
+    return wrapStorage(storage, {
+      writeSnapshot: (meta, chunks, options) => {
+        const isFull = options?.isDisposable === true && this.injects('no space for a copy')
+        return storage.writeSnapshot(meta, isFull ? untilFull(chunks) : chunks, options)
+      },
+    })
+  }
+
+  /** Whether a node that failed to start had a valid reason. If possible, removes that reason. */
+  handleRejection(error: unknown): boolean {
+    if (!(error instanceof RaftError)) return false
+    const { disk, injected } = this.#parts
+    const { storedIndex, lastIndex } = this.database.current
+    if (error.code === 'WRONG_STORAGE' && this.isLate) {
+      this.isUnusable ||= storedIndex > disk.lastPosition.index
+      return this.isUnusable
+    }
+    // Failed commands that cannot be replayed look like lost data. An operator corrects the index.
+    const canReplay = storedIndex > 0 && storedIndex >= disk.compactedIndex
+    if (error.code !== 'STATE_MISSING' || canReplay || storedIndex >= lastIndex) return false
+    injected('failed commands compacted')
+    this.database.commit({ storedIndex: lastIndex })
+    this.sync()
+    return true
+  }
+}
+
+async function* untilFull(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    yield chunk
+    break
+  }
+  throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
+}
