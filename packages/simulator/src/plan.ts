@@ -226,7 +226,7 @@ function draw(random: Random): DrawnPlan {
 
 /** In some runs, gives state machines sync points. */
 function withSyncPoints(plan: DrawnPlan, random: Random): DrawnPlan {
-  if (!random.chance(0.35)) return plan
+  if (!random.chance(0.26)) return plan
   const hasRestores = (plan.faults.laggingMs ?? 0) > 0
   if (!hasRestores || random.chance(0.5)) return { ...plan, syncedStates: random.pick([0.5, 1, 1]) }
   // Only a node with an up-to-date `durableIndex` recognizes a late snapshot, and it needs a leader
