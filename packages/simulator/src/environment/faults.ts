@@ -69,7 +69,6 @@ export const FAULTS = [
   'proposals compacted before the reply',
   'state machine with sync points',
   'database rolled back',
-  'failed commands compacted',
   'copy failed',
   'copy hung',
   'no space for a copy',

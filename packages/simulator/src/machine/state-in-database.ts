@@ -119,22 +119,11 @@ export class StateInDatabase {
     })
   }
 
-  /** Whether a node that failed to start had a valid reason. If possible, removes that reason. */
+  /** Whether a node that failed to start had a valid reason. */
   handleRejection(error: unknown): boolean {
-    if (!(error instanceof RaftError)) return false
-    const { disk, injected } = this.#parts
-    const { storedIndex, lastIndex } = this.database.current
-    if (error.code === 'WRONG_STORAGE' && this.isLate) {
-      this.isUnusable ||= storedIndex > disk.lastPosition.index
-      return this.isUnusable
-    }
-    // Failed commands that cannot be replayed look like lost data. An operator corrects the index.
-    const canReplay = storedIndex > 0 && storedIndex >= disk.compactedIndex
-    if (error.code !== 'STATE_MISSING' || canReplay || storedIndex >= lastIndex) return false
-    injected('failed commands compacted')
-    this.database.commit({ storedIndex: lastIndex })
-    this.sync()
-    return true
+    if (!(error instanceof RaftError) || error.code !== 'WRONG_STORAGE' || !this.isLate) return false
+    this.isUnusable ||= this.database.current.storedIndex > this.#parts.disk.lastPosition.index
+    return this.isUnusable
   }
 }
 

@@ -60,7 +60,7 @@ export class MemoryState implements StateSnapshots {
   constructor(
     machine: StateMachine,
     { storage, lifetime, scheduler, environment }: RunningNode,
-    { isDisposable = false } = {},
+    { isDisposable = false }: { readonly isDisposable?: boolean } = {},
   ) {
     this.#isDisposable = isDisposable
     this.#environment = environment
