@@ -3,7 +3,6 @@ import type { Transport, TransportHandlers } from '../contracts/transport.ts'
 import type { Environment } from '../environment.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { type Backlog, BacklogBudget, Outbox } from './outbox.ts'
-import type { Pausing } from './pausing.ts'
 import { PeerMonitor } from './peer-monitor.ts'
 import { encodeRecord, envelope, type Generations, Kind, writeTrailer } from './records.ts'
 import { type Slot, SnapshotScheduler, type TransferHistory } from './snapshot-scheduler.ts'
@@ -17,6 +16,12 @@ export interface Listing {
   readonly isTrusted: boolean
 }
 
+/** What a link needs from its groups' `Pausing`. */
+interface PauseState {
+  readonly isPaused: boolean
+  checkLinks(): void
+}
+
 /** The path from a running group to one of its peers. */
 export interface Route extends Backlog, TransferHistory {
   readonly group: string
@@ -25,7 +30,7 @@ export interface Route extends Backlog, TransferHistory {
   readonly generations: Generations
   readonly link: Link
   /** Null if the transport is used without a node. */
-  readonly pausing: Pausing | null
+  readonly pausing: PauseState | null
   readonly handlers: TransportHandlers
   listing: Listing
   /** Whether the group has sent a message since it was last told of a loss. */

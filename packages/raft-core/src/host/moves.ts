@@ -1,5 +1,5 @@
 /** Moves replicas. The leader makes the membership changes, and any process can ask it to. */
-import { RaftError, type RaftErrorCode } from '../errors.ts'
+import { RaftError } from '../errors.ts'
 import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
 import type { StartedNode } from '../node/node.ts'
 import type { Waiting } from '../node/requests.ts'
@@ -9,17 +9,7 @@ import type { HostContext } from './context.ts'
 import type { HostedGroup, Move } from './contract.ts'
 import type { Replicas } from './replicas.ts'
 import { generationAmong } from './reports.ts'
-import type { Requests } from './requests.ts'
-
-export interface MoveRequest extends Move {
-  /** The caller repeats a request with the same id until it has the outcome. */
-  readonly id: number
-}
-
-export type MoveReply =
-  | 'done'
-  | 'pending'
-  | { readonly code: RaftErrorCode; readonly message: string }
+import type { MoveReply, MoveRequest, Requests } from './requests.ts'
 
 /** How long the leader waits before it replies that a move is pending. */
 const REPLY_MS = 1_000

@@ -1,10 +1,21 @@
 import { CodecError } from '../codec/bytes.ts'
 import { runAfter } from '../environment.ts'
+import type { RaftErrorCode } from '../errors.ts'
 import type { SharedState } from '../groups/group-transport.ts'
 import { encodeRecord, Kind } from '../groups/records.ts'
 import type { NodeId } from '../types.ts'
-import type { MoveReply, MoveRequest } from './moves.ts'
+import type { Move } from './contract.ts'
 import type { Report } from './reports.ts'
+
+export interface MoveRequest extends Move {
+  /** The caller repeats a request with the same id until it has the outcome. */
+  readonly id: number
+}
+
+export type MoveReply =
+  | 'done'
+  | 'pending'
+  | { readonly code: RaftErrorCode; readonly message: string }
 
 /** The calls between hosts. Each concerns one group, and is safe to repeat. */
 export interface Calls {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { bootstrapFromState } from '../../src/node/bootstrap-from-state.ts'
-import { inspectState } from '../../src/node/inspect-state.ts'
+import { openState } from '../../src/node/inspect-state.ts'
 import { ORIGIN } from '../../src/types.ts'
 import { Disk } from '../support/disk.ts'
 import { read, text, voters } from '../support/messages.ts'
@@ -131,7 +131,7 @@ describe('a snapshot that includes later commands', () => {
       syncs.failure = new Error('power failure')
       syncs.open()
       const signal = new AbortController().signal
-      const starting = inspectState(new Engine(database), { id: 'c', stored, signal })
+      const starting = openState(new Engine(database), { id: 'c', stored, signal })
       await expect(starting.then((state) => state.start(storage))).rejects.toMatchObject({
         code: 'WRONG_STORAGE',
         message: expect.stringContaining('up to entry 15'),

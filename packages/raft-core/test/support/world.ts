@@ -78,7 +78,7 @@ export class TestStorage implements Storage {
   async writeSnapshot(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
-    { after = 0 }: { readonly after?: number } = {},
+    { after = 0 }: Parameters<Storage['writeSnapshot']>[2] = {},
   ): Promise<void> {
     this.writing += 1
     expect(this.writing).toBe(1)
