@@ -17,6 +17,8 @@ interface TestMember extends Disposable {
   leader: string | null
   /** Whether proposals succeed. */
   isUp: boolean
+  /** The number of times that a timer has fired. */
+  checks: number
   put(): void
   /** Restarts the member. The wall clock advances by `downMs` during the restart. */
   restart(downMs: number): Promise<void>
@@ -40,7 +42,14 @@ function startMember(policy: AutoCompaction): TestMember {
     },
   }
   const options = {
-    environment,
+    environment: {
+      now: () => environment.now(),
+      every: (intervalMs: number, beat: () => void) =>
+        environment.every(intervalMs, () => {
+          member.checks += 1
+          beat()
+        }),
+    },
     stateMachine,
     node: node as unknown as CompactorOptions['node'],
     timeOfDay: () => environment.now() + totalDownMs,
@@ -54,6 +63,7 @@ function startMember(policy: AutoCompaction): TestMember {
   const member: TestMember = {
     stateMachine,
     isUp: true,
+    checks: 0,
     get leader() {
       return leadership.leader
     },
@@ -158,6 +168,49 @@ describe('periodic mode', () => {
     await member.pass(HOUR_MS / 10)
     expect(member.stateMachine.compactRevision).toBe(2)
   })
+})
+
+describe.each([
+  { policy: { mode: 'periodic', retentionMs: HOUR_MS }, kept: 0 },
+  { policy: { mode: 'revision', retention: 1 }, kept: 1 },
+] as const)('a fully compacted store in $policy.mode mode', ({ policy, kept }) => {
+  async function startCompacted(): Promise<TestMember> {
+    const member = startMember(policy)
+    member.put()
+    await member.pass(2 * HOUR_MS)
+    expect(member.stateMachine.compactRevision).toBe(2 - kept)
+    member.checks = 0
+    return member
+  }
+
+  test('has no timer until the next write, even if it is read', async () => {
+    using member = await startCompacted()
+    member.stateMachine.range({ key: Uint8Array.of(1) })
+    await member.pass(2 * HOUR_MS)
+    expect(member.checks).toBe(0)
+    member.put()
+    await member.pass(2 * HOUR_MS)
+    expect(member.stateMachine.compactRevision).toBe(3 - kept)
+  })
+
+  test('compacts the history of a restored snapshot', async () => {
+    using member = await startCompacted()
+    using source = startMember(policy)
+    for (let count = 0; count < 5; count++) source.put()
+    await member.stateMachine.restore(source.stateMachine.snapshot())
+    await member.pass(2 * HOUR_MS)
+    expect(member.stateMachine.compactRevision).toBe(6 - kept)
+  })
+})
+
+test('a write after an idle period keeps its history for the entire retention period', async () => {
+  using member = startMember({ mode: 'periodic', retentionMs: HOUR_MS })
+  await member.pass(5 * HOUR_MS)
+  member.put()
+  await member.pass(HOUR_MS)
+  expect(member.stateMachine.compactRevision).toBe(1)
+  await member.pass(HOUR_MS / 5)
+  expect(member.stateMachine.compactRevision).toBe(2)
 })
 
 test('revision mode retains the configured number of revisions', async () => {

@@ -15,6 +15,7 @@ import { apply, put } from './requests.ts'
 /** The interval at which the leader checks for expired leases. */
 const CHECK_MS = 200
 const ELECTION_MS = 1_000
+const NO_CHANGES = { type: 'replay', granted: [], after: 0, revisions: [], ended: [] } as const
 
 /** Starts a cluster whose leader is `a`. */
 async function startCluster(ids = ['a', 'b', 'c'], electionMs = ELECTION_MS): Promise<FakeCluster> {
@@ -137,6 +138,42 @@ describe('lease expiry', () => {
     [2_000, 3],
   ])('an election timeout of %i ms requires a TTL of at least %i s', (electionMs, ttl) => {
     expect(minLeaseTtl(electionMs)).toBe(ttl)
+  })
+})
+
+describe('a store without leases', () => {
+  test('has timers only from the first grant until the last lease has ended', async () => {
+    using cluster = await startCluster()
+    for (const id of [1, 2]) {
+      expect(cluster.timers).toBe(0)
+      grant(cluster, id, 2)
+      expect(cluster.timers).toBe(3)
+      await cluster.pass(2_000 + CHECK_MS)
+      expect(exists(cluster, id)).toBe(false)
+    }
+    expect(cluster.timers).toBe(0)
+  })
+
+  test('does not extend its first lease for an earlier election or for the idle time', async () => {
+    using cluster = await startCluster()
+    cluster.elect('b')
+    await cluster.freeze(60_000)
+    grant(cluster, 1, 1)
+    await cluster.pass(CHECK_MS)
+    expect(remainingMs(cluster, 1, 'b')).toBe(1_000 - CHECK_MS)
+  })
+
+  test('does not extend its first lease for a migration that has ended', async () => {
+    using cluster = await startCluster(['a'])
+    enterPhase(cluster, 'following')
+    migrate(cluster, { ...NO_CHANGES, granted: [{ id: 1n, ttl: 5 }] })
+    await cluster.pass(CHECK_MS)
+    migrate(cluster, { ...NO_CHANGES, ended: [1n] })
+    await cluster.pass(CHECK_MS)
+    cluster.commit({ type: 'forget-members', request: { ids: Object.values(MIGRATION_RECORDS) } })
+    grant(cluster, 2, 5)
+    await cluster.pass(CHECK_MS)
+    expect(remainingMs(cluster, 2)).toBe(5_000 - CHECK_MS)
   })
 })
 

@@ -5,7 +5,7 @@
  * becomes leader. Samples are lost on restart, so a recently restarted leader uses a revision and
  * timestamp saved in the replicated state instead (`RevisionTimestamp`).
  */
-import type { Environment, RaftNode } from '@coracle/raft-core'
+import { type Environment, type RaftNode, runAfter } from '@coracle/raft-core'
 import { encodeRecordCommand, readRecord } from '../cluster/record-codec.ts'
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
@@ -16,7 +16,7 @@ import { type AutoCompaction, CHECKS_PER_RETENTION } from './compaction-policy.t
 export interface CompactorOptions {
   readonly node: Pick<RaftNode, 'read' | 'status' | 'watch'>
   readonly stateMachine: KvStateMachine
-  readonly environment: Pick<Environment, 'now' | 'every'>
+  readonly environment: Pick<Environment, 'now' | 'every' | 'after'>
   /** Wall-clock time in milliseconds since the Unix epoch. */
   readonly timeOfDay: () => number
   /** Proposes a command to Raft, with permission to run a compaction. */
@@ -33,8 +33,8 @@ const REVISION_INTERVAL_MS = 300_000
 const RETENTIONS_PER_NOTE = 2
 
 /**
- * Starts automatic compaction. It runs periodically and whenever this member becomes leader.
- * Dispose the returned object to stop it.
+ * Starts automatic compaction. It runs whenever this member becomes leader, and periodically while
+ * there is history to remove. Dispose the returned object to stop it.
  */
 export function autoCompactor(options: CompactorOptions, policy: AutoCompaction): Disposable {
   const { environment, stateMachine, node, timeOfDay, propose } = options
@@ -69,14 +69,43 @@ export function autoCompactor(options: CompactorOptions, policy: AutoCompaction)
   }
   // The loop rejects only on disposal or node failure, and the node reports its own failures.
   checkInEachTerm().catch(() => {})
-  const stop = environment.every(target.intervalMs, () => {
-    check({ isNewLeader: false }).catch(() => {})
-  })
+
+  // The groups of a process share their interval timers, and would all wake and compact together.
+  const startTimer = (): (() => void) =>
+    runAfter(environment, target.intervalMs, () => {
+      cancelTimer = null
+      scheduleCheck()
+      check({ isNewLeader: false }).catch(() => {})
+    })
+  const scheduleCheck = (): void => {
+    if (cancelTimer !== null || ended.signal.aborted) return
+    if (isCompactable(stateMachine, target.last(stateMachine.revision))) cancelTimer = startTimer()
+  }
+  // The first check always runs, because its sample shows how long this member has been running.
+  let cancelTimer: (() => void) | null = startTimer()
+  const stopObserving = followChanges(stateMachine, scheduleCheck)
   return {
     [Symbol.dispose]() {
-      stop()
+      cancelTimer?.()
+      stopObserving()
       ended.abort()
     },
+  }
+}
+
+/** Calls `listener` whenever the revision may have changed. Returns an unsubscribe function. */
+function followChanges(stateMachine: KvStateMachine, listener: () => void): () => void {
+  const stopWork = stateMachine.followWork(() => listener)
+  // Work observers are not notified of a snapshot.
+  const stopRestores = stateMachine.followLeases({
+    renewed() {},
+    checkpointed() {},
+    ended() {},
+    restored: listener,
+  })
+  return () => {
+    stopWork()
+    stopRestores()
   }
 }
 
@@ -89,11 +118,12 @@ function isCopy(stateMachine: KvStateMachine): boolean {
   return phase === 'copied' || phase === 'following'
 }
 
-function planCompaction(
-  { compactRevision }: KvStateMachine,
-  revision: number,
-): readonly Uint8Array[] {
-  const isDue = revision > Math.max(compactRevision, 0)
+function isCompactable({ compactRevision }: KvStateMachine, revision: number): boolean {
+  return revision > Math.max(compactRevision, 0)
+}
+
+function planCompaction(state: KvStateMachine, revision: number): readonly Uint8Array[] {
+  const isDue = isCompactable(state, revision)
   return isDue ? [encodeCommand({ type: 'compact', request: { revision } })] : []
 }
 
@@ -128,6 +158,8 @@ interface Target {
    * on every compaction check.
    */
   next(now: number, revision: number): number
+  /** Returns the value that `next` eventually reaches if the store stays at `revision`. */
+  last(revision: number): number
 }
 
 /** Time-based retention: targets the revision that was current `retentionMs` ago. */
@@ -142,9 +174,11 @@ function byAge(retentionMs: number): Target {
       const [oldest] = seen
       return oldest !== undefined && oldest.at <= since ? oldest.revision : 0
     },
+    last: (revision) => revision,
   }
 }
 
 function byCount(retention: number): Target {
-  return { intervalMs: REVISION_INTERVAL_MS, next: (_now, revision) => revision - retention }
+  const last = (revision: number): number => revision - retention
+  return { intervalMs: REVISION_INTERVAL_MS, next: (_now, revision) => last(revision), last }
 }

@@ -1,6 +1,6 @@
 /**
  * Lease expiry, equivalent to etcd's lessor. Several times per second, the leader revokes expired
- * leases and checkpoints the remaining TTL of the others.
+ * leases and checkpoints the remaining TTL of the others. A store without leases has no timer.
  *
  * Each proposal is conditional on the lease's renewal number, so a revocation that races with a
  * renewal is a no-op. An acknowledged renewal is therefore never lost.
@@ -76,40 +76,64 @@ class LeaderExpiry implements LeaseExpiry {
   readonly #deadlines: LeaseDeadlines
   readonly #queue: DueQueue = dueQueue()
   readonly #schedules = new Map<bigint, Schedule>()
-  readonly #undo: readonly (() => void)[]
+  readonly #stopObserving: () => void
   /**
    * The Raft term in which the expiry queue was built, or null if this member is not the leader.
    */
   #term: Term | null = null
-  #lastCheck: number
+  /** Null while there are no leases. */
+  #stopTimer: (() => void) | null = null
+  #lastCheck = 0
   #wasMigrating = false
   #isSkipping = false
   #running: Promise<void> | null = null
   #isClosed = false
 
   constructor(options: LeaseExpiryOptions, deadlines: LeaseDeadlines) {
-    const { environment, stateMachine } = options
     this.#options = options
     this.#deadlines = deadlines
+    if (deadlines.size > 0) this.#startTimer()
+    this.#stopObserving = options.stateMachine.followLeases({
+      // Only new leases need scheduling. A lease that is already queued is rescheduled when its old
+      // due time arrives.
+      renewed: ({ id }) => {
+        this.#resume()
+        if (this.#term !== null && !this.#schedules.has(id)) this.#schedule(id)
+      },
+      checkpointed: ({ id }) => {
+        if (this.#schedules.has(id)) this.#schedule(id)
+      },
+      ended: (id) => this.#unschedule(id),
+      restored: () => {
+        this.#resume()
+        this.#scheduleAll()
+      },
+    })
+  }
+
+  /** Restarts the checks for the first lease, which no earlier election or migration may extend. */
+  #resume(): void {
+    if (this.#stopTimer !== null || this.#deadlines.size === 0) return
+    const { role, term } = this.#options.node.status()
+    this.#term = role === 'leader' ? term : null
+    this.#wasMigrating = this.#isMigrating()
+    this.#startTimer()
+  }
+
+  #startTimer(): void {
+    const { environment } = this.#options
     this.#lastCheck = environment.now()
-    this.#undo = [
-      environment.every(CHECK_INTERVAL_MS, () => this.#check()),
-      stateMachine.followLeases({
-        // Only new leases need scheduling. A lease that is already queued is rescheduled when its
-        // old due time arrives.
-        renewed: ({ id }) => {
-          if (this.#term !== null && !this.#schedules.has(id)) this.#schedule(id)
-        },
-        checkpointed: ({ id }) => {
-          if (this.#schedules.has(id)) this.#schedule(id)
-        },
-        ended: (id) => this.#unschedule(id),
-        restored: () => this.#scheduleAll(),
-      }),
-    ]
+    this.#stopTimer = environment.every(CHECK_INTERVAL_MS, () => this.#check())
+  }
+
+  #suspend(): void {
+    this.#stopTimer?.()
+    this.#stopTimer = null
+    this.#stopLeading()
   }
 
   #check(): void {
+    if (this.#deadlines.size === 0) return this.#suspend()
     const now = this.#options.environment.now()
     // Require a gap of at least two check intervals, so that timer jitter is not mistaken for a
     // process pause.
@@ -121,12 +145,11 @@ class LeaderExpiry implements LeaseExpiry {
     this.#isSkipping =
       !this.#isSkipping && !wasPaused && now - this.#lastCheck > 2 * CHECK_INTERVAL_MS
     this.#lastCheck = now
-    const { node, stateMachine } = this.#options
-    const { role, term } = node.status()
+    const { role, term } = this.#options.node.status()
     if (role !== 'leader') return this.#stopLeading()
     // Leases copied from the source cluster do not expire during a migration. If the migration is
     // abandoned, they may already be overdue, so give clients a grace period to renew them.
-    const isMigrating = migrationOf(stateMachine).phase !== 'none'
+    const isMigrating = this.#isMigrating()
     const isDropped = this.#wasMigrating && !isMigrating
     this.#wasMigrating = isMigrating
     if (term !== this.#term || isDropped) this.#startLeading(term)
@@ -170,6 +193,10 @@ class LeaderExpiry implements LeaseExpiry {
     const checkpointAt = interval < MIN_CHECKPOINT_MS ? Infinity : now + interval
     this.#schedules.set(id, { renewal: timed.lease.renewal, checkpointAt })
     this.#queue.set(id, Math.min(checkpointAt, timed.deadline))
+  }
+
+  #isMigrating(): boolean {
+    return migrationOf(this.#options.stateMachine).phase !== 'none'
   }
 
   #isHeld({ lease }: TimedLease): boolean {
@@ -267,7 +294,7 @@ class LeaderExpiry implements LeaseExpiry {
   /** Stops expiring leases. In-flight proposals may still be applied. */
   [Symbol.dispose](): void {
     this.#isClosed = true
-    for (const undo of this.#undo) undo()
-    this.#stopLeading()
+    this.#stopObserving()
+    this.#suspend()
   }
 }
