@@ -120,13 +120,19 @@ function letter(name: string): number {
   return name.charCodeAt(0)
 }
 
-function numbered(prefix: number, ...numbers: readonly number[]): Uint8Array {
-  const key = new Uint8Array(1 + 8 * numbers.length)
-  const view = new DataView(key.buffer)
+/** Avoids a DataView, which would move the key from V8's heap to a separately allocated buffer. */
+function numbered(prefix: number, first: number, second?: number): Uint8Array {
+  const key = new Uint8Array(second === undefined ? 9 : 17)
   key[0] = prefix
-  numbers.forEach((value, i) => {
-    view.setUint32(1 + 8 * i, Math.floor(value / 2 ** 32))
-    view.setUint32(5 + 8 * i, value >>> 0)
-  })
+  setNumber(key, 1, first)
+  if (second !== undefined) setNumber(key, 9, second)
   return key
+}
+
+function setNumber(key: Uint8Array, offset: number, value: number): void {
+  const high = Math.floor(value / 2 ** 32)
+  for (let at = 0, shift = 24; at < 4; at++, shift -= 8) {
+    key[offset + at] = high >>> shift
+    key[offset + 4 + at] = value >>> shift
+  }
 }

@@ -4,8 +4,13 @@ import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../src/database.ts'
-import { BOUNDS_KEYS, boundsKey, HARD_STATE_KEY, numberIn } from '../src/keys.ts'
+import { BOUNDS_KEYS, boundsKey, chunkKey, HARD_STATE_KEY, numberIn } from '../src/keys.ts'
 import { WriteSequence } from '../src/write-sequence.ts'
+
+test('integers in keys have 64 bits, and are big-endian', () => {
+  const key = Buffer.from(chunkKey(0x1f_fe_fd_fc_fb_fa_f9, 0x01_02_03_04_05))
+  expect(key.toString('hex')).toBe('63' + '001ffefdfcfbfaf9' + '0000000102030405')
+})
 
 test.each([2 ** 31, 2 ** 32, 2 ** 53 - 10])(
   'write sequence numbers can exceed %d',
