@@ -23,6 +23,13 @@ function outlineOf(...batches: readonly AppendBatch[]): LogOutline {
 const LOG = batch([entry(1, 1), entry(2, 1, 'membership'), entry(3, 4), entry(4, 4, 'membership')])
 
 describe('LogOutline', () => {
+  test('a membership entry does not retain the buffer in which it arrived', () => {
+    const received = { ...entry(1, 1, 'membership'), data: new Uint8Array(1_000).subarray(0, 10) }
+    const [kept] = outlineOf(batch([received])).stored().memberships
+    expect(kept).toEqual(received)
+    expect(kept?.data.buffer.byteLength).toBe(10)
+  })
+
   test('a new LogOutline is empty', () => {
     expect(new LogOutline().stored()).toEqual({
       compacted: ORIGIN,
