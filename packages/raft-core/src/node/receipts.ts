@@ -8,6 +8,8 @@ import type { Entry, LogIndex, Position } from '../types.ts'
  * is trimmed when it reaches twice this size.
  */
 const KEPT_RECEIPTS = 2_048
+/** A group pauses only if all reachable followers have its entries, so it keeps far fewer. */
+const KEPT_WHILE_PAUSED = 32
 
 const NO_RECEIPTS: readonly Receipt[] = Object.freeze([])
 
@@ -89,6 +91,14 @@ export class ReceiptTracker {
     let start = end
     while (start > 0 && endOf(all[start - 1] as Receipt) > from) start -= 1
     return { completeFrom, batches: start === end ? NO_RECEIPTS : all.slice(start, end) }
+  }
+
+  /** Evicts most records, because a full list takes more memory than the rest of an idle group. */
+  trim(): void {
+    const lastEvicted = this.#receipts.at(-KEPT_WHILE_PAUSED - 1)
+    if (lastEvicted === undefined) return
+    this.#forgetBefore(endOf(lastEvicted))
+    this.#receipts = this.#receipts.slice(-KEPT_WHILE_PAUSED)
   }
 
   #add(receipt: Receipt): void {

@@ -15,6 +15,7 @@ import type { Entry, LogIndex, NodeId, Peer, SnapshotMeta, Term } from '../types
 import type { Warn } from '../warnings.ts'
 import { Addresses, hasAddress } from './addresses.ts'
 import { Applier } from './applier.ts'
+import { CommandCopier } from './command-copier.ts'
 import { ConflictWarnings } from './conflict-warnings.ts'
 import { validateConsistency } from './consistency.ts'
 import { Forwarding } from './forwarding.ts'
@@ -77,6 +78,7 @@ export class RunLoop<Result> {
   readonly #budgets: SharedBudgets | undefined
 
   readonly lifetime: Lifetime
+  readonly copier: CommandCopier = new CommandCopier()
   readonly #scheduler: Scheduler
   readonly #ticker: Ticker
   readonly #inbox: Inbox
@@ -166,8 +168,10 @@ export class RunLoop<Result> {
     if (this.lifetime.isOver) return
     this.#isPaused = isPaused
     this.#raft.passIdleTime(this.#environment.now())
-    if (isPaused) this.#ticker.stop()
-    else this.#ticker.start()
+    if (!isPaused) return this.#ticker.start()
+    this.#ticker.stop()
+    this.#forwarding.releaseMemory()
+    this.copier.releaseMemory()
   }
 
   /** `configured` lists the addresses to try if the stored addresses do not work. */
