@@ -21,7 +21,7 @@ type dragonboatNode struct {
 }
 
 func startDragonboat(self member, isTuned bool) library {
-	return startDragonboatGroup(startDragonboatHost(self, isTuned), self, 1)
+	return startDragonboatGroup(startDragonboatHost(self, isTuned), self, 1, false)
 }
 
 // dragonboat's defaults target thousands of Raft groups. The tuned variant uses one worker per pool.
@@ -40,7 +40,7 @@ func startDragonboatHost(self member, isTuned bool) *dragonboat.NodeHost {
 	return host
 }
 
-func startDragonboatGroup(host *dragonboat.NodeHost, self member, group uint64) dragonboatNode {
+func startDragonboatGroup(host *dragonboat.NodeHost, self member, group uint64, quiesce bool) dragonboatNode {
 	voters := map[uint64]string{}
 	for at, address := range self.all {
 		voters[uint64(at+1)] = address
@@ -53,6 +53,7 @@ func startDragonboatGroup(host *dragonboat.NodeHost, self member, group uint64) 
 		ElectionRTT:        10,
 		HeartbeatRTT:       1,
 		CheckQuorum:        true,
+		Quiesce:            quiesce,
 		SnapshotEntries:    100_000,
 		CompactionOverhead: 5_000,
 	}))

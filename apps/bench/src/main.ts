@@ -11,7 +11,8 @@ import {
   benchObjects,
   benchScale,
 } from './etcd/bench.ts'
-import { benchGroups } from './groups/bench.ts'
+import { benchBusyGroups } from './groups/busy.ts'
+import { benchIdleGroups } from './groups/idle.ts'
 import { benchGrowingLog } from './growing-log.ts'
 import { benchInProcess } from './in-process.ts'
 import { benchLibraries } from './libraries.ts'
@@ -35,7 +36,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   openraft: benchOpenraft,
   store: benchStore,
   libraries: benchLibraries,
-  groups: benchGroups,
+  'groups:busy': benchBusyGroups,
+  'groups:idle': benchIdleGroups,
   adapters: benchAdapters,
   sqlite: benchSqlite,
   replica: benchReplica,

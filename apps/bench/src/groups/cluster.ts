@@ -3,12 +3,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type MemberProcess, spawnMember } from '../member-process.ts'
+import { SECONDS } from './settings.ts'
 
 const POSITIONS = [0, 1, 2]
 const POLL_MS = 25
 /** dragonboat needs time to complete a round of transfers before the next one. */
 const SPREAD_POLL_MS = 100
-const TIMEOUT_MS = 60_000
+/** A poll visits every group, so it must be rare enough not to load the processes. */
+const POLL_MS_PER_GROUP = 0.05
+
+/** The system did not reach the expected state. The cluster can still be used. */
+export class TimeLimitError extends Error {}
 
 export interface System {
   readonly program: string
@@ -40,7 +45,7 @@ export class GroupCluster implements AsyncDisposable {
     return Array.from(this.#members.values(), ({ pid }) => pid)
   }
 
-  /** Starts the processes that are not running, and waits until they have started their groups. */
+  /** Starts the processes that are not running, and waits until they accept requests. */
   async start(): Promise<void> {
     const { program, args, addresses } = this.#system
     const missing = POSITIONS.filter((position) => !this.#members.has(position))
@@ -51,6 +56,16 @@ export class GroupCluster implements AsyncDisposable {
       return member.readLine()
     })
     await Promise.all(starting)
+  }
+
+  /** Creates the groups, and waits until they run. */
+  async createGroups(): Promise<void> {
+    await this.request('create')
+    await this.awaitRunning()
+  }
+
+  async killAll(): Promise<void> {
+    await Promise.all(POSITIONS.map((position) => this.kill(position)))
   }
 
   async kill(position: number): Promise<void> {
@@ -69,29 +84,41 @@ export class GroupCluster implements AsyncDisposable {
     return await Promise.all(responses)
   }
 
+  /** Waits until every group runs on every process, and has a leader. */
+  async awaitRunning(): Promise<void> {
+    await this.#pollGroups('groups ran with a leader', POLL_MS, async () => {
+      const running = await this.request('running')
+      return Math.min(...running.flat(), await this.#countLed())
+    })
+  }
+
   /** Waits until a running process leads each group. */
   async awaitLeaders(): Promise<void> {
-    await poll('a group has no leader', POLL_MS, async () => {
-      const leaders = await this.request('leaders')
-      return new Set(leaders.flat()).size === this.#groups
-    })
+    await this.#pollGroups('groups had a leader', POLL_MS, () => this.#countLed())
   }
 
   /** Waits until the preferred process leads each group. */
   async spreadLeaders(): Promise<void> {
-    await poll('the leaders have not spread', SPREAD_POLL_MS, async () => {
+    await this.#pollGroups('groups had their preferred leader', SPREAD_POLL_MS, async () => {
       await this.request('spread')
       const leaders = await this.request('leaders')
       const preferred = leaders.flatMap((groups, position) =>
         groups.filter((group) => group % POSITIONS.length === position),
       )
-      return preferred.length === this.#groups
+      return preferred.length
     })
   }
 
-  /** Returns the proposals per second of all groups together. */
-  async rate(seconds: number): Promise<number> {
-    const rates = await this.request(`propose ${seconds}`)
+  /** Proposes on a group's preferred leader, and retries until a proposal is applied. */
+  async write(group: number): Promise<void> {
+    const attempt = async (): Promise<number> =>
+      (await this.request(`write ${group}`)).flat().length
+    await poll({ what: 'writes succeeded', total: 1, intervalMs: POLL_MS }, attempt)
+  }
+
+  /** Returns the proposals per second of the first `activeGroups` groups together. */
+  async rate(seconds: number, activeGroups: number = this.#groups): Promise<number> {
+    const rates = await this.request(`propose ${seconds} ${activeGroups}`)
     return rates.flat().reduce((total, rate) => total + rate, 0)
   }
 
@@ -104,19 +131,32 @@ export class GroupCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(POSITIONS.map((position) => this.kill(position)))
+    await this.killAll()
     await rm(this.#directory, { recursive: true, maxRetries: 5 })
+  }
+
+  async #countLed(): Promise<number> {
+    return new Set((await this.request('leaders')).flat()).size
+  }
+
+  #pollGroups(what: string, minIntervalMs: number, count: () => Promise<number>): Promise<void> {
+    const intervalMs = Math.max(minIntervalMs, this.#groups * POLL_MS_PER_GROUP)
+    return poll({ what, total: this.#groups, intervalMs }, count)
   }
 }
 
+/** Waits until `count` returns the total. Gives up at the time limit, or once it stops increasing. */
 async function poll(
-  failure: string,
-  intervalMs: number,
-  isDone: () => Promise<boolean>,
+  { what, total, intervalMs }: { what: string; total: number; intervalMs: number },
+  count: () => Promise<number>,
 ): Promise<void> {
-  const deadline = performance.now() + TIMEOUT_MS
-  while (!(await isDone())) {
-    if (performance.now() > deadline) throw new Error(`${failure} after ${TIMEOUT_MS} ms`)
+  const began = performance.now()
+  let best = { count: 0, seconds: 0 }
+  for (let current = await count(); current !== total; current = await count()) {
+    const seconds = (performance.now() - began) / 1_000
+    if (current > best.count) best = { count: current, seconds }
+    if (seconds > SECONDS.limit || seconds - best.seconds > SECONDS.stall)
+      throw new TimeLimitError(`${current} of ${total} ${what} after ${Math.round(seconds)} s`)
     await sleep(intervalMs)
   }
 }

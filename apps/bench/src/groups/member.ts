@@ -1,16 +1,21 @@
 /**
  * One of three processes that run many Raft groups:
  *
- *     groups-member.js shared|separate GROUPS DIRECTORY POSITION ADDRESS...
+ *     groups-member.js host|separate GROUPS DIRECTORY POSITION ADDRESS...
  *
- * There are three addresses in total for shared adapters, and three per group for separate ones.
+ * There are three addresses in total for a group host, and three per group for separate adapters.
  * The preferred leader of a group is the process at position `group % 3`. The process prints a line
- * when its groups have started, and then responds to each input line with a JSON array of numbers:
+ * when it accepts requests, and starts any stored groups in the background. It responds to each input
+ * line with a JSON array of numbers:
  *
+ * - `create`: nothing. It creates the groups in the background.
+ * - `running`: the number of groups that have started.
  * - `leaders`: the groups that it leads.
  * - `terms`: the term of each group.
  * - `spread`: nothing. It makes dragonboat transfer leadership, which Coracle does by priority.
- * - `propose SECONDS`: its throughput, with one proposal in flight in each group that it leads.
+ * - `write GROUP`: the group, if this process is its preferred leader and has applied a new proposal.
+ * - `propose SECONDS COUNT`: its throughput, with one proposal in flight in each of the first `COUNT`
+ *   groups that it leads.
  */
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -18,59 +23,90 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import {
   bootstrapMembership,
   type Peer,
+  RaftError,
   type RaftNode,
-  sharedTransport,
+  type StartedNode,
   startNode,
   type StartOptions,
   type StateMachine,
   type Transport,
 } from '@coracle/raft-core'
+import { startGroupHost } from '@coracle/raft-core/groups'
 import { levelStorage, sharedLevelStorage } from '@coracle/storage-level'
 import { tcpTransport } from '@coracle/transport-tcp'
 
-type Adapters = (group: number) => Omit<StartOptions<null>, 'stateMachine'>
+interface Groups {
+  create(): Promise<unknown>
+  get(group: number): Promise<RaftNode | undefined>
+}
 
 const COMMAND = Buffer.alloc(256)
 const IDS = ['0', '1', '2']
+/** The number of groups that each host creates concurrently. */
+const CREATIONS_IN_FLIGHT = 16
 
 const [kind, count, location = '', id = '', ...addresses] = process.argv.slice(2)
-const adapters = kind === 'shared' ? sharedAdapters() : separateAdapters
-const nodes = await Promise.all(
-  Array.from({ length: Number(count) }, (_, group) =>
-    startNode({
-      ...adapters(group),
-      membership: bootstrapMembership(peersOf(group)),
-      stateMachine: noOpMachine(),
-      leaderPriority: IDS[group % IDS.length] === id ? 2 : 1,
-    }),
-  ),
-)
+const allGroups = Array.from({ length: Number(count) }, (_, group) => group)
+/** The nodes that have started, by group. */
+const nodes = new Map<number, RaftNode>()
+const groups = kind === 'host' ? await hostedGroups() : separateGroups()
 console.log('ready')
 for await (const line of createInterface(process.stdin))
   console.log(JSON.stringify(await respond(line)))
 process.exit()
 
 async function respond(line: string): Promise<readonly number[]> {
-  const [request, seconds] = line.split(' ')
-  if (request === 'leaders') return nodes.flatMap((node, group) => (isLeader(node) ? group : []))
-  if (request === 'terms') return nodes.map((node) => node.status().term)
-  if (request === 'propose') return [await rate(nodes.filter(isLeader), Number(seconds))]
+  const [request, ...words] = line.split(' ')
+  const [first = 0, second = 0] = words.map(Number)
+  if (request === 'create') groups.create().catch(exitWith)
+  if (request === 'running') return [nodes.size]
+  if (request === 'leaders') return allGroups.filter(isLeader)
+  if (request === 'terms') return allGroups.map((group) => nodes.get(group)?.status().term ?? 0)
+  if (request === 'write') return isPreferred(first) && (await write(first)) ? [first] : []
+  if (request === 'propose') return [await rate(allGroups.slice(0, second).filter(isLeader), first)]
   return []
 }
 
-function isLeader(node: RaftNode): boolean {
-  return node.status().role === 'leader'
+function exitWith(error: unknown): never {
+  console.error(error)
+  process.exit(1)
+}
+
+function isPreferred(group: number): boolean {
+  return IDS[group % IDS.length] === id
+}
+
+function isLeader(group: number): boolean {
+  return nodes.get(group)?.status().role === 'leader'
+}
+
+async function write(group: number): Promise<boolean> {
+  const node = await groups.get(group)
+  return node !== undefined && (await succeeds(node.propose(COMMAND)))
+}
+
+/** On an overloaded machine, a request can time out. */
+async function succeeds(request: Promise<unknown>): Promise<boolean> {
+  try {
+    await request
+    return true
+  } catch (error) {
+    if (!(error instanceof RaftError)) throw error
+    console.error(`a request failed: ${String(error)}`)
+    return false
+  }
 }
 
 /** Returns the proposals per second that were applied within the period. */
-async function rate(leaders: readonly RaftNode[], seconds: number): Promise<number> {
+async function rate(led: readonly number[], seconds: number): Promise<number> {
   const began = performance.now()
   let applied = 0
   const over = new AbortController()
   const client = async (node: RaftNode): Promise<void> => {
     for (; !over.signal.aborted; applied++) await node.propose(COMMAND)
   }
-  // On an overloaded machine, a proposal can time out. Its group then adds no further throughput.
+  // After a failed proposal, its group adds no further throughput.
+  const leaders = led.flatMap((group) => nodes.get(group) ?? [])
   const clients = Promise.allSettled(leaders.map(client))
   await sleep(seconds * 1_000)
   const perSecond = (applied * 1_000) / (performance.now() - began)
@@ -81,24 +117,52 @@ async function rate(leaders: readonly RaftNode[], seconds: number): Promise<numb
   return perSecond
 }
 
-function sharedAdapters(): Adapters {
-  const network = sharedTransport(transportOf(0))
-  const disk = sharedLevelStorage({ location })
-  return (group) => ({
-    ...network.nodeOptions,
-    transport: network.group(`group-${group}`),
-    storage: disk.group(`group-${group}`),
+async function hostedGroups(): Promise<Groups> {
+  const host = await startGroupHost({
+    transport: transportOf(0),
+    disk: sharedLevelStorage({ location }),
+    peers: peersOf(0),
+    start: async (options, name) => ({ node: await startGroup(Number(name), options) }),
   })
+  const remaining = allGroups.filter(isPreferred).values()
+  // The read waits for a leader, as an application's first request would.
+  const create = async (group: number): Promise<unknown> =>
+    await (await host.create(`${group}`, IDS)).node.read()
+  const createRemaining = async (): Promise<void> => {
+    for (const group of remaining) while (!(await succeeds(create(group)))) await sleep(100)
+  }
+  return {
+    create: () => Promise.all(Array.from({ length: CREATIONS_IN_FLIGHT }, createRemaining)),
+    get: async (group) => (await host.get(`${group}`))?.node,
+  }
 }
 
-function separateAdapters(group: number): ReturnType<Adapters> {
-  const storage = levelStorage({ location: join(location, `group-${group}`) })
-  return { id, transport: transportOf(group), storage }
+function separateGroups(): Groups {
+  const create = (group: number): Promise<RaftNode> =>
+    startGroup(group, {
+      id,
+      membership: bootstrapMembership(peersOf(group)),
+      transport: transportOf(group),
+      storage: levelStorage({ location: join(location, `${group}`) }),
+    })
+  return {
+    create: () => Promise.all(allGroups.map(create)),
+    get: async (group) => nodes.get(group),
+  }
+}
+
+async function startGroup(
+  group: number,
+  options: Omit<StartOptions<unknown>, 'stateMachine'>,
+): Promise<StartedNode> {
+  const leaderPriority = isPreferred(group) ? 2 : 1
+  const node = await startNode({ ...options, stateMachine: noOpMachine(), leaderPriority })
+  nodes.set(group, node)
+  return node
 }
 
 function peersOf(group: number): readonly Peer[] {
-  const first = kind === 'shared' ? 0 : group * IDS.length
-  return IDS.map((each, at) => ({ id: each, address: addresses[first + at] ?? '' }))
+  return IDS.map((each, at) => ({ id: each, address: addresses[group * IDS.length + at] ?? '' }))
 }
 
 function transportOf(group: number): Transport {
