@@ -2,7 +2,7 @@ import type { Violation } from '@coracle/simulator'
 import { Coverage, Fingerprint, Trace, VirtualClock } from '@coracle/simulator/world'
 import type { Report } from './report.ts'
 
-/** Time limit for `eventually()`, in election timeouts. */
+/** Default time limit for `eventually()`, in election timeouts. */
 const LIVENESS_TIMEOUTS = 100
 
 /** The clock, trace and statistics for one run. */
@@ -51,8 +51,12 @@ export class RecordedWorld {
   }
 
   /** Polls a condition, and reports a liveness violation on timeout. */
-  async eventually(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    const deadline = this.clock.now + LIVENESS_TIMEOUTS * this.timing.electionMs
+  async eventually(
+    what: string,
+    isTrue: () => boolean | Promise<boolean>,
+    timeouts: number = LIVENESS_TIMEOUTS,
+  ): Promise<void> {
+    const deadline = this.clock.now + timeouts * this.timing.electionMs
     while (!(await isTrue())) {
       if (this.clock.now >= deadline) this.violated('liveness', `timed out waiting until ${what}`)
       await this.clock.sleep(this.timing.tickMs)

@@ -1,175 +1,210 @@
 import {
-  bootstrapMembership,
   type Peer,
   RaftError,
-  type SharedTransport,
-  sharedTransport,
   type StartedNode,
   startNode,
   wrapStateMachine,
 } from '@coracle/raft-core'
-import { type SharedLevelStorage, sharedStorageOn } from '@coracle/storage-level'
+import { type GroupHost, type GroupOptions, startGroupHost } from '@coracle/raft-core/groups'
+import type { Database } from '@coracle/simulator/world'
+import { sharedStorageOn } from '@coracle/storage-level'
+import { DatabaseMachine, emptyDatabase, type Version } from '../harness/database-machine.ts'
 import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import { SequenceMachine } from '../harness/sequence-machine.ts'
 import { openEngine, type Table } from '../level/engine.ts'
-import { ELECTION_MS, TICK_MS, type World } from '../operator/world.ts'
+import type { World } from '../operator/world.ts'
 
-/** The application's knowledge of the groups. */
-export interface Placement {
-  peers(): readonly Peer[]
-  initialMembers(group: string): readonly Peer[]
-}
-
-export interface Member {
+export interface Replica {
   readonly node: StartedNode<number>
-  readonly machine: SequenceMachine
-  /** Makes the next `apply` throw. */
-  isPoisoned: boolean
+  readonly machine: SequenceMachine | DatabaseMachine
+  readonly priority: number
 }
+
+/** The shared storage, and the files of each group's state machine. */
+export interface Directory {
+  readonly table: Table
+  readonly databases: Map<string, Database<Version>>
+}
+
+interface History {
+  /** The index of the latest applied command. */
+  applied: number
+  isDeleted: boolean
+}
+
+/** A time limit in election timeouts. It exceeds the longest backoff of a failed replica, one minute. */
+export const RECOVERY_TIMEOUTS = 200
 
 /** Makes a snapshot consist of several chunks. */
 const STATE_BYTES = 4_500
-const POISON = 'an injected failure of the state machine'
+const INJECTED = 'an injected failure'
+const EXPECTED_WARNING = new RegExp(`${INJECTED}|the temporary directory is full`)
+/** The keys of a group's data start with `d` and the group's number. */
+const DATA_KEY = /^64.{16}/
 
-/** The groups of one process. It starts them on demand, like the example in the manual. */
-export class Groups {
-  readonly disk: SharedLevelStorage
-  readonly members: Map<string, Member> = new Map()
-  readonly #host: Host
-  readonly #network: SharedTransport
-  /** Resolves when the group has stopped, and has closed its layers. */
-  readonly #runs = new Map<string, Promise<void>>()
+/** A machine whose process runs a group host. Checks the history of each of its replicas. */
+export class Host extends SimulatedHost<GroupHost<Replica>, World> {
+  readonly id: string
+  peers: readonly Peer[] = []
+  directory: Directory = { table: new Map(), databases: new Map() }
+  /** The running replicas. Unlike `get`, reading them cannot start a group. */
+  replicas: Map<string, Replica> = new Map()
+  /** The groups that fail to start, to apply commands and to delete their state. */
+  readonly failing: Set<string> = new Set()
+  isRolledBack = false
+  hasDetectedRollback = false
+  /** The replicas that have started here, by group and id. */
+  readonly #histories = new Map<string, Map<string, History>>()
+  readonly #onExit = new Set<() => void>()
 
-  constructor(host: Host, process: Process) {
-    const { clock, random, disk } = host.world
-    const pause = async (): Promise<void> => {
-      await host.disk.beforeWrite?.()
-      await clock.sleep(random.exponential(disk.meanLatencyMs / 2))
+  constructor(world: World, id: string) {
+    super(world, `${id}:1`)
+    this.id = id
+  }
+
+  /** The number of groups that have records in the shared storage. */
+  get storedGroups(): number {
+    return new Set([...this.directory.table.keys()].flatMap((key) => DATA_KEY.exec(key) ?? [])).size
+  }
+
+  resume(): void {
+    if (this.isUp || this.hasDetectedRollback) return
+    this.launch({
+      main: async (process, ready) => {
+        const host = await this.#startHost(process)
+        // The list may have changed during the start.
+        host.setPeers(this.peers)
+        ready(host)
+        return await host.stopped
+      },
+      exited: (cause) => {
+        if (this.isRolledBack && cause instanceof RaftError && cause.code === 'WRONG_STORAGE')
+          this.hasDetectedRollback = true
+        else this.world.violated('no unexpected stop', `${this.id}: ${String(cause)}`)
+      },
+    })
+  }
+
+  override crash(): void {
+    super.crash()
+    this.replicas = new Map()
+    this.directory = this.copyDirectory()
+    for (const notify of this.#onExit) notify()
+  }
+
+  /** Returns the directory as a power failure could leave it. */
+  copyDirectory(): Directory {
+    const { table, databases } = this.directory
+    const copies = [...databases].map(
+      ([name, database]) => [name, database.afterPowerFailure(this.world.random)] as const,
+    )
+    return { table: new Map(table), databases: new Map(copies) }
+  }
+
+  /** Resolves with null if the call rejects with a RaftError, or if the process is down or exits. */
+  async call<Value>(
+    what: string,
+    work: (host: GroupHost<Replica>) => Promise<Value>,
+  ): Promise<Value | null> {
+    if (this.running === null) return null
+    let notify = (): void => {}
+    const exited = new Promise<null>((resolve) => (notify = () => resolve(null)))
+    this.#onExit.add(notify)
+    try {
+      return await Promise.race([work(this.running), exited])
+    } catch (error) {
+      if (!(error instanceof RaftError)) throw error
+      this.world.record(`rejected: ${what}, ${error.code}`, `${this.id}: ${error.message}`)
+      return null
+    } finally {
+      this.#onExit.delete(notify)
+    }
+  }
+
+  #startHost(process: Process): Promise<GroupHost<Replica>> {
+    const { world, id } = this
+    const { clock, random } = world
+    const waitForDisk = async (): Promise<void> => {
+      await this.disk.beforeWrite?.()
+      await clock.sleep(random.exponential(world.disk.meanLatencyMs / 2))
       if (!process.isAlive()) await new Promise(() => {})
     }
-    this.#host = host
-    this.disk = sharedStorageOn(openEngine(host.table, { delay: pause, sync: pause }))
-    this.#network = sharedTransport(process.transport(host.id), {
-      id: host.id,
-      peers: host.placement.peers(),
+    const device = { delay: waitForDisk, sync: waitForDisk }
+    return startGroupHost({
+      id,
+      transport: process.transport(id),
+      disk: sharedStorageOn(openEngine(this.directory.table, device)),
+      peers: this.peers,
       environment: process.environment,
       maxInflightBytes: random.pick([300, 5_000, 1 << 20]),
       maxQueuedBytes: random.pick([2_000, 1 << 20]),
-      onStoppedGroup: ({ name, mayCreate }) => this.start(name, mayCreate),
-      onWarning: (message) => host.world.violated('no unexpected error', message),
+      start: (options, name) => waitForDisk().then(() => this.#start(options, name)),
+      deleteState: (name) => waitForDisk().then(() => this.#deleteState(name)),
+      onWarning: (message) => {
+        if (!process.isAlive()) return
+        world.record('warning', `${id}: ${message}`)
+        if (!this.isRolledBack && !EXPECTED_WARNING.test(message))
+          world.violated('no unexpected warning', `${id}: ${message}`)
+      },
     })
   }
 
-  async open(): Promise<void> {
-    await this.#network.start()
-    // The other groups stay stopped until a peer or a client needs them.
-    for (const name of await this.disk.list())
-      if (this.#host.world.random.chance(0.5)) this.start(name, false)
-  }
-
-  start(name: string, createIfMissing: boolean): void {
-    if (this.#runs.has(name)) return
-    const run = this.#run(name, createIfMissing).catch((error: unknown) => {
-      const isExpected =
-        error instanceof RaftError && ['REMOVED', 'STATE_MISSING'].includes(error.code)
-      if (!isExpected) throw error
-    })
-    this.#runs.set(
-      name,
-      run.finally(() => this.#runs.delete(name)),
-    )
-    this.#host.world.spawn(this.#runs.get(name) as Promise<void>)
-  }
-
-  async stop(name: string): Promise<void> {
-    const run = this.#runs.get(name)
-    const member = this.members.get(name)
-    if (member === undefined) return
-    await member.node.close()
-    await run
-  }
-
-  /** Returns false if the group is in use. */
-  async delete(name: string): Promise<boolean> {
-    await this.stop(name)
-    if (this.#runs.has(name)) return false
-    await this.disk.delete(name)
-    return true
-  }
-
-  async #run(name: string, createIfMissing: boolean): Promise<void> {
-    const { world, id, placement, deleted } = this.#host
-    const initial = placement.initialMembers(name)
-    const machine = new SequenceMachine(world, STATE_BYTES)
-    await using storage = this.disk.group(name, { createIfMissing })
-    await using transport = this.#network.group(name)
-    const wasDeleted = deleted.has(name)
-    const apply: SequenceMachine['apply'] = (commands) => {
-      if (this.members.get(name)?.isPoisoned === true) throw new Error(POISON)
-      return machine.apply(commands)
-    }
+  async #start(options: GroupOptions, name: string): Promise<Replica> {
+    const { world, replicas } = this
+    const { tickMs, electionMs } = world.timing
+    const label = `${name} on ${options.id}`
+    const histories = this.#histories.get(name) ?? new Map<string, History>()
+    const history = histories.get(options.id) ?? { applied: 0, isDeleted: false }
+    this.#histories.set(name, histories.set(options.id, history))
+    if (history.isDeleted) world.violated('deletion is permanent', `${label} starts again`)
+    this.#failIfInjected(name)
+    const machine = this.#openMachine(name)
     const node = await startNode({
-      ...this.#network.nodeOptions,
-      ...(initial.some((peer) => peer.id === id)
-        ? { membership: bootstrapMembership(initial) }
-        : { contacts: initial }),
-      storage,
-      transport,
-      stateMachine: wrapStateMachine(machine, { apply }),
-      tickMs: TICK_MS,
-      electionTicks: ELECTION_MS / TICK_MS,
+      ...options,
+      stateMachine: wrapStateMachine(machine, {
+        apply: (commands) => {
+          this.#failIfInjected(name)
+          history.applied = commands.at(-1)?.index ?? history.applied
+          return machine.apply(commands)
+        },
+      }),
+      tickMs,
+      electionTicks: electionMs / tickMs,
       requestTimeoutTicks: 20,
       snapshotEntries: world.plan.snapshotEntries,
       keepEntries: 2,
       checkInvariants: true,
-      onWarning: (message) => world.record('warning', `${id} ${name}: ${message}`),
     })
-    if (wasDeleted) world.violated('deletion is permanent', `${name} runs again on ${id}`)
-    world.record('group: start', `${name} on ${id}`)
-    this.members.set(name, { node, machine, isPoisoned: false })
-    const cause = await node.stopped
-    this.members.delete(name)
-    world.record('group: stop', `${name} on ${id}: ${String(cause)}`)
-    await node.close()
-    if (cause !== null && !cause.message.startsWith(POISON)) throw cause
-  }
-}
-
-/** A machine whose process runs several groups on the shared transport and storage. */
-export class Host extends SimulatedHost<Groups, World> {
-  readonly id: string
-  readonly placement: Placement
-  readonly table: Table = new Map()
-  /** The groups whose deletion has completed here. */
-  readonly deleted: Set<string> = new Set()
-
-  constructor(world: World, id: string, placement: Placement) {
-    super(world, `${id}:1`)
-    this.id = id
-    this.placement = placement
-  }
-
-  get peer(): Peer {
-    return { id: this.id, address: this.address }
-  }
-
-  /** Returns the running member, or null. A client's request also starts the group. */
-  use(group: string): Member | null {
-    this.running?.start(group, true)
-    return this.running?.members.get(group) ?? null
-  }
-
-  resume(): void {
-    if (this.isUp) return
-    this.launch({
-      main: async (process, ready) => {
-        const groups = new Groups(this, process)
-        await groups.open()
-        ready(groups)
-        return await new Promise(() => {})
-      },
-      exited: (cause) => this.world.violated('no unexpected stop', `${this.id}: ${String(cause)}`),
+    if (node.status().lastIndex < history.applied && !this.isRolledBack)
+      world.violated('a replica keeps its data', `${label} has lost entry ${history.applied}`)
+    world.record('group: start', label)
+    const replica = { node, machine, priority: options.leaderPriority ?? 1 }
+    replicas.set(name, replica)
+    void node.stopped.then((cause) => {
+      world.record('group: stop', `${label}: ${String(cause)}`)
+      replicas.delete(name)
     })
+    return replica
+  }
+
+  #openMachine(name: string): Replica['machine'] {
+    const { world } = this
+    if (!world.capabilities.hasSyncPoints) return new SequenceMachine(world, STATE_BYTES)
+    const { databases } = this.directory
+    const database = databases.get(name) ?? emptyDatabase()
+    databases.set(name, database)
+    return new DatabaseMachine(world, database)
+  }
+
+  #deleteState(name: string): void {
+    this.#failIfInjected(name)
+    this.world.record('group: delete state', `${name} on ${this.id}`)
+    this.directory.databases.delete(name)
+    for (const history of this.#histories.get(name)?.values() ?? []) history.isDeleted = true
+  }
+
+  #failIfInjected(name: string): void {
+    if (this.failing.has(name)) throw new Error(INJECTED)
   }
 }

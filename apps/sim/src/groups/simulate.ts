@@ -1,137 +1,119 @@
-import { Faults } from '../harness/faults.ts'
-import { Invariants } from '../harness/invariants.ts'
-import { succeeds } from '../harness/requests.ts'
-import { encodeWrite } from '../harness/sequence-machine.ts'
 import { World } from '../operator/world.ts'
 import type { Report } from '../report.ts'
-import { Host, type Placement } from './host.ts'
+import { awaitConvergence } from './convergence.ts'
+import { Deployment } from './deployment.ts'
+import { Group } from './group.ts'
+import type { Host } from './host.ts'
+import { injectOutage } from './outages.ts'
 
-/** The groups' write numbers must differ, so that a command in the wrong group is noticed. */
-const WRITES_PER_GROUP = 10_000
+/** The intervals of a host are fixed, and assume an election timeout of about this length. */
+const TIMING = { tickMs: 100, electionMs: 500 }
 const NAMES = ['a', 'ab', 'ü/节点']
+/** The mean interval between faults, in election timeouts. */
+const FAULT_TIMEOUTS = 3
+/** Within this time, each peer hears of a process's writes, and saves that knowledge. */
+const WITNESS_MS = 2_000
 
-/** Runs three groups with different members on four processes that share their transport and storage. */
+/** Runs group hosts on the shared storage, while groups are created, moved, deleted and restored. */
 export function simulateGroups(options: {
   readonly seed: number
   readonly traceLines: number
 }): Promise<Report> {
   const { seed, traceLines } = options
-  const world = new World(seed, traceLines)
+  const world = new World(seed, traceLines, {}, TIMING)
   return world.run(operate(world), { seed, plan: world.plan })
-}
-
-class Group {
-  readonly name: string
-  readonly initialMembers: readonly Host[]
-  readonly invariants: Invariants<Host>
-  members: readonly Host[]
-  readonly #world: World
-
-  constructor(world: World, name: string, members: readonly Host[]) {
-    const offset = WRITES_PER_GROUP * NAMES.indexOf(name)
-    const size = (): number => world.random.pick([2, 2, 900])
-    this.#world = world
-    this.name = name
-    this.members = this.initialMembers = members
-    this.invariants = new Invariants(world, {
-      hosts: () => this.members,
-      // Two clusters in one group would show as lost writes.
-      leaderView: () => null,
-      write: (host, write) =>
-        succeeds(host.use(name)?.node.propose(encodeWrite(offset + write, size()))),
-      async read(host) {
-        const member = host.use(name)
-        const writes =
-          (await member?.machine.read(member.node))?.map((write) => write - offset) ?? null
-        if (writes?.some((write) => write < 0 || write >= WRITES_PER_GROUP))
-          world.violated(
-            'groups are separate',
-            `${name} has applied another group's write on ${host.id}`,
-          )
-        return writes
-      },
-    })
-  }
-
-  /** Moves a member to a host that starts the group only when the leader contacts it. */
-  async move(to: Host): Promise<void> {
-    const old = this.#world.random.pick(this.members)
-    const change = { old: old.id, replacement: to.peer }
-    this.members = this.members.filter((host) => host !== old)
-    this.#world.record('operator: move a member', `${this.name} from ${old.id} to ${to.id}`)
-    await this.#world.eventually(`${this.name} has moved a member`, () => {
-      const nodes = [...this.initialMembers, to].map(
-        (host) => host.running?.members.get(this.name)?.node,
-      )
-      for (const host of this.members) host.use(this.name)
-      const leader = nodes.find((node) => node?.status().role === 'leader')
-      // A request never settles if its process crashes.
-      const timeout = this.#world.sleepTimeouts(10).then(() => false)
-      return Promise.race([succeeds(leader?.replaceMember(change)), timeout])
-    })
-    this.members = [...this.members, to]
-    await this.#delete(old)
-  }
-
-  /** Deletes the group on one host after the other, while the remaining members keep calling. */
-  async delete(): Promise<void> {
-    for (const host of this.members) {
-      await this.#delete(host)
-      await this.#world.sleepTimeouts(this.#world.random.exponential(2))
-    }
-  }
-
-  async #delete(host: Host): Promise<void> {
-    const world = this.#world
-    world.record('operator: delete', `${this.name} on ${host.id}`)
-    await world.eventually(`${this.name} is deleted on ${host.id}`, () =>
-      Promise.race([
-        host.running?.delete(this.name) ?? false,
-        world.sleepTimeouts(3).then(() => false),
-      ]),
-    )
-    host.deleted.add(this.name)
-    // A request that was routed here before the deletion.
-    host.use(this.name)
-  }
 }
 
 async function operate(world: World): Promise<void> {
   const { random } = world
-  const placement: Placement = {
-    peers: () => hosts.map(({ peer }) => peer),
-    initialMembers: (name) =>
-      groups[NAMES.indexOf(name)]?.initialMembers.map(({ peer }) => peer) ?? [],
+  const deployment = new Deployment(world, random.pick([3, 4]))
+  const { faults, groups, hosts } = deployment
+  // To keep runs short, each has either many changes or many outages.
+  const [changes, outages] = random.chance(0.5) ? [random.whole(1, 3), 1] : [0, 3]
+  await faults.during(async () => {
+    const growing = hosts.length === 3 && random.chance(0.7) && deployment.addHost()
+    await Promise.all([growing, ...NAMES.map((name) => manageGroup(deployment, name, changes))])
+  }, FAULT_TIMEOUTS)
+  await awaitConvergence(deployment)
+  for (let left = outages; left > 0; left--) {
+    if (left === 1 && random.chance(0.3)) await loseDirectory(deployment)
+    else await injectOutage(deployment)
+    await awaitConvergence(deployment)
   }
-  const hosts: readonly Host[] = ['p', 'q', 'r', 's'].map((id) => new Host(world, id, placement))
-  const groups: readonly Group[] = NAMES.map(
-    (name) => new Group(world, name, random.shuffle(hosts).slice(0, 3)),
-  )
-  const [moved, doomed] = random.shuffle(groups) as [Group, Group]
-  const faults = new Faults(world, {
-    hosts: () => hosts,
-    start: (host) => host.resume(),
-    maxTimeouts: 6,
-    extra: {
-      'a group stops': async (host) =>
-        world.spawn(Promise.resolve(host.running?.stop(random.pick(NAMES)))),
-      async 'apply throws'(host) {
-        const member = host.running?.members.get(random.pick(NAMES))
-        if (member !== undefined) member.isPoisoned = true
-      },
-    },
-  })
-  for (const host of hosts) host.resume()
+  await Promise.all(Array.from(groups, (group) => group.use((invariants) => invariants.finish())))
+}
 
-  const work = faults.during(async () => {
-    await world.sleepTimeouts(random.whole(4, 10))
-    if (random.chance(0.4))
-      await moved.move(hosts.find((host) => !moved.members.includes(host)) as Host)
-    await world.sleepTimeouts(random.whole(0, 6))
-  }, 3)
-  await Promise.all(groups.map(({ invariants }) => invariants.underLoad(() => work)))
-  if (random.chance(0.5)) {
-    await doomed.invariants.finish()
-    await faults.during(() => doomed.delete(), 3)
+/** Creates a group and changes it. Each change happens under load, or while it is idle. */
+async function manageGroup(
+  deployment: Deployment,
+  firstName: string,
+  changes: number,
+): Promise<void> {
+  const { world } = deployment
+  const { random } = world
+  const create = async (name: string): Promise<Group> => {
+    const created = new Group(deployment, name, random.shuffle(deployment.hosts).slice(0, 3))
+    await created.create()
+    await created.use((invariants) => invariants.write(random.pick(created.members)))
+    return created
   }
+  let group = await create(firstName)
+  const change = async (): Promise<void> => {
+    const from = random.pick(group.members)
+    const spare = deployment.hosts.find((host) => !group.members.includes(host))
+    const kind = random.pick([
+      'move',
+      'move back',
+      'rebuild',
+      'cancel',
+      'restore',
+      'delete',
+      'reuse',
+    ])
+    if (kind === 'restore') await group.restore()
+    else if (kind === 'delete' || kind === 'reuse') {
+      await group.delete()
+      group = await create(kind === 'reuse' ? group.name : `${group.name}+`)
+    } else if (kind === 'rebuild' || spare === undefined) {
+      await group.move(from, null)
+      await group.move(null, from)
+    } else if (kind === 'cancel') await group.cancelMove(spare)
+    else {
+      await group.move(from, spare)
+      if (kind === 'move back') await group.move(spare, from)
+    }
+  }
+  for (let left = changes; left > 0; left--) {
+    const work = (): Promise<void> => world.sleepTimeouts(random.whole(0, 4)).then(change)
+    await (random.chance(0.5) ? group.use((invariants) => invariants.underLoad(work)) : work())
+  }
+}
+
+/**
+ * Empties a directory, or replaces it with an old copy, and then replaces the process. Only a peer that
+ * has seen the lost writes can detect this, so every peer first gets the time to see some of them.
+ */
+async function loseDirectory(deployment: Deployment): Promise<void> {
+  const { world, faults } = deployment
+  const groupsOn = (host: Host): Group[] =>
+    [...deployment.groups].filter(({ members }) => members.includes(host))
+  // A process that has never had a replica may lose its directory unnoticed.
+  const lost = world.random.pick(deployment.hosts.filter((host) => groupsOn(host).length > 0))
+  const groups = groupsOn(lost)
+  const isCopy = world.random.chance(0.7)
+  const directory = isCopy ? lost.copyDirectory() : { table: new Map(), databases: new Map() }
+  await groups[0]?.use((invariants) => invariants.checkProgress([lost]))
+  await world.clock.sleep(WITNESS_MS)
+  await faults.during(async () => {
+    world.record(`fault: a directory is ${isCopy ? 'rolled back' : 'lost'}`, lost.id)
+    lost.crash()
+    lost.directory = directory
+    lost.isRolledBack = true
+    await world.sleepTimeouts(world.random.exponential(2))
+    lost.resume()
+    await world.eventually(`${lost.id} has detected its rollback`, () => lost.hasDetectedRollback)
+    const replacement = await deployment.addHost()
+    await Promise.all(groups.map((group) => group.move(lost, replacement)))
+    await deployment.setHosts(deployment.hosts.filter((host) => host !== lost))
+  }, FAULT_TIMEOUTS)
 }

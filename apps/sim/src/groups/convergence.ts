@@ -1,0 +1,88 @@
+/** Waits for the states that groups must reach by themselves. Nothing here sends a request. */
+import type { Deployment } from './deployment.ts'
+import type { Group } from './group.ts'
+import { type Host, RECOVERY_TIMEOUTS } from './host.ts'
+
+/** Returns what is still wrong, or null. */
+type Check = () => string | null
+
+/** Every group has paused under its preferred leader, and no process keeps any other data. */
+export function awaitConvergence(deployment: Deployment): Promise<void> {
+  const { groups, hosts } = deployment
+  return awaitAll(deployment, [
+    ...[...groups].map(
+      (group) => () => checkLeader(group, group.members) ?? checkPaused(group, group.members),
+    ),
+    ...hosts.map((host) => () => checkData(host, [...groups])),
+  ])
+}
+
+/**
+ * Every group has a leader if a majority of its replicas are available, and none otherwise. If the
+ * other processes are silent, the group also pauses without them.
+ */
+export function awaitFailover(
+  deployment: Deployment,
+  isAvailable: (host: Host, group: Group) => boolean,
+  areOthersSilent: boolean,
+): Promise<void> {
+  const checks = [...deployment.groups].map((group): Check => () => {
+    const { name, members } = group
+    const available = members.filter((host) => isAvailable(host, group))
+    const hasQuorum = 2 * available.length > members.length
+    const stale = members
+      .filter((host) => !hasQuorum || !available.includes(host))
+      .find(({ replicas }) => replicas.get(name)?.node.status().role === 'leader')
+    if (stale !== undefined) return `${stale.id} leads ${name} without a quorum`
+    if (!hasQuorum) return null
+    return checkLeader(group, available) ?? (areOthersSilent ? checkPaused(group, available) : null)
+  })
+  return awaitAll(deployment, checks)
+}
+
+async function awaitAll({ world }: Deployment, checks: readonly Check[]): Promise<void> {
+  let latest: string | null = null
+  const isReached = (): boolean => {
+    const problem = checks.reduce<string | null>((found, check) => found ?? check(), null)
+    if (problem !== latest) world.record('check: convergence', problem ?? 'reached')
+    latest = problem
+    return problem === null
+  }
+  await world.eventually('the groups have converged without requests', isReached, RECOVERY_TIMEOUTS)
+}
+
+function checkLeader({ name }: Group, hosts: readonly Host[]): string | null {
+  const statuses = hosts.map(({ replicas }) => replicas.get(name)?.node.status())
+  const leader = statuses.find((status) => status?.role === 'leader')
+  if (leader === undefined) return `${name} has no leader`
+  const behind = statuses.findIndex(
+    (status) => status?.leader !== leader.id || status.appliedIndex !== leader.lastIndex,
+  )
+  return behind < 0 ? null : `${name} is behind on ${hosts[behind]?.id}`
+}
+
+function checkPaused({ name, members }: Group, hosts: readonly Host[]): string | null {
+  const replicas = hosts.flatMap((host) => host.replicas.get(name) ?? [])
+  const highest = Math.max(...replicas.map(({ priority }) => priority))
+  for (const { node, priority } of replicas) {
+    const { id, role, isPaused, membership } = node.status()
+    if (membership.peers.length !== members.length) return `${name} has other members on ${id}`
+    if (role === 'leader' && priority < highest)
+      return `${name} is not led by its preferred process`
+    if (!isPaused) return `${name} is not paused on ${id}`
+  }
+  return null
+}
+
+function checkData(host: Host, groups: readonly Group[]): string | null {
+  const { id, running, directory } = host
+  if (running === null) return `${id} is down`
+  const names = groups.flatMap(({ name, members }) => (members.includes(host) ? name : []))
+  const extra = [...running.list(), ...directory.databases.keys()].find(
+    (name) => !names.includes(name),
+  )
+  if (extra !== undefined) return `${id} still has ${extra}`
+  if (host.storedGroups > names.length) return `${id} still has records of a deleted replica`
+  const { paused, failed } = running.status()
+  return paused === names.length && failed.length === 0 ? null : `the status of ${id} is outdated`
+}
