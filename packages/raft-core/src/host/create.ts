@@ -56,7 +56,7 @@ async function bootstrap<Group extends HostedGroup>(
     const predatesHost = members.some(({ id }) => replicas.isWithoutHost(id))
     await (isLive
       ? replica.stop()
-      : replica.create({ generation, state: 'live', identity, predatesHost }))
+      : replica.create({ generation, state: 'live', identity, predatesHost }, survey.values()))
     void replica.start({ membership })
     return true
   })

@@ -43,7 +43,10 @@ export async function restoreGroup<Group extends HostedGroup>(
   await replicas.change(name, async (replica) => {
     const reports = new Map(survey).set(context.id, { ...replica.record, replica: null })
     checkUnused(reports, 'WRONG_STORAGE')
-    await replica.create({ generation: nextGeneration(reports), state: 'importing' })
+    await replica.create(
+      { generation: nextGeneration(reports), state: 'importing' },
+      survey.values(),
+    )
     try {
       await using storage = context.disk.group(name, { createIfMissing: false })
       await storage.load()

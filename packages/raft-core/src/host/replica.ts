@@ -16,6 +16,8 @@ import {
   type Identity,
   identityOf,
   type ReplicaState,
+  mergeDeleted,
+  type Report,
 } from './reports.ts'
 
 const MIN_RETRY_MS = 1_000
@@ -133,9 +135,12 @@ export class Replica<Group extends HostedGroup> {
   }
 
   /** Creates the storage of a new generation. */
-  async create(fields: Omit<GroupRecord, 'deleted'>): Promise<void> {
+  async create(
+    fields: Omit<GroupRecord, 'deleted'>,
+    reports: Iterable<Report | null> = [],
+  ): Promise<void> {
     await this.#deleteData()
-    const record = { ...fields, deleted: this.record.deleted }
+    const record = { ...fields, deleted: mergeDeleted(this.record, reports) }
     await this.#context.catalog.createGroup(this.name, JSON.stringify(record))
     this.record = record
     this.hasStorage = true

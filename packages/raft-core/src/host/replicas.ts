@@ -135,12 +135,15 @@ export class Replicas<Group extends HostedGroup> {
         return this.#warnOfObstacle(replica)
       if (isLive) return
       const { peers, isInitial, identity } = report.replica
-      await replica.create({
-        generation,
-        state: 'live',
-        identity,
-        predatesHost: report.predatesHost,
-      })
+      await replica.create(
+        {
+          generation,
+          state: 'live',
+          identity,
+          predatesHost: report.predatesHost,
+        },
+        [report],
+      )
       const isBootstrapping = isInitial && identity.cluster === null
       void replica.start(
         isBootstrapping ? { membership: bootstrapMembership(peers) } : { contacts: peers },

@@ -102,6 +102,20 @@ export function withDeleted(record: GroupRecord, identity: Identity, process: No
   return { generation, state: 'gone', deleted: [...others, identity].slice(-MAX_DELETED) }
 }
 
+/**
+ * A new replica inherits the deletions that its sources know. Otherwise, it could invite a process that
+ * has missed one of them, without being able to tell it that its old replica is obsolete.
+ */
+export function mergeDeleted(
+  record: GroupRecord,
+  reports: Iterable<Report | null>,
+): readonly Identity[] {
+  const deleted = [...record.deleted]
+  for (const identity of [...reports].flatMap((report) => report?.deleted ?? []))
+    if (!deleted.some((known) => isSameGroup(identity, known))) deleted.push(identity)
+  return deleted.slice(-MAX_DELETED)
+}
+
 /** Returns the voters of a deleted group whose confirmation is missing, unless they are a minority. */
 export function findUnconfirmed(group: Identity, reports: Survey): readonly NodeId[] | null {
   const missing = awaitedVoters(group, reports)

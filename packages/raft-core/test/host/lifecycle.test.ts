@@ -184,6 +184,18 @@ describe('delete', () => {
     expect(await hosts.read('c', 'room')).toEqual(['second'])
   })
 
+  test('reaches a member that was down through a new group, without any old member', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.stop('c')
+    await hosts.at('a').delete('room')
+    await hosts.at('d').create('room', ['c', 'd'])
+    await hosts.stop('ab')
+    await hosts.start('c')
+    await pass(10_000)
+    expect(hosts.warnings).toEqual([])
+    expect(await hosts.read('c', 'room')).toEqual([])
+  })
+
   test('cannot be undone by delayed messages', async () => {
     const hosts = await withRoom('abc')
     const delayed = [...hosts.network.sent]
