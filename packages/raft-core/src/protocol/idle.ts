@@ -14,6 +14,8 @@ export function isIdle(raft: RaftState): boolean {
   if (raft.appliedIndex < log.lastIndex || raft.leader === null || options.reads === 'lease')
     return false
   if (raft.effects.writing !== null || isUnsaved(raft) || log.last.term < raft.term) return false
+  // The node reports priority 0 until its ticks have made it forget the slow write.
+  if (raft.slowWrites > 0) return false
   if (address !== null && hasOtherAddress(raft, raft.id, address)) return false
   if (membership(raft).outgoing.length > 0 || raft.removedSenders.size > 0) return false
   return raft.role !== 'leader' || isIdleLeader(raft)

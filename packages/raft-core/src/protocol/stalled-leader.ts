@@ -61,9 +61,18 @@ export function isUnconfirmed(raft: RaftState): boolean {
   return false
 }
 
-/** Counts how many ticks the current disk write has taken. */
-export function tickWrite({ effects }: RaftState): void {
+/**
+ * A slow write is forgotten after this many election timeouts without another write. An idle node would
+ * otherwise report priority 0 indefinitely.
+ */
+const SLOW_WRITE_TIMEOUTS = 10
+
+/** Counts how many ticks the current disk write has taken, or how many have passed since a slow one. */
+export function tickWrite(raft: RaftState): void {
+  const { effects, options } = raft
   if (effects.writing !== null) effects.writing.ticks += 1
+  else if (raft.slowWrites > 0) raft.ticksSinceWrite += 1
+  if (raft.ticksSinceWrite >= SLOW_WRITE_TIMEOUTS * options.electionTicks) raft.slowWrites = 0
 }
 
 /**
@@ -90,6 +99,7 @@ export function tickStalledDisk(raft: RaftState): void {
  */
 export function noteWriteDone(raft: RaftState): void {
   raft.slowWrites = isDiskStalled(raft) ? raft.slowWrites + 1 : 0
+  raft.ticksSinceWrite = 0
   if (raft.slowWrites > 1) return
   if (raft.transfer?.isForced === true && !raft.transfer.timeoutNowSent) raft.transfer = null
 }

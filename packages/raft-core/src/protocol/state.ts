@@ -100,6 +100,8 @@ export interface RaftState {
   unappliedUpTo: LogIndex
   /** Number of consecutive writes that took at least an election timeout. */
   slowWrites: number
+  /** Counts from the end of the latest write, while `slowWrites` is positive. */
+  ticksSinceWrite: number
   /** Recent leadership transfer attempts, by target node (see priority.ts). */
   readonly takeOvers: Map<NodeId, { readonly count: number; ticksAgo: number }>
 
@@ -266,6 +268,7 @@ export function createState(init: RaftInit): RaftState {
     unappliedTicks: 0,
     unappliedUpTo: 0,
     slowWrites: 0,
+    ticksSinceWrite: 0,
     takeOvers: new Map(),
     removedAt: null,
     removedSenders: new Map(),

@@ -115,6 +115,18 @@ test('a changed leaderPriority takes effect in a paused group', async () => {
   await until(() => c.node('room').status().role === 'leader' && isPaused())
 })
 
+test('a preferred member whose last write was slow still takes over in an idle group', async () => {
+  const { a, c, isPaused, storages } = await startPaused()
+  const { appends } = storages.get('c room')!
+  appends.isShut = true
+  await a.node('room').propose(COMMAND)
+  await c.node('room').reconfigure({ leaderPriority: 9 })
+  await pass(2_000)
+  appends.open()
+  await pass(30_000)
+  expect([c.node('room').status().role, isPaused()]).toEqual(['leader', true])
+})
+
 test('a paused group releases its cached entries', async () => {
   const { a, c, network, isPaused, storages } = await startPaused()
   network.partition('c')
