@@ -279,7 +279,7 @@ export class Replica<Group extends HostedGroup> {
     this.#run = null
     if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
     if (!signal.aborted) return isRemoved ? this.#handleRemoval() : this.#handleStop(cause)
-    if (cause !== null && cause !== signal.reason)
+    if (cause !== null && cause !== signal.reason && !isRemoved)
       this.#context.warn(inGroup(this.name, `it failed while it was stopping (${String(cause)})`))
   }
 

@@ -113,6 +113,21 @@ describe('move', () => {
     expect([await hosts.voters('a', 'room'), hosts.warnings]).toEqual(['a~2,c,d~1', []])
   })
 
+  test('causes no warning if the removed replica is stopped while it is closing', async () => {
+    const start: typeof startRoom = async (options, name) => {
+      const room = await startRoom(options, name)
+      return { ...room, close: () => pass(5_000).then(() => room.node.close()) }
+    }
+    const hosts = await Hosts.start('abc', { start })
+    await hosts.at('a').create('room', ABC)
+    await hosts.write('c', 'room', 'first')
+    const { node } = (await hosts.at('c').get('room'))!
+    await hosts.at('a').move('room', { from: 'c' })
+    expect(await node.stopped).toMatchObject({ code: 'REMOVED' })
+    await hosts.stop('c')
+    expect(hosts.warnings).toEqual([])
+  })
+
   test('rebuilds a replica that cannot start', async () => {
     const hosts = await withRoom('abc')
     await hosts.stop('c')
