@@ -25,7 +25,7 @@ const host = await startGroupHost({
   // The host restarts a failed group, so only its warning shows the failure.
   onWarning(message) {
     // This is correct if a member joins a group late, and a partition hides the leader.
-    if (message.includes('does not bootstrap a new cluster')) log(message)
+    if (message.includes('does not bootstrap the group')) log(message)
     else fail(new Error(message))
   },
   start: (options, group) =>
@@ -58,7 +58,9 @@ const frontEnd = serve(
   {
     open,
     listGroups: async () => host.list(),
-    createGroup: async (group, members) => void (await host.create(group, members)),
+    async createGroup(group, members) {
+      await host.create(group, members)
+    },
     moveGroup: (group, from, to) => host.move(group, { from, to }),
     deleteGroup: (group) => host.delete(group),
   },
