@@ -135,7 +135,8 @@ test('the catalog stops at an unknown command', async () => {
   const { hosts, post } = await startCluster(1)
   await post(0, '/rooms/a', 'one')
   const { node } = (await hosts.get(0)!.get(CATALOG))!
-  await expect(node.propose(Buffer.from('{"type":"rename-room"}'))).rejects.toThrow()
+  const proposing = node.propose(Buffer.from('{"type":"rename-room"}'))
+  await expect(proposing).rejects.toMatchObject({ code: 'STOPPED' })
   expect(await node.stopped).toMatchObject({ name: 'UnknownCommandError' })
 })
 

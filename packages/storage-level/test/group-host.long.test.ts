@@ -60,7 +60,7 @@ describe.each([
     const directory = await mkdtemp(join(tmpdir(), 'group-host-'))
     onTestFinished(() => rm(directory, { recursive: true }))
     const ports = await freePorts(ids.length)
-    const peers = [...ids].map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}` }))
+    const peers = ids.split('').map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}` }))
     const hosts = new Map<string, GroupHost<Store>>()
     const stateOf = (id: string): string => join(directory, `${id}-state`)
     for (const [i, { id }] of peers.entries()) {

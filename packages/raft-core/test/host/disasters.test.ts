@@ -222,13 +222,16 @@ describe('recover', () => {
       async start(options, name) {
         steps.push('start')
         const room = await startRoom(options, name)
-        return { ...room, close: () => room.node.close().then(() => void steps.push('stop')) }
+        return { ...room, close: () => room.node.close().finally(() => steps.push('stop')) }
       },
     })
     await hosts.at('a').recover('room', {
       async openState() {
         steps.push('open')
-        return { stateMachine: new ListMachine(), close: async () => void steps.push('close') }
+        const close = async (): Promise<void> => {
+          steps.push('close')
+        }
+        return { stateMachine: new ListMachine(), close }
       },
     })
     expect(steps).toEqual(['start', 'stop', 'open', 'close', 'start'])
