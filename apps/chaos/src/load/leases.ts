@@ -4,10 +4,13 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import { ClientError, Code } from '@coracle/etcd-client'
+import pMap from 'p-map'
 import type { Report } from '../report.ts'
 import type { Target } from '../target.ts'
 import { backOff } from './back-off.ts'
 
+/** Hundreds of leases can be due after a fault, too many to read one by one on a busy machine. */
+const CONCURRENT_READS = 16
 const CLIENTS = 4
 const TTL_SECONDS = 3
 const TTL_MS = TTL_SECONDS * 1_000
@@ -101,12 +104,13 @@ export function keepLeases(cluster: Target, report: Report, signal: AbortSignal)
     async overdue(byMs) {
       const now = performance.now()
       const late: string[] = []
-      for (const leased of left) {
-        if (leased.expiresBy > now) continue
+      const due = [...left].filter(({ expiresBy }) => expiresBy <= now)
+      const read = async (leased: Leased): Promise<void> => {
         const pair = await cluster.anyClient().get(leased.key)
         if (pair === null) left.delete(leased)
         else if (leased.expiresBy + byMs < now) late.push(leased.key)
       }
+      await pMap(due, read, { concurrency: CONCURRENT_READS })
       return late
     },
     get left() {
