@@ -237,7 +237,7 @@ test('each kind of directory rejects the other', async () => {
 test('a read error during a purge does not leave data to a later group of that name', async () => {
   const engine = openEngine()
   await engine.open()
-  await using disk = sharedStorageOn(engine as Engine)
+  await using disk = sharedStorageOn(engine)
   await write(disk, 'room')
   const keys = engine.keys.bind(engine)
   const failure = new Error('too many open files')

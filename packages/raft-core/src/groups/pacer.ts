@@ -54,7 +54,8 @@ export class Pacer {
   #startTimer(): void {
     this.#stopTimer = runAfter(this.#environment, STEP_MS, () => {
       this.#tasksLeft = TASKS_PER_STEP
-      if (this.#urgent.size + this.#background.size === 0) return void (this.#stopTimer = null)
+      this.#stopTimer = null
+      if (this.#urgent.size + this.#background.size === 0) return
       this.#startTimer()
       this.#runTasks()
     })

@@ -163,8 +163,10 @@ export function share(
 
   /** Without groups or a host, nothing needs the timer, which would keep the process alive. */
   function updateHeartbeats(): void {
-    if (closing === null && (running.size > 0 || listener.onHostRecord !== undefined))
-      return void (stopHeartbeats ??= sharedEnvironment.every(HEARTBEAT_MS, () => links.beat()))
+    if (closing === null && (running.size > 0 || listener.onHostRecord !== undefined)) {
+      stopHeartbeats ??= sharedEnvironment.every(HEARTBEAT_MS, () => links.beat())
+      return
+    }
     stopHeartbeats?.()
     stopHeartbeats = null
   }

@@ -107,7 +107,7 @@ export class SnapshotScheduler {
     this.#waiting.delete(slot)
     this.#current = slot
     slot.state = 'granted'
-    this.#limit(MAX_PREPARATION_MS, slot.release)
+    this.#limit(MAX_PREPARATION_MS, () => slot.release())
     slot.onGranted()
   }
 }

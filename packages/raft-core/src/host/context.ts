@@ -20,8 +20,8 @@ export interface HostContext<Group extends HostedGroup> {
   self(): Peer
   peers(): readonly Peer[]
   /** Runs background work for a group. A failure becomes a warning. */
-  spawn(name: string, work: Promise<unknown>): void
+  readonly spawn: (name: string, work: Promise<unknown>) => void
   /** Warns of a group's failure, and checks whether the whole directory has failed. */
   onFailure(message: string): void
-  onRollback(evidence: string): void
+  readonly onRollback: (evidence: string) => void
 }

@@ -32,7 +32,7 @@ export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
    * Starts this process's replica of a group, with a new state machine. Spread `options` first, and then
    * add any node options. If the function rejects or the node stops, the host calls it again later.
    */
-  start(options: GroupOptions, name: string): Promise<Group>
+  readonly start: (options: GroupOptions, name: string) => Promise<Group>
   /**
    * Deletes the files of a group's state machine, after its replica has stopped. Required if there are any.
    * It is retried until it succeeds, also after a crash, so it must tolerate missing files.

@@ -57,7 +57,7 @@ async function bootstrap<Group extends HostedGroup>(
     await (isLive
       ? replica.stop()
       : replica.create({ generation, state: 'live', identity, predatesHost }, survey.values()))
-    void replica.start({ membership })
+    replica.start({ membership })
     return true
   })
 }

@@ -94,7 +94,7 @@ export async function recoverGroup<Group extends HostedGroup>(
         ...(opened && { stateMachine: opened.stateMachine }),
       }).finally(() => opened?.close())
     } finally {
-      void replica.start()
+      replica.start()
     }
   })
   return await runningGroup(operation)

@@ -124,7 +124,9 @@ export async function startGroupHost<Group extends HostedGroup>(
     warn,
     self: () => self,
     peers: () => peers,
-    spawn: (name, work) => void work.catch((error: unknown) => onError(name, error)),
+    spawn(name, work) {
+      work.catch((error: unknown) => onError(name, error))
+    },
     onFailure(message) {
       warn(message)
       rollbacks.isChanged = true
@@ -149,18 +151,18 @@ export async function startGroupHost<Group extends HostedGroup>(
   const stopChecks = environment.every(CHECK_MS, () => {
     replicas.check()
     if (rollbacks.isChanged)
-      saving ??= rollbacks.save().then(
-        () => void (saving = null),
-        (error: Error) => void stop(error),
-      )
+      saving ??= rollbacks.save().then(() => {
+        saving = null
+      }, stop)
   })
 
   let closing: Promise<void> | null = null
   let reportStop: (cause: Error | null) => void
   const stopped = new Promise<Error | null>((resolve) => (reportStop = resolve))
 
-  function stop(cause: Error | null): Promise<void> {
-    if (closing !== null) return closing
+  /** `stopped` resolves when everything is released. */
+  function stop(cause: Error | null): void {
+    if (closing !== null) return
     const description = cause === null ? 'was closed' : `has stopped: ${cause.message}`
     closing = Promise.resolve().then(() => release(cause))
     stopping.abort(
@@ -168,7 +170,11 @@ export async function startGroupHost<Group extends HostedGroup>(
     )
     stopChecks()
     if (cause !== null) warn(`the group host ${description}`)
-    return closing
+  }
+
+  async function close(): Promise<void> {
+    stop(null)
+    await closing
   }
 
   async function release(cause: Error | null): Promise<void> {
@@ -187,7 +193,7 @@ export async function startGroupHost<Group extends HostedGroup>(
 
   function stopAfterRollback(): void {
     if (rollbacks.rollback !== undefined && closing === null)
-      void stop(rollbackError(id, rollbacks.rollback))
+      stop(rollbackError(id, rollbacks.rollback))
   }
 
   try {
@@ -199,7 +205,7 @@ export async function startGroupHost<Group extends HostedGroup>(
     await rollbacks.save()
     await network.start()
   } catch (error) {
-    await stop(null)
+    await close()
     throw error
   }
   for (const replica of replicas.values())
@@ -269,8 +275,8 @@ export async function startGroupHost<Group extends HostedGroup>(
     },
     status: () => statusOf(replicas.values(), shared, budgets),
     stopped,
-    close: () => stop(null),
-    [Symbol.asyncDispose]: () => stop(null),
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }
 

@@ -117,9 +117,10 @@ export class Moves<Group extends HostedGroup> {
       }),
     )
     this.#running.set(request.id, moving)
-    void moving
+    const expiring = moving
       .then(() => sleep(shared.environment, OUTCOME_MS, signal))
       .then(() => this.#running.delete(request.id))
+    this.#context.spawn(name, expiring)
     return moving
   }
 

@@ -176,9 +176,9 @@ export class Replica<Group extends HostedGroup> {
     await this.stop()
   }
 
-  /** Starts the node, unless it is running or starting. Rejects with the failure. */
-  start(first: FirstStart = {}): Promise<Group> {
-    if (this.#run !== null) return this.#run.started
+  /** Starts the node, unless it is running or starting. `get` has the outcome. */
+  start(first: FirstStart = {}): void {
+    if (this.#run !== null) return
     const { shared, signal } = this.#context
     shared.pacer.cancel(this.name)
     this.#cancelRetry?.()
@@ -199,14 +199,13 @@ export class Replica<Group extends HostedGroup> {
     // The host reports the failure itself, so a caller need not.
     started.catch(() => {})
     this.#run = { transport, stopping, started, ended }
-    return started
   }
 
   /** Starts a stored replica, or completes an interrupted deletion, unless a retry is scheduled. */
   resume(): void {
     if (this.#run !== null || this.#cancelRetry !== null) return
     const resuming = this.change(async () => {
-      if (this.isLive && this.#cancelRetry === null) void this.start()
+      if (this.isLive && this.#cancelRetry === null) this.start()
       else if (!this.isLive && this.hasStorage)
         await this.discard({ ...this.record, state: 'gone' })
     })
@@ -220,7 +219,8 @@ export class Replica<Group extends HostedGroup> {
     const run = await this.change(async () => {
       if (!this.isLive) return undefined
       if (this.#run === null && this.failure !== null) throw this.failure
-      return { started: this.start() }
+      this.start()
+      return this.#run
     })
     return await run?.started
   }
@@ -258,24 +258,24 @@ export class Replica<Group extends HostedGroup> {
   ): Promise<void> {
     const { environment } = this.#context.shared
     const startMs = environment.now()
-    let cause: unknown = null
+    let cause: Error | null = null
     let isRemoved = false
     try {
       const group = await starting
       this.group = group
       this.failure = null
-      cause = await new Promise((resolve) => {
+      cause = await new Promise<Error | null>((resolve) => {
         if (signal.aborted) resolve(null)
         signal.addEventListener('abort', () => resolve(null))
-        void group.node.stopped.then(resolve)
+        group.node.stopped.then(resolve, resolve)
       })
       this.group = null
       isRemoved = cause instanceof RaftError && cause.code === 'REMOVED'
       await closeGroup(group)
     } catch (error) {
-      cause ??= error
+      cause ??= error as Error
     }
-    await release().catch((error: unknown) => (cause ??= error))
+    await release().catch((error: Error) => (cause ??= error))
     this.#run = null
     if (environment.now() - startMs > MAX_RETRY_MS) this.#retryMs = MIN_RETRY_MS
     if (!signal.aborted) return isRemoved ? this.#handleRemoval() : this.#handleStop(cause)
@@ -291,7 +291,7 @@ export class Replica<Group extends HostedGroup> {
     this.#context.spawn(name, discarding)
   }
 
-  #handleStop(cause: unknown): void {
+  #handleStop(cause: Error | null): void {
     const { name } = this
     if (cause instanceof LostLogError)
       this.#context.onRollback(inGroup(name, 'its leader has seen entries that it lacks'))

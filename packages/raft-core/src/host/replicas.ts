@@ -145,7 +145,7 @@ export class Replicas<Group extends HostedGroup> {
         [report],
       )
       const isBootstrapping = isInitial && identity.cluster === null
-      void replica.start(
+      replica.start(
         isBootstrapping ? { membership: bootstrapMembership(peers) } : { contacts: peers },
       )
     })
@@ -191,7 +191,7 @@ export class Replicas<Group extends HostedGroup> {
     return this.change(name, async (replica) => {
       if (replica.record.generation >= 0) return
       await replica.create({ generation: 0, state: 'live', predatesHost: true })
-      void replica.start()
+      replica.start()
     })
   }
 

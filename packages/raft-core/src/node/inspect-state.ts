@@ -12,7 +12,7 @@ import { durableAdapter } from './snapshots/durable-state.ts'
 import { memoryAdapter } from './snapshots/memory-state.ts'
 import { indexOf, type Inspection, type StateAdapter } from './snapshots/state-snapshots.ts'
 import { syncedAdapter } from './snapshots/synced-state.ts'
-import { isSynced } from './sync-point.ts'
+import { isSynced } from './snapshots/sync-point.ts'
 
 /** @internal */
 export interface InspectedState<Result> {

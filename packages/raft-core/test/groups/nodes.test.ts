@@ -274,11 +274,9 @@ test('large commands of many groups stay within twice maxQueuedBytes', async () 
   const nodes = []
   for (let group = 0; group < 20; group++) nodes.push(await a.start(`${group}`))
   const outcomes = await Promise.all(
-    nodes.map((node) =>
-      node.propose(new Uint8Array(30_000)).catch((error: Error) => error.message),
-    ),
+    nodes.map((node) => node.propose(new Uint8Array(30_000)).then(() => 'applied', String)),
   )
-  expect(outcomes.filter((message) => !String(message).includes('maxQueuedBytes'))).toHaveLength(4)
+  expect(outcomes.filter((message) => !message.includes('maxQueuedBytes'))).toHaveLength(4)
 })
 
 test("a node's warnings name its group", async () => {

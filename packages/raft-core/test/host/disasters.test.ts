@@ -94,7 +94,7 @@ test('the directory of another process is rejected', async () => {
 })
 
 test('one start at a wrong location does not condemn the right directory', async () => {
-  const hosts = new Hosts([...'abcd'])
+  const hosts = new Hosts([...ABC, 'd'])
   for (const id of ABC) await hosts.start(id)
   await hosts.at('a').create('room', ABC)
   await hosts.write('a', 'room', 'first')
@@ -184,7 +184,7 @@ describe('a backup', () => {
 
 describe('recover', () => {
   test('continues a group after the loss of a majority, on its most recent survivor', async () => {
-    const hosts = await withRoom('abcdef', [...'abcde'])
+    const hosts = await withRoom('abcdef', [...ABC, 'd', 'e'])
     await hosts.stop('b')
     await hosts.write('a', 'room', 'second')
     await hosts.stop('cde')

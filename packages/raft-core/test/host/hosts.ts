@@ -86,7 +86,7 @@ export class Hosts {
 
   /** Starts a process for each letter. */
   static async start(ids: string, options: Options = {}): Promise<Hosts> {
-    const hosts = new Hosts([...ids])
+    const hosts = new Hosts(ids.split(''))
     for (const id of ids) await hosts.start(id, options)
     return hosts
   }
@@ -121,7 +121,7 @@ export class Hosts {
   }
 
   async stop(ids: string): Promise<void> {
-    await Promise.all([...ids].map((id) => this.#hosts.get(id)?.close()))
+    await Promise.all(ids.split('').map(async (id) => await this.#hosts.get(id)?.close()))
   }
 
   async write(id: string, name: string, value: string): Promise<void> {

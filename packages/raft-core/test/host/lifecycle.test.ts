@@ -43,7 +43,7 @@ describe('create', () => {
     ['d', 'd'],
   ])('on %s rejects the other members %s', async (id, members) => {
     const hosts = await withRoom('abcd')
-    await expect(hosts.at(id).create('room', [...members])).rejects.toMatchObject({
+    await expect(hosts.at(id).create('room', members.split(''))).rejects.toMatchObject({
       code: 'MEMBERSHIP_CHANGE_REFUSED',
       message: expect.stringMatching(/^group "room": .*exists/),
     })

@@ -7,7 +7,7 @@ import {
   loadSyncPoint,
   replayToSyncPoint,
   type SyncedStateMachine,
-} from '../sync-point.ts'
+} from './sync-point.ts'
 import { withClusterId } from './durable-state.ts'
 import { discardSnapshot, indexAfterRestore, MemoryState, restoreSnapshot } from './memory-state.ts'
 import type { StateReader } from './state-reader.ts'

@@ -2,19 +2,19 @@
  * A sync point records how far a state machine has synced its own database. The log can be compacted
  * up to that point without a snapshot. It also identifies the node that owns the database.
  */
-import { checkInteger } from '../checks.ts'
+import { checkInteger } from '../../checks.ts'
 import {
   type DurableSnapshotMeta,
   type DurableStateMachine,
   isDurable,
-} from '../contracts/durable-state-machine.ts'
-import type { StateMachine } from '../contracts/state-machine.ts'
-import type { Storage, Stored } from '../contracts/storage.ts'
-import { RaftError } from '../errors.ts'
-import type { LogIndex, NodeId } from '../types.ts'
-import { checkMembership } from './arguments.ts'
-import { checkStateOwner } from './owner.ts'
-import { lastIndexWith } from './snapshots/state-snapshots.ts'
+} from '../../contracts/durable-state-machine.ts'
+import type { StateMachine } from '../../contracts/state-machine.ts'
+import type { Storage, Stored } from '../../contracts/storage.ts'
+import { RaftError } from '../../errors.ts'
+import type { LogIndex, NodeId } from '../../types.ts'
+import { checkMembership } from '../arguments.ts'
+import { checkStateOwner } from '../owner.ts'
+import { lastIndexWith } from './state-snapshots.ts'
 
 const FORMAT = 1
 const REPLAY_BYTES = 1 << 20
