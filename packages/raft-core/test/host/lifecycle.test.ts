@@ -404,3 +404,22 @@ describe('with a process that has no host', () => {
     )
   })
 })
+
+test('a removed replica that is stopped while it closes causes no warning', async () => {
+  const hosts = await withRoom('abc')
+  await hosts.stop('c')
+  let finishClosing: (() => void) | undefined
+  const host = await hosts.start('c', {
+    start: async (options, name) => ({
+      ...(await startRoom(options, name)),
+      close: () => new Promise<void>((resolve) => (finishClosing = resolve)),
+    }),
+  })
+  await hosts.read('c', 'room')
+  await hosts.at('a').move('room', { from: 'c' })
+  await until(() => finishClosing !== undefined)
+  const closing = host.close()
+  finishClosing?.()
+  await closing
+  expect(hosts.warnings).toEqual([])
+})
