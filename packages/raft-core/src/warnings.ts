@@ -24,6 +24,10 @@ export function inGroup(name: string, message: string): string {
   return `group ${JSON.stringify(name)}: ${message}`
 }
 
+export function namesGroup(name: string, message: string): boolean {
+  return message.startsWith(inGroup(name, ''))
+}
+
 /**
  * Emits one warning that names every unknown option, and returns the known options. Unknown options
  * are not rejected, because programs may pass one configuration object to several functions.

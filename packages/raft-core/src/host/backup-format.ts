@@ -10,7 +10,6 @@ import {
   NOTHING_HELD,
   prepend,
   verified,
-  watchFailure,
   withChecksum,
 } from '../node/snapshots/snapshot-stream.ts'
 import type { Position } from '../types.ts'
@@ -31,27 +30,21 @@ export function encodeBackup(
 /** Passes the snapshot to `use`. Reading its chunks throws a RangeError if the backup is corrupt. */
 export async function decodeBackup(
   backup: AsyncIterable<Uint8Array>,
-  signal: AbortSignal,
   use: (position: Position, chunks: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
-  const input = watchFailure(measured(backup, { bytes: 0 }), signal)
   const corrupt = (): Error =>
     new RangeError('the backup is corrupt or incomplete; nothing was restored')
-  const source = verified(input.chunks, { ...NOTHING_HELD }, corrupt)
-  try {
-    let start: Uint8Array = new Uint8Array()
-    while (start.length < HEADER_BYTES) {
-      const next = await source.next()
-      if (next.done === true) throw corrupt()
-      start = joined([start, next.value])
-    }
-    const header = new Reader(start)
-    if (new TextDecoder().decode(header.raw(MAGIC.length)) !== MAGIC)
-      throw new RangeError(
-        'this is not the backup of a group, or is from a later release; nothing was restored',
-      )
-    await use(readPosition(header), prepend(start.subarray(HEADER_BYTES), source))
-  } finally {
-    input.close()
+  const source = verified(measured(backup, { bytes: 0 }), { ...NOTHING_HELD }, corrupt)
+  let start: Uint8Array = new Uint8Array()
+  while (start.length < HEADER_BYTES) {
+    const next = await source.next()
+    if (next.done === true) throw corrupt()
+    start = joined([start, next.value])
   }
+  const header = new Reader(start)
+  if (new TextDecoder().decode(header.raw(MAGIC.length)) !== MAGIC)
+    throw new RangeError(
+      'this is not the backup of a group, or is from a later release; nothing was restored',
+    )
+  await use(readPosition(header), prepend(start.subarray(HEADER_BYTES), source))
 }

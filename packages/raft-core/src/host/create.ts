@@ -71,7 +71,7 @@ function checkMembers(
   if (!hasMembers(state) || !state.isInitial) return
   const existing = state.peers.map(({ id }) => processOf(id))
   if (existing.length === members.length && members.every(({ id }) => existing.includes(id))) return
-  const conflict = `it also exists with the members ${existing.join(', ')}`
+  const conflict = `it already exists with the members ${existing.join(', ')}`
   throw isCreated
     ? new RaftError(
         'OUTCOME_UNKNOWN',

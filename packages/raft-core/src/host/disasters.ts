@@ -4,7 +4,7 @@ import { processOf } from '../groups/replica-id.ts'
 import { importSnapshot } from '../node/bootstrap-from-state.ts'
 import { RECOVERY_TERM_STEP, recoverCluster } from '../node/recover-cluster.ts'
 import type { Waiting } from '../node/requests.ts'
-import { untilAborted } from '../node/snapshots/snapshot-stream.ts'
+import { prefetchFirst, untilAborted, watchFailure } from '../node/snapshots/snapshot-stream.ts'
 import { AbortScope } from '../waiting.ts'
 import { decodeBackup, encodeBackup } from './backup-format.ts'
 import type { HostedGroup, RecoverGroupOptions, RestoreGroupOptions } from './contract.ts'
@@ -37,8 +37,18 @@ export async function restoreGroup<Group extends HostedGroup>(
   backup: AsyncIterable<Uint8Array>,
   { firstCommands, signal }: RestoreGroupOptions,
 ): Promise<Group> {
-  const { context, replicas, name } = operation
-  using scope = new AbortScope(context.signal, signal)
+  using scope = new AbortScope(operation.context.signal, signal)
+  // A stream that fails before it is read, such as that of a missing file, would crash the process.
+  const input = watchFailure(prefetchFirst(backup), scope.signal)
+  await importBackup(operation, input.chunks, firstCommands).finally(input.close)
+  return await runningGroup(operation)
+}
+
+async function importBackup<Group extends HostedGroup>(
+  { context, replicas, name }: Operation<Group>,
+  backup: AsyncIterable<Uint8Array>,
+  firstCommands: RestoreGroupOptions['firstCommands'],
+): Promise<void> {
   const survey = await replicas.survey(name)
   await replicas.change(name, async (replica) => {
     const reports = new Map(survey).set(context.id, { ...replica.record, replica: null })
@@ -50,7 +60,7 @@ export async function restoreGroup<Group extends HostedGroup>(
     try {
       await using storage = context.disk.group(name, { createIfMissing: false })
       await storage.load()
-      await decodeBackup(backup, scope.signal, ({ term, index }, chunks) =>
+      await decodeBackup(backup, ({ term, index }, chunks) =>
         importSnapshot(storage, chunks, {
           peer: { ...context.self(), id: replica.id },
           // A term that serves as a fencing token must not repeat.
@@ -65,7 +75,6 @@ export async function restoreGroup<Group extends HostedGroup>(
     }
     await replica.save({ ...replica.record, state: 'live' })
   })
-  return await runningGroup(operation)
 }
 
 export async function recoverGroup<Group extends HostedGroup>(
@@ -93,6 +102,11 @@ export async function recoverGroup<Group extends HostedGroup>(
         ...recovery,
         ...(opened && { stateMachine: opened.stateMachine }),
       }).finally(() => opened?.close())
+    } catch (cause) {
+      if (!(cause instanceof RaftError && cause.code === 'STATE_MISSING') || options.openState)
+        throw cause
+      const advice = "the log is incomplete without the state machine's files: pass openState"
+      throw new RaftError('STATE_MISSING', `it was not recovered, because ${advice}`, { cause })
     } finally {
       replica.start()
     }

@@ -14,7 +14,13 @@ import { processOf } from '../groups/replica-id.ts'
 import { share } from '../groups/shared-transport.ts'
 import { checkWaiting, idFrom, peersFrom } from '../node/arguments.ts'
 import type { NodeId, Peer } from '../types.ts'
-import { describeUnknownOption, emitWarning, inGroup, warnUnknownOptions } from '../warnings.ts'
+import {
+  describeUnknownOption,
+  emitWarning,
+  inGroup,
+  namesGroup,
+  warnUnknownOptions,
+} from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { GroupHost, GroupHostOptions, HostedGroup, Move } from './contract.ts'
 import { backUpGroup, recoverGroup, restoreGroup } from './disasters.ts'
@@ -230,6 +236,7 @@ export async function startGroupHost<Group extends HostedGroup>(
     create: (name, members) =>
       run(name, (operation) => {
         checkArray('members', members)
+        for (const [at, member] of members.entries()) idFrom(`members[${at}]`, member)
         if (!members.includes(id) || new Set(members).size < members.length)
           throw new RangeError(`members must list distinct processes, including this one (${id})`)
         return createGroup(
@@ -259,12 +266,14 @@ export async function startGroupHost<Group extends HostedGroup>(
         if (!(Symbol.asyncIterator in Object(backup)))
           throw wrongType('backup', 'an async iterable', backup)
         checkWaiting(how)
+        checkNames(how, ['firstCommands', 'signal'])
         checkOptional(how, { firstCommands: 'function' })
         return restoreGroup(operation, backup, how)
       }),
     recover: (name, how = {}) =>
       run(name, (operation) => {
         checkObject('options', how)
+        checkNames(how, ['firstCommands', 'openState'])
         checkOptional(how, { firstCommands: 'function', openState: 'function' })
         return recoverGroup(operation, how)
       }),
@@ -301,17 +310,23 @@ function processesFrom(peers: readonly Peer[]): readonly Peer[] {
       throw new RangeError(
         `the id of a process has at most ${MAX_ID_BYTES} bytes, and does not end with ~ and a number: ${JSON.stringify(id)}`,
       )
+  if (new Set(processes.map(({ id }) => id)).size < processes.length)
+    throw new RangeError('peers must list each process only once')
   return processes
+}
+
+/** A call that cannot be undone must not ignore a misspelt option. */
+function checkNames(options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, known))
 }
 
 /** A misspelt or undefined `to` must not turn a move into a removal. */
 function moveFrom(move: Move): Move {
   checkObject('move', move)
-  for (const [key, process] of Object.entries(move)) {
-    if (key !== 'from' && key !== 'to')
-      throw new TypeError(describeUnknownOption(key, ['from', 'to']))
-    idFrom(key, process)
-  }
+  checkNames(move, ['from', 'to'])
+  for (const [key, process] of Object.entries(move)) idFrom(key, process)
+  if (Object.keys(move).length === 0) throw new RangeError('a move needs from, to or both')
   if (move.from !== move.to) return { ...move }
   throw new RangeError(
     'from and to must differ. To rebuild a replica, remove it, and then add it again',
@@ -319,7 +334,7 @@ function moveFrom(move: Move): Move {
 }
 
 function findProcess(peers: readonly Peer[], id: NodeId): Peer {
-  const peer = peers.find((each) => each.id === idFrom('the id of a process', id))
+  const peer = peers.find((each) => each.id === id)
   if (peer === undefined)
     throw new RangeError(`peers does not list the process ${JSON.stringify(id)}`)
   return peer
@@ -335,7 +350,7 @@ function rollbackError(id: NodeId, evidence: string): RaftError {
 }
 
 function withGroup(name: string, error: unknown): unknown {
-  if (!(error instanceof RaftError) || error.message.startsWith(inGroup(name, ''))) return error
+  if (!(error instanceof RaftError) || namesGroup(name, error.message)) return error
   return new RaftError(error.code, inGroup(name, error.message), {
     leader: error.leader,
     cause: error,

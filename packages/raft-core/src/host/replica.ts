@@ -6,7 +6,7 @@ import { formatReplicaId } from '../groups/replica-id.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
 import type { NodeId } from '../types.ts'
 import { AbortScope } from '../waiting.ts'
-import { inGroup } from '../warnings.ts'
+import { inGroup, namesGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { GroupOptions, HostedGroup } from './contract.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
@@ -222,7 +222,13 @@ export class Replica<Group extends HostedGroup> {
       this.start()
       return this.#run
     })
-    return await run?.started
+    try {
+      return await run?.started
+    } catch (error) {
+      if (!(error instanceof RaftError) || error !== run?.stopping.signal.reason) throw error
+      // A change, such as a deletion, has interrupted the start.
+      return await this.get()
+    }
   }
 
   async #startNode(
@@ -238,7 +244,8 @@ export class Replica<Group extends HostedGroup> {
         // A replica without data learns its leader's address from the leader.
         contacts: [{ id: this.id, address }],
         leaderPriority: leaderPriorityOf(this.name, id),
-        onWarning: warn,
+        onWarning: (message) =>
+          warn(namesGroup(this.name, message) ? message : inGroup(this.name, message)),
         ...own,
       },
       this.name,
@@ -300,7 +307,7 @@ export class Replica<Group extends HostedGroup> {
       this.#fail(
         cause,
         `this replica has failed (${String(cause)}). Other groups are not affected. If its data is ` +
-          'damaged and the other members are healthy, rebuild it with move: first remove it, and then add it again',
+          'corrupt and the other members are healthy, rebuild it with move: first remove it, and then add it again',
       )
   }
 

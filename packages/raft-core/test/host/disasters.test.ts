@@ -133,6 +133,31 @@ test('allowRollback starts directories that were all restored from copies', asyn
 })
 
 describe('a backup', () => {
+  test('is read immediately, so that a file stream has an error listener, and is always closed', async () => {
+    const hosts = await withRoom()
+    const steps: string[] = []
+    async function* file() {
+      try {
+        steps.push('opened')
+        yield text('backup')
+      } finally {
+        steps.push('closed')
+      }
+    }
+    const restoring = hosts.at('a').restore('room', file())
+    expect(steps).toEqual(['opened'])
+    await expect(restoring).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+    await until(() => steps.includes('closed'))
+  })
+
+  test('is not restored with a misspelt option', async () => {
+    const hosts = await withRoom()
+    const options = { firstCommand: () => [] } as object
+    const restoring = hosts.at('a').restore('copy', hosts.at('a').backup('room'), options)
+    await expect(restoring).rejects.toThrow('firstCommands')
+    await expect(hosts.at('a').recover('room', options)).rejects.toThrow('firstCommands')
+  })
+
   test('that is being restored reserves its name', async () => {
     const hosts = await withRoom()
     const backup = await collect(hosts.at('a').backup('room'))

@@ -158,7 +158,8 @@ describe('move', () => {
     [{ from: 'a', to: 'b' }, /already a voter/],
     [{ from: 'a', to: undefined }, /to must be a string/],
     [{ from: 'a', too: 'd' }, /did you mean to/],
-    [{}, /must differ/],
+    [{}, /needs from, to or both/],
+    [{ from: 'a', to: 'a' }, /must differ/],
   ])('rejects %j', async (move, reason) => {
     const hosts = await withRoom('abcd')
     await expect(hosts.at('a').move('room', move as never)).rejects.toThrow(reason)
@@ -293,6 +294,17 @@ describe('delete', () => {
     await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
     hosts.network.heal()
     await until(() => hosts.storing('room') === '')
+  })
+
+  test('does not fail a get that waits for the start of an obsolete replica', async () => {
+    const hosts = await withRoom('abc')
+    await hosts.stop('c')
+    await hosts.at('a').delete('room')
+    await hosts.at('a').create('room', ABC)
+    await hosts.start('c', {
+      start: (options, name) => pass(5000).then(() => startRoom(options, name)),
+    })
+    expect(await hosts.at('c').get('room')).toBeUndefined()
   })
 
   test('lets deleteState call the host', async () => {
