@@ -3,11 +3,18 @@ import { Invariants } from '../harness/invariants.ts'
 import { succeeds } from '../harness/requests.ts'
 import { encodeWrite } from '../harness/sequence-machine.ts'
 import type { World } from '../operator/world.ts'
-import type { Deployment } from './deployment.ts'
 import { type Host, RECOVERY_TIMEOUTS, type Replica } from './host.ts'
 
 /** The groups' write numbers must differ, so that a command in the wrong group is noticed. */
 const WRITES_PER_GROUP = 2_000
+
+/** The parts of the deployment that a group uses. */
+interface Deployment {
+  readonly world: World
+  readonly hosts: readonly Host[]
+  readonly groups: Set<Group>
+  created: number
+}
 
 /** A group as its application sees it. A name that is used again belongs to a new `Group`. */
 export class Group {
@@ -137,9 +144,10 @@ export class Group {
     this.#exists = false
     await this.#retry('delete', '', callers, (host) => host.delete(name))
     for (const { id, replicas } of this.members) {
-      const reading = succeeds(replicas.get(name)?.node.read()).then((isServed) => {
-        if (isServed) this.#world.violated('deletion is permanent', `${name} serves on ${id}`)
-      })
+      const reading = succeeds(replicas.get(name)?.node.read()).then(
+        (isServed) =>
+          isServed && this.#world.violated('deletion is permanent', `${name} serves on ${id}`),
+      )
       this.#world.spawn(reading)
     }
   }

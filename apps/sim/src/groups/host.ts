@@ -181,10 +181,11 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
     world.record('group: start', label)
     const replica = { node, machine, priority: options.leaderPriority ?? 1 }
     replicas.set(name, replica)
-    void node.stopped.then((cause) => {
+    const noteStop = (cause: Error | null): void => {
       world.record('group: stop', `${label}: ${String(cause)}`)
       replicas.delete(name)
-    })
+    }
+    world.spawn(node.stopped.then(noteStop))
     return replica
   }
 
