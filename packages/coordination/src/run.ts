@@ -125,7 +125,8 @@ function reportFailure(
 ): RunOutcome {
   const failed = `the run scheduled for ${tick.toISOString()} failed`
   if (signal.aborted || !isRepeatable) {
-    if (!isAbortOf(signal, error)) report(failed, error)
+    const what = signal.aborted ? `${failed} after it was interrupted` : failed
+    if (!isAbortOf(signal, error)) report(what, error)
     return 'interrupted'
   }
   if (retry && attempt < maxAttempts) {

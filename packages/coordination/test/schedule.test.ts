@@ -176,7 +176,9 @@ test('schedule rejects invalid retry and timeoutMs options', async () => {
 test('an onError that throws does not end the schedule before its overdue run', async () => {
   const world = virtualWorld()
   const cluster = await VirtualCluster.start(world)
-  onTestFinished(() => cluster.stop())
+  onTestFinished(async () => {
+    await cluster.stop()
+  })
   const onError = (error: Error): never => {
     throw error
   }
