@@ -153,13 +153,10 @@ export async function startGroupHost<Group extends HostedGroup>(
   const replicas = new Replicas(context, requests, stored.groups)
   const moves = new Moves(context, replicas, requests)
 
-  let saving: Promise<void> | null = null
+  let saving: Promise<unknown> | null = null
   const stopChecks = environment.every(CHECK_MS, () => {
     replicas.check()
-    if (rollbacks.isChanged)
-      saving ??= rollbacks.save().then(() => {
-        saving = null
-      }, stop)
+    if (rollbacks.isChanged) saving ??= rollbacks.save().then(() => (saving = null), stop)
   })
 
   let closing: Promise<void> | null = null

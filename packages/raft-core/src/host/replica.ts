@@ -313,6 +313,8 @@ export class Replica<Group extends HostedGroup> {
 
   async #deleteData(): Promise<void> {
     if (!this.hasStorage) return
+    // Each early attempt would double the delay of the scheduled one.
+    if (this.#cancelRetry !== null && this.failure !== null) throw this.failure
     try {
       await this.#context.options.deleteState?.(this.name)
       await this.#context.disk.delete(this.name)

@@ -307,6 +307,15 @@ describe('delete', () => {
     expect(await hosts.at('c').get('room')).toBeUndefined()
   })
 
+  test('does not call a failing deleteState again before its delay has passed', async () => {
+    const hosts = new Hosts(['a'])
+    let calls = 0
+    await hosts.start('a', { deleteState: () => Promise.reject(new Error(`failure ${++calls}`)) })
+    await hosts.at('a').create('room', ['a'])
+    await hosts.at('a').delete('room')
+    await expect(hosts.at('a').create('room', ['a'])).rejects.toThrow('failure 1')
+  })
+
   test('lets deleteState call the host', async () => {
     const hosts = new Hosts(['a'])
     const seen: unknown[] = []

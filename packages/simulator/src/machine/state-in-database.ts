@@ -121,7 +121,8 @@ export class StateInDatabase {
 
   /** Whether a node that failed to start had a valid reason. */
   handleRejection(error: unknown): boolean {
-    if (!(error instanceof RaftError) || error.code !== 'WRONG_STORAGE' || !this.isLate) return false
+    if (!(error instanceof RaftError) || error.code !== 'WRONG_STORAGE' || !this.isLate)
+      return false
     this.isUnusable ||= this.database.current.storedIndex > this.#parts.disk.lastPosition.index
     return this.isUnusable
   }
