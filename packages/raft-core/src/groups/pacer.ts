@@ -3,6 +3,8 @@ import { type Environment, runAfter } from '../environment.ts'
 /** An election takes about a millisecond, so this rate leaves time for the active groups. */
 const STEP_MS = 50
 const TASKS_PER_STEP = 20
+/** A step that is later than this shows that the process is overloaded, and runs one background task. */
+const MAX_LAG_MS = 25
 /** The number of groups that background tasks may keep active. */
 const MAX_ACTIVE = 500
 /** A group that has not paused by then is busy by itself, and no longer counts. */
@@ -19,6 +21,7 @@ export class Pacer {
   /** When the task of each active group ran, oldest first. */
   readonly #active = new Map<string, number>()
   #tasksLeft = TASKS_PER_STEP
+  #backgroundLeft = TASKS_PER_STEP
   #stopTimer: (() => void) | null = null
 
   constructor(environment: Environment) {
@@ -52,8 +55,10 @@ export class Pacer {
   }
 
   #startTimer(): void {
+    const dueMs = this.#environment.now() + STEP_MS
     this.#stopTimer = runAfter(this.#environment, STEP_MS, () => {
       this.#tasksLeft = TASKS_PER_STEP
+      this.#backgroundLeft = this.#environment.now() - dueMs > MAX_LAG_MS ? 1 : TASKS_PER_STEP
       this.#stopTimer = null
       if (this.#urgent.size + this.#background.size === 0) return
       this.#startTimer()
@@ -70,12 +75,16 @@ export class Pacer {
     for (const queue of [this.#urgent, this.#background])
       for (const [group, task] of queue) {
         if (this.#tasksLeft === 0) return
-        if (queue === this.#background && this.#active.size >= MAX_ACTIVE) return
+        if (queue === this.#background && !this.#takeBackgroundTurn()) return
         this.#tasksLeft -= 1
         queue.delete(group)
         this.#active.delete(group)
         this.#active.set(group, nowMs)
         task()
       }
+  }
+
+  #takeBackgroundTurn(): boolean {
+    return this.#active.size < MAX_ACTIVE && this.#backgroundLeft-- > 0
   }
 }
