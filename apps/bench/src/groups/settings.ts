@@ -23,7 +23,7 @@ export const SECONDS: Readonly<
   idle: 10,
   /** A wait for the groups ends after this long without progress, or at the limit. */
   stall: 20,
-  limit: integersIn('CORACLE_BENCH_LIMIT_SECONDS')?.[0] ?? 180,
+  limit: integersIn('CORACLE_BENCH_LIMIT_SECONDS')?.[0] ?? 300,
 }
 
 export function chosenSizes(fallback: readonly number[]): readonly number[] {
