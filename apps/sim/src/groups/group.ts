@@ -100,7 +100,10 @@ export class Group {
       await this.#world.eventually(`${name} has a new replica`, () => isOver || isAdded())
       cancel.abort()
       await outcome
-      if (!isAdded()) await moving
+      if (isAdded()) return
+      // A replica from an overwritten change blocks the move until it starts, and shows that it is empty.
+      to.failing.delete(name)
+      await moving
     })
     await this.move(to, null)
     to.failing.delete(name)

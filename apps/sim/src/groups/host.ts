@@ -39,7 +39,10 @@ export const RECOVERY_TIMEOUTS = 200
 /** Makes a snapshot consist of several chunks. */
 const STATE_BYTES = 4_500
 const INJECTED = 'an injected failure'
-const EXPECTED_WARNING = new RegExp(`${INJECTED}|the temporary directory is full`)
+/** The last one is correct if an initial member starts late, and a partition hides the leader. */
+const EXPECTED_WARNING = new RegExp(
+  `${INJECTED}|the temporary directory is full|does not bootstrap the group`,
+)
 /** The keys of a group's data start with `d` and the group's number. */
 const DATA_KEY = /^64.{16}/
 

@@ -19,9 +19,7 @@ export async function createGroup<Group extends HostedGroup>(
 ): Promise<Group> {
   const { context, replicas, name } = operation
   await replicas.get(name)?.get()
-  // A replica without a leader may belong to a group that was deleted while this process was down.
-  const own = replicas.reportOn(name).replica
-  if ((!hasMembers(own) || own.leader === null) && (await bootstrap(operation, members))) {
+  if (await bootstrap(operation, members)) {
     await replicas.get(name)?.get()
     const others = members.filter(({ id }) => id !== context.id)
     const reports = await Promise.all(others.map(({ id }) => replicas.exchange(name, id)))
@@ -37,7 +35,8 @@ async function bootstrap<Group extends HostedGroup>(
   { context, replicas, name }: Operation<Group>,
   members: readonly Peer[],
 ): Promise<boolean> {
-  // The survey creates the replica if the group exists, and this process is a member.
+  // The survey creates the replica if the group exists, and this process is a member. It also deletes a
+  // replica whose deletion this process has missed.
   const survey = await replicas.survey(name)
   return await replicas.change(name, async (replica) => {
     const reports = new Map(survey).set(context.id, replicas.reportOn(name))

@@ -1,18 +1,23 @@
 import type { CatalogEntry } from '../contracts/group-catalog.ts'
 import { RaftError } from '../errors.ts'
 import type { Contact } from '../groups/dispatcher.ts'
-import { parseReplicaId, processOf } from '../groups/replica-id.ts'
-import { bootstrapMembership, type NodeId } from '../types.ts'
+import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
+import { bootstrapMembership, type NodeId, type Peer } from '../types.ts'
 import { AbortScope, sleep } from '../waiting.ts'
 import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
 import { Replica } from './replica.ts'
 import {
+  asRemoved,
   findEnd,
   findInvitation,
+  findRenamedMembers,
   findUnconfirmed,
+  generationAmong,
   type GroupRecord,
+  identityOf,
+  isBlank,
   NO_RECORD,
   type Report,
   type Survey,
@@ -126,14 +131,17 @@ export class Replicas<Group extends HostedGroup> {
     if (this.#recordOf(name).state === 'importing') return
     await this.#awaitStart(name)
     await this.change(name, async (replica) => {
-      const end = findEnd(id, { record: replica.record, own: replica.identity }, report)
+      const end = findEnd(id, replica, report)
       if (end !== null) await replica.discard(end)
+      const renamed = findRenamedMembers(replica.state, report)
+      if (renamed !== null) return await this.#bootstrapAgain(replica, renamed, report)
       const { record, isLive } = replica
       const generation = findInvitation(id, record, report)
       if (generation < 0 || report.replica === null) return
-      if (isLive ? generation > record.generation : generation <= record.generation)
-        return this.#warnOfObstacle(replica)
-      if (isLive) return
+      if (isLive && generation <= record.generation) return
+      // A blank sender starts again with later generations when it receives this process's report.
+      if (!isLive && generation <= record.generation && isBlank(report.replica)) return
+      if (isLive || generation <= record.generation) return this.#warnOfObstacle(replica)
       const { peers, isInitial, identity } = report.replica
       await replica.create(
         {
@@ -150,6 +158,16 @@ export class Replicas<Group extends HostedGroup> {
       )
     })
     await this.#awaitStart(name)
+  }
+
+  async #bootstrapAgain(replica: Replica<Group>, members: Peer[], report: Report): Promise<void> {
+    const membership = bootstrapMembership(members)
+    const generation = generationAmong(membership.voters)
+    const self = formatReplicaId(this.#context.id, generation)
+    const identity = identityOf(self, membership, { cluster: null, term: 0 })
+    await replica.discard(asRemoved(replica.record))
+    await replica.create({ generation, state: 'live', identity }, [report])
+    replica.start({ membership })
   }
 
   #warnOfObstacle({ name, isLive }: Replica<Group>): void {

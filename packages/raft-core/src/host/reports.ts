@@ -61,6 +61,11 @@ export function hasMembers(state: ReplicaState | null | undefined): state is Rep
   return (state?.peers.length ?? 0) > 0
 }
 
+/** A replica with at most the first entry has acknowledged nothing, so discarding it loses no write. */
+export function isBlank(state: ReplicaState | null): state is ReplicaState {
+  return state !== null && state.last.index <= 1
+}
+
 export const NO_RECORD: GroupRecord = { generation: -1, state: 'gone', deleted: [] }
 const MAX_DELETED = 8
 
@@ -130,28 +135,55 @@ export function awaitedVoters(group: Identity, reports: Survey): readonly NodeId
   return voters.filter((process) => reports.has(process) && !hasDeleted(reports.get(process)))
 }
 
+interface OwnReplica {
+  readonly record: GroupRecord
+  /** Describes a live replica, if possible. */
+  readonly identity: Identity | undefined
+  readonly state: ReplicaState | null
+}
+
 /**
  * Returns the record with which `process` must replace its own, because its replica was removed or the
- * group was deleted. `own` describes a live replica, if possible. Returns null if there is nothing new.
+ * group was deleted. Returns null if there is nothing new.
  */
 export function findEnd(
   process: NodeId,
-  { record, own }: { readonly record: GroupRecord; readonly own: Identity | undefined },
-  { deleted, replica }: Report,
+  { record, identity: own, state }: OwnReplica,
+  report: Report,
 ): GroupRecord | null {
+  const { deleted, replica } = report
   const isLive = record.state !== 'gone'
+  // A blank replica yields to a later generation, of which `create` may not have been able to learn.
+  const isReplaceable = !isLive || isBlank(state)
   const known = isLive ? own : record.left
   // A member that has never started also records the deletion, so that it cannot be invited later.
   const deletion = deleted.find(
     (identity) =>
       (known !== undefined && isSameGroup(known, identity)) ||
-      (!isLive && generationAmong(identity.replicas, process) > record.generation),
+      (isReplaceable && generationAmong(identity.replicas, process) > record.generation),
   )
   if (deletion !== undefined) return withDeleted(record, deletion, process)
   if (!isLive || replica === null) return null
+  if (isReplaceable && findInvitation(process, record, report) > record.generation)
+    return asRemoved(record)
   if (own !== undefined && !isSameGroup(own, replica.identity)) return null
   const isRemoved = replica.removed.includes(formatReplicaId(process, record.generation))
   return isRemoved ? asRemoved(record, replica.identity) : null
+}
+
+/**
+ * A group that was created while no other process responded may have node ids that a deleted group has
+ * used, and those members cannot join. Returns the members with which it must start again, or null.
+ */
+export function findRenamedMembers(state: ReplicaState | null, { deleted }: Report): Peer[] | null {
+  if (!isBlank(state)) return null
+  const used = deleted.flatMap(({ replicas }) => replicas)
+  if (!state.peers.some(({ id }) => used.includes(id))) return null
+  const generation = generationAmong(used) + 1
+  return state.peers.map((peer) => ({
+    ...peer,
+    id: formatReplicaId(processOf(peer.id), generation),
+  }))
 }
 
 export function asRemoved({ generation, deleted }: GroupRecord, left?: Identity): GroupRecord {

@@ -72,6 +72,20 @@ describe('create', () => {
     expect(await hosts.read('c', 'room')).toEqual([])
   })
 
+  test.each([
+    ['alone', 'd'],
+    ['while the others do too', 'bd'],
+  ])('reuses a name on a process that cannot learn of its deletion, %s', async (_, callers) => {
+    const hosts = await withRoom('abcd')
+    await hosts.at('a').delete('room')
+    hosts.network.partition('d')
+    for (const id of callers) await hosts.at(id).create('room', ['b', 'c', 'd'])
+    hosts.network.heal()
+    await pass(20_000)
+    await hosts.write('d', 'room', 'second')
+    expect([await hosts.voters('b', 'room'), hosts.warnings]).toEqual(['b~1,c~1,d~1', []])
+  })
+
   test('does not wait for a silent process, which joins when it returns', async () => {
     const hosts = await Hosts.start('abc')
     hosts.network.partition('c')
