@@ -7,7 +7,8 @@ import { expect, test } from 'vitest'
 
 const built = (name: string): string => join(import.meta.dirname, '../dist', name)
 
-test('the scripted mode finds every message on every process', async () => {
+// The four processes need more than two minutes of CPU time in total.
+test('the scripted mode finds every message on every process', { timeout: 600_000 }, async () => {
   const flags = ['--scripted', `--port=${await freePortRange(2 * MAX_MEMBERS)}`]
   const { ended } = startProgram(process.execPath, [built('main.js'), ...flags])
   const { code, stdout, stderr } = await ended
