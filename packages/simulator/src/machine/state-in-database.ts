@@ -1,4 +1,5 @@
 import {
+  assert,
   type Command,
   type LogIndex,
   RaftError,
@@ -109,14 +110,22 @@ export class StateInDatabase {
     for (const resume of this.#hanging.splice(0)) resume()
   }
 
-  /** Makes the storage run out of space during some copies. */
+  /** Makes the storage run out of space during some copies, and checks each discarded snapshot. */
   withFullDisk(storage: Storage): Storage {
     return wrapStorage(storage, {
       writeSnapshot: (meta, chunks, options) => {
+        if (meta.position.index === 0) this.#checkDiscard()
         const isFull = options?.isDisposable === true && this.injects('no space for a copy')
         return storage.writeSnapshot(meta, isFull ? untilFull(chunks) : chunks, options)
       },
     })
+  }
+
+  /** A crash at this moment would reveal the same bug, but the window is too short to rely on that. */
+  #checkDiscard(): void {
+    const { syncPoint, compactedIndex } = this.#parts.disk
+    const isCovered = (syncPoint?.position.index ?? 0) >= compactedIndex
+    assert(isCovered, 'a snapshot is discarded only after a sync point has replaced it')
   }
 
   /** Whether a node that failed to start had a valid reason. */
