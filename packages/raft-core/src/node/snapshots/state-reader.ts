@@ -48,7 +48,8 @@ export class StateReader {
   }
 
   async *read(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    using ended = new AbortScope(this.#abandoned.signal, this.#stopping)
+    // Not `using`, because some browsers lack `Symbol.dispose`.
+    const ended = new AbortScope(this.#abandoned.signal, this.#stopping)
     const source = chunks[Symbol.asyncIterator]()
     let isDone = false
     this.#isReading = true
@@ -62,15 +63,17 @@ export class StateReader {
         yield next.value
       }
     } finally {
+      ended[Symbol.dispose]()
       if (!isDone) await this.#awaitBriefly(source.return?.())
     }
   }
 
   /** The copy has already failed, so an error from `work` adds nothing. */
   async #awaitBriefly(work: unknown): Promise<void> {
-    using grace = new AbortScope(this.#abandoned.signal)
+    const grace = new AbortScope(this.#abandoned.signal)
     const stopTimer = runAfter(this.#environment, CLOSE_GRACE_MS, () => grace.abort())
     await Promise.allSettled([unlessAborted(Promise.resolve(work), grace.signal)])
     stopTimer()
+    grace[Symbol.dispose]()
   }
 }
