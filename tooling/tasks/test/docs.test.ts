@@ -52,7 +52,7 @@ test('the architecture page lists the handler file for every message type', () =
   expect(missing).toEqual([])
 })
 
-test('the architecture page links to every source directory in kv-server and etcd-api', () => {
+test('the architecture page links to every source directory in raft-core, kv-server and etcd-api', () => {
   const targets = linksOf(read('apps/docs/internals/architecture.md')).map((link) =>
     join('apps/docs/internals', link),
   )
@@ -61,7 +61,8 @@ test('the architecture page links to every source directory in kv-server and etc
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => join(parent, name))
   const parts = ['base', 'console', 'member', 'tools'].map((part) => `apps/kv-server/src/${part}`)
-  const folders = ['apps/kv-server/src', ...parts, 'packages/etcd-api/src'].flatMap(listFolders)
+  const parents = [core, `${core}/node`, 'apps/kv-server/src', ...parts, 'packages/etcd-api/src']
+  const folders = parents.flatMap(listFolders)
   expect(folders.filter((each) => !parts.includes(each) && !targets.includes(each))).toEqual([])
 })
 
