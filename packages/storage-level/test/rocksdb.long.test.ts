@@ -63,12 +63,12 @@ describe.runIf(hasRocksDb)('a group on RocksDB', () => {
   const rocksdb = hasRocksDb ? loadBinding() : {}
   testGroupConformance({ rocksdb }, (path) => new RocksDbEngine(loadBinding(), path, 1 << 20))
 
-  test('deleting a group frees its space', async () => {
+  test('deleting a group of 4 MiB or more frees its space', async () => {
     await using disk = sharedLevelStorage({ location, rocksdb })
     {
       await using storage = disk.group('large')
       await storage.load()
-      for (let index = 1; index <= 400; index++) await append(storage, index)
+      for (let index = 1; index <= 1_500; index++) await append(storage, index)
     }
     await disk.delete('large')
     const data = (await readdir(location)).filter((name) => /\.(sst|blob|log)$/.test(name))
