@@ -12,17 +12,12 @@ import { RaftError } from '../errors.ts'
 import { checkGroupName } from '../groups/records.ts'
 import { processOf } from '../groups/replica-id.ts'
 import { share } from '../groups/shared-transport.ts'
-import { checkWaiting, idFrom, peersFrom } from '../node/arguments.ts'
-import type { NodeId, Peer } from '../types.ts'
-import {
-  describeUnknownOption,
-  emitWarning,
-  inGroup,
-  namesGroup,
-  warnUnknownOptions,
-} from '../warnings.ts'
+import { checkWaiting, idFrom } from '../node/arguments.ts'
+import type { NodeId } from '../types.ts'
+import { emitWarning, inGroup, namesGroup, warnUnknownOptions } from '../warnings.ts'
+import { checkNames, findProcess, moveFrom, processesFrom } from './arguments.ts'
 import type { HostContext } from './context.ts'
-import type { GroupHost, GroupHostOptions, HostedGroup, Move } from './contract.ts'
+import type { GroupHost, GroupHostOptions, HostedGroup } from './contract.ts'
 import { backUpGroup, recoverGroup, restoreGroup } from './disasters.ts'
 import { createGroup } from './create.ts'
 import { deleteGroup } from './delete.ts'
@@ -35,8 +30,6 @@ import { statusOf } from './status.ts'
 
 /** The interval at which the host looks for replicas without a leader, and saves its peers' marks. */
 const CHECK_MS = 1_000
-/** Leaves space for a generation within the 255 bytes of a node id. */
-const MAX_ID_BYTES = 240
 
 const OPTIONS = [
   'transport',
@@ -298,43 +291,6 @@ async function findOwner(
   const [loaded] = await Promise.allSettled([storage.load()])
   const owner = loaded.status === 'fulfilled' ? loaded.value.owner?.node : undefined
   return owner && processOf(owner)
-}
-
-function processesFrom(peers: readonly Peer[]): readonly Peer[] {
-  const processes = peersFrom('peers', peers)
-  for (const { id } of processes)
-    if (processOf(id) !== id || new TextEncoder().encode(id).length > MAX_ID_BYTES)
-      throw new RangeError(
-        `the id of a process has at most ${MAX_ID_BYTES} bytes, and does not end with ~ and a number: ${JSON.stringify(id)}`,
-      )
-  if (new Set(processes.map(({ id }) => id)).size < processes.length)
-    throw new RangeError('peers must list each process only once')
-  return processes
-}
-
-/** A call that cannot be undone must not ignore a misspelt option. */
-function checkNames(options: object, known: readonly string[]): void {
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, known))
-}
-
-/** A misspelt or undefined `to` must not turn a move into a removal. */
-function moveFrom(move: Move): Move {
-  checkObject('move', move)
-  checkNames(move, ['from', 'to'])
-  for (const [key, process] of Object.entries(move)) idFrom(key, process)
-  if (Object.keys(move).length === 0) throw new RangeError('a move needs from, to or both')
-  if (move.from !== move.to) return { ...move }
-  throw new RangeError(
-    'from and to must differ. To rebuild a replica, remove it, and then add it again',
-  )
-}
-
-function findProcess(peers: readonly Peer[], id: NodeId): Peer {
-  const peer = peers.find((each) => each.id === id)
-  if (peer === undefined)
-    throw new RangeError(`peers does not list the process ${JSON.stringify(id)}`)
-  return peer
 }
 
 function rollbackError(id: NodeId, evidence: string): RaftError {

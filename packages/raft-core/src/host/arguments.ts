@@ -1,0 +1,47 @@
+/** Validates the arguments of a host's methods. */
+import { checkObject } from '../checks.ts'
+import { processOf } from '../groups/replica-id.ts'
+import { idFrom, peersFrom } from '../node/arguments.ts'
+import type { NodeId, Peer } from '../types.ts'
+import { describeUnknownOption } from '../warnings.ts'
+import type { Move } from './contract.ts'
+
+/** Leaves space for a generation within the 255 bytes of a node id. */
+const MAX_ID_BYTES = 240
+
+export function processesFrom(peers: readonly Peer[]): readonly Peer[] {
+  const processes = peersFrom('peers', peers)
+  for (const { id } of processes)
+    if (processOf(id) !== id || new TextEncoder().encode(id).length > MAX_ID_BYTES)
+      throw new RangeError(
+        `the id of a process has at most ${MAX_ID_BYTES} bytes, and does not end with ~ and a number: ${JSON.stringify(id)}`,
+      )
+  if (new Set(processes.map(({ id }) => id)).size < processes.length)
+    throw new RangeError('peers must list each process only once')
+  return processes
+}
+
+/** A call that cannot be undone must not ignore a misspelt option. */
+export function checkNames(options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new TypeError(describeUnknownOption(unknown, known))
+}
+
+/** A misspelt or undefined `to` must not turn a move into a removal. */
+export function moveFrom(move: Move): Move {
+  checkObject('move', move)
+  checkNames(move, ['from', 'to'])
+  for (const [key, process] of Object.entries(move)) idFrom(key, process)
+  if (Object.keys(move).length === 0) throw new RangeError('a move needs from, to or both')
+  if (move.from !== move.to) return { ...move }
+  throw new RangeError(
+    'from and to must differ. To rebuild a replica, remove it, and then add it again',
+  )
+}
+
+export function findProcess(peers: readonly Peer[], id: NodeId): Peer {
+  const peer = peers.find((each) => each.id === id)
+  if (peer === undefined)
+    throw new RangeError(`peers does not list the process ${JSON.stringify(id)}`)
+  return peer
+}
