@@ -9,4 +9,5 @@ export default library({
   transport: 'src/transport/index.ts',
   groups: 'src/host/index.ts',
   conformance: 'src/conformance/index.ts',
+  internal: 'src/internal.ts',
 })

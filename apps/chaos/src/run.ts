@@ -1,6 +1,6 @@
 /** Injects a sequence of faults under constant load, checking the cluster after each fault. */
 import { setTimeout } from 'node:timers/promises'
-import { AbortScope } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import { type ClusterOptions, startCluster } from './cluster.ts'
 import { restoreCluster } from './restore-cluster.ts'
 import {

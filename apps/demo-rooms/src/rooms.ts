@@ -1,8 +1,9 @@
 /** The rooms of one process. The host runs their groups, and the catalog says where each one belongs. */
 import { createHash } from 'node:crypto'
 import { HttpError } from '@coracle/demo-kit'
-import { checkGroupName, type Peer, RaftError } from '@coracle/raft-core'
+import { type Peer, RaftError } from '@coracle/raft-core'
 import {
+  checkGroupName,
   type GroupHost,
   type GroupHostOptions,
   type GroupOptions,

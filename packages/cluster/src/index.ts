@@ -20,7 +20,6 @@ export {
   restoreSnapshot,
 } from './data/offline.ts'
 export { saveBackup } from './data/save-backup.ts'
-export { checkBumps, raise, raiseRevision } from '@coracle/raft-core'
 export { formatMetrics, type Health, type MemberHealth, type Metric, toMetrics } from './health.ts'
 export { consoleLog, guardLog, type Log, type LogEvent } from '@coracle/raft-core/log'
 export type { Leadership } from './member/lead.ts'
@@ -32,3 +31,5 @@ export type { Secret } from './network/secret.ts'
 export type { SocketOptions } from './network/sockets.ts'
 export type { TlsFiles } from './network/tls-files.ts'
 export type { ClusterOptions, MemberOptions } from './options.ts'
+
+export * from './deprecated.ts'

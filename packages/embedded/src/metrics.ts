@@ -2,7 +2,8 @@
 import type { Log } from '@coracle/cluster'
 import { type EtcdMetrics, etcdMetrics, formatAllMetrics } from '@coracle/etcd-api'
 import { mergeMetrics } from '@coracle/etcd-protocol/metrics'
-import { type Environment, runAfter } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 import { checkFunction, checkString } from '@coracle/raft-core/checks'
 
 /**

@@ -20,14 +20,9 @@ import {
   encodeSnapshot,
   type KvContents,
 } from '@coracle/kv-state-machine'
-import { encodeCheckedTerm } from '@coracle/kv-state-machine/maintenance'
-import {
-  checkBumps,
-  type FirstCommands,
-  raiseRevision,
-  type Recovery,
-  systemEnvironment,
-} from '@coracle/raft-core'
+import { encodeCheckedTerm, raiseRevision } from '@coracle/kv-state-machine/maintenance'
+import { type FirstCommands, type Recovery, systemEnvironment } from '@coracle/raft-core'
+import { checkBumps } from '@coracle/raft-core/internal'
 import { checkObject } from '@coracle/raft-core/checks'
 import { isFileStorage } from '@coracle/storage-file'
 import { openBackupFile } from './backups/file.ts'

@@ -3,52 +3,91 @@
  *
  * @packageDocumentation
  */
+
+// Starting a store
 export { startKvStore } from './store/kv-store.ts'
-export type * from './store/contract.ts'
-export { KvError } from './store/kv-error.ts'
-export { bumpRevision, type BumpRevisionOptions } from './recovery/bump-revision.ts'
-export type { AutoCompaction } from './maintenance/compaction-policy.ts'
-export type { CommandInit } from './commands/inits.ts'
-export type { KvStateMachine, KvStateMachineOptions } from './machine/contract.ts'
 export { kvStateMachine } from './machine/state-machine.ts'
+export type { KvStoreOptions, ClusteredKvStoreOptions, KvClusterMember } from './store/contract.ts'
+export type { KvStateMachineOptions } from './machine/contract.ts'
+export type { AutoCompaction } from './maintenance/compaction-policy.ts'
+
+// Reading and writing
+export type { KvStore, StartedKvStore, ClusteredKvStore } from './store/contract.ts'
+export type { KvBytes, KvKeys, KvPair, KvRangeOptions, KvRange } from './store/contract.ts'
+export type { KvTxn, KvCondition, KvOperation, KvTxnOutcome } from './store/contract.ts'
+export { KvError } from './store/kv-error.ts'
+
+// Watches, mirrors and leases
+export type { KvWatchBatch, KvEvent } from './store/contract.ts'
+export type { KvMirror, KvMirrorOptions, KvMirrorChange } from './store/contract.ts'
+export type { KvRenewedLease, KvLease, KvLeaseId } from './store/contract.ts'
+
+// Storing keys on disk
 export {
   durableKvStateMachine,
-  type DurableKvStateMachine,
   type DurableKvStateMachineOptions,
+  type DurableKvStateMachine,
   type KvOnDisk,
 } from './machine/durable-state-machine.ts'
+export type * from './engine/files/disk-health.ts'
+
+// Recovering data
+export { bumpRevision, type BumpRevisionOptions } from './recovery/bump-revision.ts'
 export {
-  attributeCommand,
-  decodeCommand,
+  salvageKvState,
+  type KvSalvageOptions,
+  type KvSalvage,
+  type SalvagedLog,
+} from './salvage/salvage.ts'
+export { encodeSnapshot } from './snapshot/snapshot-codec.ts'
+export type { KvContents, KvChange } from './snapshot/contents.ts'
+
+// Using the state machine directly
+export type { KvStateMachine } from './machine/contract.ts'
+export type * from './watch/watch.ts'
+export type { LeaseObserver } from './lease/lease-commands.ts'
+
+// Encoding and validating commands
+export {
   encodeCommand,
+  decodeCommand,
+  attributeCommand,
   identityOf,
   ownCommand,
 } from './commands/command-codec.ts'
+export type { CommandInit } from './commands/inits.ts'
+export { checkPut, checkRange, checkDeleteRange, checkTxn } from './commands/checks.ts'
+export type { CheckOptions, KvCheckCode } from './commands/checks.ts'
 export { MAX_TXN_DEPTH } from './commands/arguments.ts'
-export {
-  type KvSalvage,
-  type KvSalvageOptions,
-  type SalvagedLog,
-  salvageKvState,
-} from './salvage/salvage.ts'
-export { crc32c } from './bytes/crc32c.ts'
-export { decodeSnapshot } from './snapshot/decode-snapshot.ts'
-export { encodeSnapshot } from './snapshot/snapshot-codec.ts'
-export type { KvChange, KvContents } from './snapshot/contents.ts'
-export type { Access } from './auth/auth-access.ts'
+
+// Requests and results
+export type * from './commands/types.ts'
+
+// Users and roles
 export type * from './commands/auth-types.ts'
+export type { Access } from './auth/auth-access.ts'
 export { ROOT } from './commands/auth-types.ts'
-export {
-  checkDeleteRange,
-  type CheckOptions,
-  checkPut,
-  checkRange,
-  checkTxn,
-  checkTxnInBatches,
-  type KvCheckCode,
-} from './commands/checks.ts'
+
+// Inspecting a store
+export type {
+  KvInspection,
+  KvDeletion,
+  KvUsage,
+  KvUsageByChild,
+  KvVersion,
+} from './kv/inspection.ts'
 export type { KvCounts } from './engine/mvcc/counts.ts'
+export type { KvWork, WorkObserver } from './machine/work-observers.ts'
 export type { KvHash } from './snapshot/hash.ts'
+export { crc32c } from './bytes/crc32c.ts'
+
+// Scheduling long operations
+export {
+  taskScheduler,
+  type TaskScheduler,
+  type IoScheduler,
+  type EventLoop,
+} from './tasks/scheduler.ts'
 export {
   type Cancellable,
   finish,
@@ -58,12 +97,11 @@ export {
   type Wait,
   waitFor,
 } from './tasks/task.ts'
-export {
-  type EventLoop,
-  type IoScheduler,
-  type TaskScheduler,
-  taskScheduler,
-} from './tasks/scheduler.ts'
+export type {
+  CooperativeKvStateMachine,
+  RangeReading,
+  TxnReading,
+} from './machine/cooperative-state-machine.ts'
 export {
   isPlanned,
   type PairBatch,
@@ -71,12 +109,10 @@ export {
   PairsGoneError,
   type PlannedPairs,
 } from './engine/pairs.ts'
-export type * from './engine/files/disk-health.ts'
-export type {
-  CooperativeKvStateMachine,
-  RangeReading,
-  TxnReading,
-} from './machine/cooperative-state-machine.ts'
+
+// Internal helpers for the servers
+export { checkTxnInBatches } from './commands/checks.ts'
+export { decodeSnapshot } from './snapshot/decode-snapshot.ts'
 export {
   encodeFollowCommand,
   encodeMigrationCommand,
@@ -87,18 +123,7 @@ export { FROM_ETCD, MIGRATION_RECORDS } from './cluster/record-codec.ts'
 export type { Migration, MigrationPhase } from './cluster/records.ts'
 export { isFromEtcd } from './migration/from-etcd.ts'
 export { isFollowing, isLeaseHeld, migrationOf } from './migration/migration-state.ts'
-export type { LeaseObserver } from './lease/lease-commands.ts'
-export type * from './commands/types.ts'
-export type * from './watch/watch.ts'
-export type { KvWork, WorkObserver } from './machine/work-observers.ts'
-
-export * from './deprecated.ts'
-export type {
-  KvDeletion,
-  KvInspection,
-  KvUsage,
-  KvUsageByChild,
-  KvVersion,
-} from './kv/inspection.ts'
 export type { Lookup } from './kv/lookup.ts'
 export type { DecodedPair } from './kv/text-lookup.ts'
+
+export * from './deprecated.ts'

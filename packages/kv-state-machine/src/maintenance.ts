@@ -1,6 +1,6 @@
 /**
- * Lease expiry, automatic compaction, the quota and the check for reused revisions, which the servers
- * share with `startKvStore`.
+ * Lease expiry, automatic compaction, the quota and the rules against reused revisions, which the
+ * servers share with `startKvStore`.
  *
  * @internal
  * @packageDocumentation
@@ -16,3 +16,4 @@ export {
 export { leaseExpiry, MAX_LEASE_TTL, minLeaseTtl } from './maintenance/lease-expiry.ts'
 export { exceedsQuota, LEASE_COST_BYTES, putCost } from './maintenance/quota.ts'
 export { encodeCheckedTerm, warnOfReusedRevisions } from './recovery/checked-term.ts'
+export { raiseRevision } from './recovery/raise-revision.ts'

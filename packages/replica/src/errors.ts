@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/raft-core'
+import { recognizeCopies } from '@coracle/raft-core/internal'
 
 /**
  * Error codes. Each code indicates whether the command was applied.

@@ -5,7 +5,7 @@ import {
   foreignFileError,
   isFileOfVolume,
   lostDataError,
-} from '@coracle/raft-core'
+} from '@coracle/raft-core/internal'
 import { checkLocation } from './arguments.ts'
 import { attempt } from './errors.ts'
 import { LOCK_FILE, lockDirectory } from './lock.ts'

@@ -1,5 +1,5 @@
 /** Tracks disk space and file descriptor exhaustion so that it can be reported to the operator. */
-import { AbortScope, isDiskFull } from '@coracle/raft-core'
+import { AbortScope, isDiskFull } from '@coracle/raft-core/internal'
 import type { WaitForSpace } from './full-disk.ts'
 
 /** @internal */

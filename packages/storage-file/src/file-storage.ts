@@ -1,6 +1,5 @@
 import {
   type AppendBatch,
-  corruptionError,
   type Entry,
   type LogIndex,
   type Position,
@@ -10,6 +9,7 @@ import {
   type Stored,
   type StoredSnapshot,
 } from '@coracle/raft-core'
+import { corruptionError } from '@coracle/raft-core/internal'
 import { type Directory, type DirectoryOptions, openDirectory } from './directory.ts'
 import { Disk, type DiskOptions } from './disk.ts'
 import { attempt } from './errors.ts'

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
-import { isDiskFull } from '@coracle/raft-core'
+import { isDiskFull } from '@coracle/raft-core/internal'
 
 /**
  * Makes writes wait and retry, instead of failing, when disk space or file descriptors run out. The

@@ -1,6 +1,7 @@
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { corruptionError, type StorageError } from '@coracle/raft-core'
+import type { StorageError } from '@coracle/raft-core'
+import { corruptionError } from '@coracle/raft-core/internal'
 import type { Disk } from './disk.ts'
 import { attempt, ioFailed } from './errors.ts'
 import { syncFile } from './files.ts'

@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { corruptionError, newerFormatError, type SnapshotMeta } from '@coracle/raft-core'
+import type { SnapshotMeta } from '@coracle/raft-core'
+import { corruptionError, newerFormatError } from '@coracle/raft-core/internal'
 import {
   CodecError,
   Reader,

@@ -1,13 +1,8 @@
 import { type FileHandle, open, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import {
-  checkSpaceForSnapshot,
-  corruptionError,
-  type SnapshotMeta,
-  type StorageError,
-  type StoredSnapshot,
-} from '@coracle/raft-core'
+import type { SnapshotMeta, StorageError, StoredSnapshot } from '@coracle/raft-core'
+import { checkSpaceForSnapshot, corruptionError } from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
 import { attempt, type OnError } from './errors.ts'
 import { BackgroundSync, readFully, writeFully } from './files.ts'

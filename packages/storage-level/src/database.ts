@@ -1,6 +1,7 @@
 import type { StatsFs } from 'node:fs'
 import { crc32 } from 'node:zlib'
-import { checkSpaceForSnapshot, corruptionError, StorageError } from '@coracle/raft-core'
+import { StorageError } from '@coracle/raft-core'
+import { checkSpaceForSnapshot, corruptionError } from '@coracle/raft-core/internal'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { Engine } from './engine.ts'
 import { keyName, type KeyRange } from './keys.ts'

@@ -1,13 +1,13 @@
 import { mkdir, readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
+import { StorageError } from '@coracle/raft-core'
 import {
   corruptionError,
   foreignFileError,
   isFileOfVolume,
   lostDataError,
   newerFormatError,
-  StorageError,
-} from '@coracle/raft-core'
+} from '@coracle/raft-core/internal'
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'

@@ -1,4 +1,5 @@
-import { isDiskFull, type SnapshotMeta, type StoredSnapshot } from '@coracle/raft-core'
+import type { SnapshotMeta, StoredSnapshot } from '@coracle/raft-core'
+import { isDiskFull } from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
 import {
   type Reader,

@@ -1,7 +1,6 @@
-export {
-  type ClosableMemoryDisk,
-  memoryDisk,
-  type MemoryDisk,
-  type MemoryDiskOptions,
-  memoryStorage,
-} from './memory-storage.ts'
+// Creating a storage
+export { memoryStorage } from './memory-storage.ts'
+
+// Simulating restarts and crashes
+export { memoryDisk } from './memory-storage.ts'
+export type { MemoryDiskOptions, MemoryDisk, ClosableMemoryDisk } from './memory-storage.ts'

@@ -2,7 +2,8 @@
  * Virtual time for tests that use no sockets or files. The clock advances automatically whenever
  * the test is idle, so timeouts take no real time and do not depend on machine speed.
  */
-import { bindContext, type Environment, runAfter } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { bindContext, runAfter } from '@coracle/raft-core/internal'
 import {
   createRandom,
   type Random,

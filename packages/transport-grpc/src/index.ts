@@ -1,9 +1,13 @@
 /** Transport over gRPC: long-lived streams to each peer. */
-export {
-  type Address,
-  type Listening,
-  parseAddress,
-  type Place,
-} from '@coracle/raft-core/transport'
-export type { GrpcEvent, GrpcTransportOptions, TlsMaterial } from './options.ts'
-export { type GrpcTransport, grpcTransport } from './transport.ts'
+
+// Creating a transport
+export { grpcTransport } from './transport.ts'
+export type { GrpcTransportOptions, TlsMaterial } from './options.ts'
+
+// Operating a transport
+export type { GrpcTransport } from './transport.ts'
+export type { GrpcEvent } from './options.ts'
+
+// Parsing addresses
+export { parseAddress } from '@coracle/raft-core/transport'
+export type { Address, Place, Listening } from '@coracle/raft-core/transport'

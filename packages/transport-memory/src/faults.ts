@@ -2,7 +2,8 @@
  * Fault injection between nodes: interceptors, partitions, message loss and delay. No faults by
  * default.
  */
-import { type Environment, type Message, type NodeId, runAfter } from '@coracle/raft-core'
+import type { Environment, Message, NodeId } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 import { wrongType } from '@coracle/raft-core/checks'
 
 /** A message interceptor. Returns the original message, a replacement, or null to drop it. */

@@ -1,4 +1,4 @@
-import { unlessAborted } from '@coracle/raft-core'
+import { unlessAborted } from '@coracle/raft-core/internal'
 
 /** Yields chunks from the source, and throws if the signal aborts, even if the source hangs. */
 export async function* readUntilAborted(

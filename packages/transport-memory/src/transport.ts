@@ -1,18 +1,16 @@
 /** A node's transport on an in-memory network. */
 import {
-  AbortScope,
   type Environment,
   type InstallSnapshot,
   type Message,
-  nextTurn,
   type NodeId,
   type OpenSnapshot,
   type Peer,
   RaftError,
   type Transport,
   type TransportHandlers,
-  unlessAborted,
 } from '@coracle/raft-core'
+import { AbortScope, nextTurn, unlessAborted } from '@coracle/raft-core/internal'
 import { checkMethods } from '@coracle/raft-core/checks'
 import type { Faults } from './faults.ts'
 import { readUntilAborted } from './snapshot.ts'

@@ -1,9 +1,13 @@
 /** A TCP transport with checksummed frames, automatic reconnection and optional TLS. */
-export {
-  type Address,
-  type Listening,
-  parseAddress,
-  type Place,
-} from '@coracle/raft-core/transport'
-export type { TcpEvent, TcpTransportOptions, TlsMaterial } from './options.ts'
-export { type TcpTransport, tcpTransport } from './transport.ts'
+
+// Creating a transport
+export { tcpTransport } from './transport.ts'
+export type { TcpTransportOptions, TlsMaterial } from './options.ts'
+
+// Operating a transport
+export type { TcpTransport } from './transport.ts'
+export type { TcpEvent } from './options.ts'
+
+// Parsing addresses
+export { parseAddress } from '@coracle/raft-core/transport'
+export type { Address, Place, Listening } from '@coracle/raft-core/transport'

@@ -75,7 +75,7 @@ test('deprecated APIs are declared in deprecated.ts, unless they are properties,
   }
   const misplaced = published
     .flatMap(sourcesOf)
-    .filter((file) => !file.endsWith(join('src', 'deprecated.ts')))
+    .filter((file) => basename(file) !== 'deprecated.ts')
     .flatMap((file) =>
       [...textOf(file).matchAll(/@deprecated[^]*?\*\/\s*(.*)/g)]
         .filter(([, line = '']) => !member.test(line) && !isOverload(line, file))

@@ -1,6 +1,6 @@
 /** Runs the linearizability workload in many groups, which keep moving and being replaced. */
 import { setTimeout } from 'node:timers/promises'
-import { AbortScope } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import { useRegisters } from '../load/registers.ts'
 import { type Report, Violation } from '../report.ts'
 import type { StoreCluster } from '../store/cluster.ts'

@@ -1,7 +1,7 @@
 /** `coracle elect`. */
 import { once } from 'node:events'
 import { coordination, observeLeader } from '@coracle/coordination'
-import { AbortScope } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import { UsageError } from '../base/arguments/usage.ts'
 import { stopSignal } from '../base/terminal/stop-signal.ts'
 import { toExitCode } from './child.ts'

@@ -1,5 +1,6 @@
 import { KvError, type KvStateMachine, type StartedKvStore } from '@coracle/kv-state-machine'
-import { RaftError, sleep } from '@coracle/raft-core'
+import { RaftError } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import type { Process } from '../harness/process.ts'
 import type { World } from '../operator/world.ts'
 import { describeEvent, describePair, type History, PREFIX } from './history.ts'

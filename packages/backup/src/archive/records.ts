@@ -5,7 +5,7 @@
 import { codecOf, fromBigInt } from '@coracle/etcd-protocol'
 import type { Event, ReplayRequest } from '@coracle/etcd-protocol/wire'
 import type { AuthState } from '@coracle/kv-state-machine'
-import { nextTurn } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import { type Clock, systemClock } from '../base/clock.ts'
 import type { Batch } from '../follow/copy.ts'
 

@@ -1,6 +1,6 @@
 /** The source of all time in this package, which a simulation can replace. */
 import { EventEmitter, once } from 'node:events'
-import { AbortScope, capDelay } from '@coracle/raft-core'
+import { AbortScope, capDelay } from '@coracle/raft-core/internal'
 import type { Task } from './tasks.ts'
 
 export interface Clock {

@@ -1,7 +1,7 @@
 /** Concurrency helpers. */
 import { once, setMaxListeners } from 'node:events'
 import { ClientError } from '@coracle/etcd-client'
-import { AbortScope } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import pMap from 'p-map'
 
 export type Task<Result> = (signal: AbortSignal) => Promise<Result>

@@ -1,7 +1,7 @@
 /** Opens the cluster state at a restore point. */
 import { etcdSnapshotPieces } from '@coracle/etcd-api'
 import type { KvContents } from '@coracle/kv-state-machine'
-import { nextTurn } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import { checkInteger, checkObject } from '@coracle/raft-core/checks'
 import { scanTimeline, type Timeline } from '../archive/timelines.ts'
 import type { Clock } from '../base/clock.ts'

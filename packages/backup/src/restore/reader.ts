@@ -1,6 +1,6 @@
 /** Opens an archive for reading. */
 import { setMaxListeners } from 'node:events'
-import { AbortScope } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import { openArchive, resolveScratch } from '../archive/open.ts'
 import { type Listing, scanArchive } from '../archive/timelines.ts'
 import { BackupError } from '../base/error.ts'

@@ -4,15 +4,11 @@ import {
   bootstrapFromState,
   bootstrapMembership,
   type BootstrapOptions,
-  checkBumps,
-  commitFirstCommands,
   type DurableStateMachine,
   type Environment,
   type FirstCommands,
-  INCOMPLETE_COPY,
   type Position,
   RaftError,
-  raise,
   recoverCluster,
   type Recovery,
   type SnapshotMeta,
@@ -20,6 +16,12 @@ import {
   type Storage,
   systemEnvironment,
 } from '@coracle/raft-core'
+import {
+  checkBumps,
+  commitFirstCommands,
+  INCOMPLETE_COPY,
+  raise,
+} from '@coracle/raft-core/internal'
 import { checkOptional } from '@coracle/raft-core/checks'
 import { fileStorage } from '@coracle/storage-file'
 import { checkOptionNames, checkLocationOrStorage, NO_ADDRESS } from '../options.ts'

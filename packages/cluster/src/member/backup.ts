@@ -1,10 +1,5 @@
-import {
-  AbortScope,
-  assert,
-  type RaftNode,
-  type ReadOptions,
-  type StoredSnapshot,
-} from '@coracle/raft-core'
+import { assert, type RaftNode, type ReadOptions, type StoredSnapshot } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import { encodeBackup } from '../data/backup-format.ts'
 import { LazyStream } from './lazy-stream.ts'
 import type { MemberContext } from './context.ts'

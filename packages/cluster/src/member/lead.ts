@@ -1,4 +1,5 @@
-import { AbortScope, RaftError, type RaftNode, type Term, type Waiting } from '@coracle/raft-core'
+import { RaftError, type RaftNode, type Term, type Waiting } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import { checkFunction } from '@coracle/raft-core/checks'
 import { type MemberContext, succeeds } from './context.ts'
 

@@ -1,4 +1,5 @@
-import { type Environment, RaftError, runAfter } from '@coracle/raft-core'
+import { type Environment, RaftError } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 
 /** Owns a member's resources and background tasks. */
 export class Lifetime {

@@ -1,4 +1,5 @@
-import { bindContext, type NodeId, type RaftNode, type Waiting } from '@coracle/raft-core'
+import type { NodeId, RaftNode, Waiting } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import type { Health } from '../health.ts'
 import { describePeer } from '../protocol/describe.ts'
 import type { Report } from '../protocol/messages.ts'

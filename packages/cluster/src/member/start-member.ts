@@ -1,4 +1,5 @@
-import { awaitReplay, type StartedNode, startNode, type Term } from '@coracle/raft-core'
+import { type StartedNode, startNode, type Term } from '@coracle/raft-core'
+import { awaitReplay } from '@coracle/raft-core/internal'
 import { checkObject } from '@coracle/raft-core/checks'
 import { noNetwork } from '../network/in-process.ts'
 import { socketNetwork } from '../network/sockets.ts'

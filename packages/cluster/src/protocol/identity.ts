@@ -1,11 +1,6 @@
 /** Cluster and member identity checks. They rely on IDs, because addresses can be reused. */
-import {
-  mayBeSameCluster,
-  type Membership,
-  type NodeId,
-  type Peer,
-  RaftError,
-} from '@coracle/raft-core'
+import { type Membership, type NodeId, type Peer, RaftError } from '@coracle/raft-core'
+import { mayBeSameCluster } from '@coracle/raft-core/internal'
 import { hasData, isRemoved, type MemberReply, type Replies, type Reply } from './messages.ts'
 
 /**

@@ -1,5 +1,6 @@
 import type { Environment as ClientEnvironment } from '@coracle/etcd-client/carrier'
-import { type Environment, runAfter } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 
 interface Timer {
   readonly intervalMs: number

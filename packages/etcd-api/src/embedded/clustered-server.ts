@@ -9,10 +9,10 @@ import {
   type Environment,
   RaftError,
   type RaftNode,
-  sleep,
   type StartOptions,
   systemEnvironment,
 } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import { checkFunction, omitUndefined } from '@coracle/raft-core/checks'
 import { hasUnappliedAuthChange } from '../services/access/unapplied-auth.ts'
 import { etcdMetrics } from '../services/metrics/etcd-metrics.ts'

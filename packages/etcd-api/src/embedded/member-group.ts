@@ -1,5 +1,6 @@
 /** Manages an embedded cluster's members, disks and network. */
-import { bootstrapMembership, type Environment, sleep } from '@coracle/raft-core'
+import { bootstrapMembership, type Environment } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import { type MemoryDisk, memoryDisk } from '@coracle/storage-memory'
 import { type MemoryNetwork, memoryNetwork } from '@coracle/transport-memory'
 import type { ForwardedAnswer, ForwardedCall } from '../services/options/forwarding.ts'

@@ -1,6 +1,6 @@
 /** The server side of one HTTP/2 connection (RFC 9113). */
 import type { Duplex } from 'node:stream'
-import { bindContext } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import type { Handler } from '../grpc/call.ts'
 import type { Deadlines } from '../grpc/deadlines.ts'
 import type { OutgoingMessage } from '../grpc/outgoing-message.ts'

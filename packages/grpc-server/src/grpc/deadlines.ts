@@ -2,7 +2,7 @@
  * Tracks call deadlines. Most calls finish long before their deadline, so insertion and removal
  * must be cheap. Calls are grouped into slots of a few milliseconds that share a single timer.
  */
-import { capDelay } from '@coracle/raft-core'
+import { capDelay } from '@coracle/raft-core/internal'
 import { Code, type Status } from './status.ts'
 
 const SLOT_MS = 8

@@ -1,5 +1,5 @@
 /** One gRPC call on an HTTP/2 stream. */
-import { bindContext } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import { ErrorCode } from '../http2/frames.ts'
 import type { Http2Stream, StreamConnection } from './http2-stream.ts'
 import { ReceiveWindow } from './receive-window.ts'

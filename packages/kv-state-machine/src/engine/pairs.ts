@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/raft-core'
+import { recognizeCopies } from '@coracle/raft-core/internal'
 import type { MaybePromise, Task } from '../tasks/task.ts'
 import type { KeyValue } from './key-value.ts'
 

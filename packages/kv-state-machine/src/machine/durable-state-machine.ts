@@ -1,11 +1,11 @@
 import {
-  bindContext,
   type Closable,
   type Command,
   type DurableStateMachine,
   type StateFiles,
   StorageError,
 } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import {
   checkMethods,
   checkObject,

@@ -5,7 +5,8 @@
  * becomes leader. Samples are lost on restart, so a recently restarted leader uses a revision and
  * timestamp saved in the replicated state instead (`RevisionTimestamp`).
  */
-import { type Environment, type RaftNode, runAfter } from '@coracle/raft-core'
+import type { Environment, RaftNode } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 import { encodeRecordCommand, readRecord } from '../cluster/record-codec.ts'
 import { encodeCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'

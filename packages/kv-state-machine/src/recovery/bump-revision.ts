@@ -3,7 +3,6 @@ import {
   assert,
   type Environment,
   type FirstCommands,
-  raiseRevision,
   type RecoveredData,
   systemEnvironment,
 } from '@coracle/raft-core'
@@ -19,6 +18,7 @@ import type { DurableKvStateMachine } from '../machine/durable-state-machine.ts'
 import { kvStateMachine } from '../machine/state-machine.ts'
 import { decodeSnapshot } from '../snapshot/decode-snapshot.ts'
 import { encodeCheckedTerm } from './checked-term.ts'
+import { raiseRevision } from './raise-revision.ts'
 
 export interface BumpRevisionOptions {
   /**

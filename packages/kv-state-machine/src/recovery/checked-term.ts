@@ -4,7 +4,8 @@
  * Both operations raise the Raft term by far more than elections do. `bumpRevision` records the new
  * term in the replicated state, so a term far above the recorded term means that it was not used.
  */
-import { RaftError, type RaftNode, RECOVERY_TERM_STEP, type Term } from '@coracle/raft-core'
+import { RaftError, type RaftNode, type Term } from '@coracle/raft-core'
+import { RECOVERY_TERM_STEP } from '@coracle/raft-core/internal'
 import { encodeRecordCommand, readRecord } from '../cluster/record-codec.ts'
 import { ownCommand } from '../commands/command-codec.ts'
 import type { KvStateMachine } from '../machine/contract.ts'

@@ -256,7 +256,7 @@ export interface KvWatchBatch {
 }
 
 /** A change to a mirror. */
-export interface KvChange extends KvEvent {
+export interface KvMirrorChange extends KvEvent {
   /** The pair that the mirror had before, or null. */
   readonly previous: KvPair | null
 }
@@ -276,7 +276,7 @@ export interface KvMirrorOptions extends Waiting {
    * overlap.
    */
   readonly onChange?:
-    | ((batch: { readonly events: readonly KvChange[]; readonly revision: number }) => void)
+    | ((batch: { readonly events: readonly KvMirrorChange[]; readonly revision: number }) => void)
     | undefined
 }
 

@@ -1,4 +1,4 @@
-import { recognizeCopies } from '@coracle/raft-core'
+import { recognizeCopies } from '@coracle/raft-core/internal'
 import type { KvErrorCode } from '../commands/types.ts'
 
 const MESSAGES: Partial<Record<KvErrorCode, string>> = {

@@ -1,12 +1,11 @@
 import {
-  awaitReplay,
   type NodeOptions,
   RaftError,
   resolveOptions,
-  START_OPTIONS,
   startNode,
   systemEnvironment,
 } from '@coracle/raft-core'
+import { awaitReplay, START_OPTIONS } from '@coracle/raft-core/internal'
 import {
   checkFunction,
   checkInteger,

@@ -1,5 +1,6 @@
 /** Keeps a Map in sync with a key range. Lists the range again if the history was compacted. */
-import { type Environment, nextTurn, RaftError, type Waiting } from '@coracle/raft-core'
+import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import {
   checkInteger,
   checkOptional,
@@ -9,7 +10,7 @@ import {
 import type { KvStateMachine } from '../machine/contract.ts'
 import { isBatchEnd } from '../tasks/task.ts'
 import type {
-  KvChange,
+  KvMirrorChange,
   KvEvent,
   KvKeys,
   KvMirror,
@@ -187,11 +188,11 @@ class Mirror implements KvMirror {
   async #apply(
     { events, revision }: KvWatchBatch,
     isObserved = false,
-  ): Promise<readonly KvChange[]> {
+  ): Promise<readonly KvMirrorChange[]> {
     const names: string[] = []
     for (const { pair } of events)
       if (isBatchEnd(names.push(nameOf(pair)))) await nextTurn(this.#context.environment)
-    const changes: KvChange[] = []
+    const changes: KvMirrorChange[] = []
     events.forEach(({ type, pair }, at) => {
       const name = names[at] as string
       if (isObserved) changes.push({ type, pair, previous: this.pairs.get(name) ?? null })

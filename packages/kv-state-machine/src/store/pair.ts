@@ -1,4 +1,5 @@
-import { type Environment, nextTurn, RaftError, type Waiting } from '@coracle/raft-core'
+import { type Environment, RaftError, type Waiting } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import { BytePool, MAX_ON_HEAP_BYTES } from '../bytes/byte-pool.ts'
 import type { KeyValue } from '../commands/types.ts'
 import { isPlanned, type Pairs, PairsGoneError } from '../engine/pairs.ts'

@@ -1,4 +1,5 @@
-import { type Environment, runAfter } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 
 /** Runs `action` once, after about `delayMs`. Returns a function that cancels the timer. */
 export function after(environment: Environment, delayMs: number, action: () => void): () => void {

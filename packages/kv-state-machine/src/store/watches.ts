@@ -1,5 +1,6 @@
 /** Watch streams as async iterators, with backpressure. */
-import { type Environment, nextTurn } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import type { KeyInterval } from '../commands/types.ts'
 import type { KvStateMachine } from '../machine/contract.ts'
 import { isBatchEnd } from '../tasks/task.ts'

@@ -1,4 +1,4 @@
-import { bindContext } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import { finish, type IoTask, type MaybePromise, type Pause, runBatch, type Task } from './task.ts'
 
 /** Runs tasks round-robin on an event loop. */

@@ -1,4 +1,4 @@
-import { bindContext } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import { type IoTask, runBatch } from '../tasks/task.ts'
 
 /** Provides background tasks that deliver watch events. */

@@ -68,9 +68,9 @@ export const OVERHEAD_BYTES = 160
 const MAX_REUSED_BYTES = 1 << 20
 
 /**
- * Throws unless the name has 1 to 255 bytes of UTF-8. Returns that size.
- *
- * @internal
+ * Validates the name of a group, for example before it is recorded in a catalog. Returns its size
+ * in bytes of UTF-8. Throws a TypeError if it is not a string, and a RangeError if it contains a
+ * lone surrogate or does not have 1 to 255 bytes.
  */
 export function checkGroupName(name: string): number {
   checkString('the name of a group', name)

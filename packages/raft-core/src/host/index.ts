@@ -3,11 +3,10 @@
  *
  * @packageDocumentation
  */
-export type { GroupDisk } from '../contracts/group-catalog.ts'
-export { processOf } from '../groups/replica-id.ts'
+export { startGroupHost } from './host.ts'
 export type {
-  GroupHost,
   GroupHostOptions,
+  GroupHost,
   GroupHostStatus,
   GroupOptions,
   HostedGroup,
@@ -15,4 +14,6 @@ export type {
   RecoverGroupOptions,
   RestoreGroupOptions,
 } from './contract.ts'
-export { startGroupHost } from './host.ts'
+export type { GroupDisk } from '../contracts/group-catalog.ts'
+export { checkGroupName } from '../groups/records.ts'
+export { processOf } from '../groups/replica-id.ts'

@@ -1,9 +1,9 @@
 /**
- * Chooses the first term and revision after a restore.
+ * Raises a counter, such as the term, after a restore.
  *
- * Applications use terms and revisions as fencing tokens, so a restored cluster must not reuse
- * them. The backup does not record the values issued after it was taken. The new values therefore
- * come from a counter based on the wall clock, which grows faster than any cluster can commit
+ * Applications use such counters as fencing tokens, so a restored cluster must not reuse their
+ * values. The backup does not record the values issued after it was taken. The new value therefore
+ * comes from a counter based on the wall clock, which grows faster than any cluster can commit
  * writes.
  */
 import { checkInteger } from '../checks.ts'
@@ -17,26 +17,10 @@ const EPOCH_MS = 1_735_689_600_000
  */
 const COUNTS_PER_MS = 1_000
 /**
- * Fallback increment for the backup's term or revision. Used if there is no wall clock, or if the
+ * Fallback increment for the backup's counter. Used if there is no wall clock, or if the
  * clock-based counter is not higher than the value in the backup.
  */
 const STEP = 1_000_000_000
-/**
- * The date (1 July 2027) on which the revision counter slows to `SLOW_COUNTS_PER_MS`. The slower
- * rate keeps revisions below 10^14, where Lua clients start to lose precision. Older releases do
- * not slow down, so the date was chosen to give users time to upgrade.
- */
-const SLOWDOWN_MS = 1_814_400_000_000
-/**
- * The growth rate of clock-derived revisions after `SLOWDOWN_MS`. At this rate, they stay below
- * 10^14 until the year 2061.
- */
-const SLOW_COUNTS_PER_MS = 20
-/**
- * Threshold for detecting a cluster that was restored by an older release. Older releases use a
- * faster counter, so their revisions exceed this release's counter by more than this amount.
- */
-const MAX_LEAD = 100 * STEP
 
 /**
  * Returns the first term of a restored cluster: `last + bump` if `bump` is given, otherwise a
@@ -45,34 +29,24 @@ const MAX_LEAD = 100 * STEP
  * @internal
  */
 export function raise(last: number, bump: number | undefined, environment: Environment): number {
-  return raiseTo(readFastClock(environment.timeOfDay?.() ?? 0), last, bump)
+  return raiseTo(counterAt(environment.timeOfDay?.() ?? 0), last, bump)
 }
 
 /**
- * Returns the first revision of a restored cluster, as {@link raise} does for the term.
- *
- * Older releases do not switch to the slower rate at `SLOWDOWN_MS`. If an older release has
- * restored this cluster since that date, this function also uses the faster rate, to avoid reusing
- * revisions.
+ * Returns the clock-based counter at `timeMs`, in milliseconds since 1970.
  *
  * @internal
  */
-export function raiseRevision(
-  last: number,
-  bump: number | undefined,
-  environment: Environment,
-): number {
-  const nowMs = environment.timeOfDay?.() ?? 0
-  const slowMs = Math.max(0, nowMs - SLOWDOWN_MS)
-  const slow = readFastClock(nowMs - slowMs) + Math.floor(slowMs * SLOW_COUNTS_PER_MS)
-  return raiseTo(last - slow > MAX_LEAD ? readFastClock(nowMs) : slow, last, bump)
-}
-
-function readFastClock(timeMs: number): number {
+export function counterAt(timeMs: number): number {
   return Math.floor((timeMs - EPOCH_MS) * COUNTS_PER_MS)
 }
 
-function raiseTo(byClock: number, last: number, bump: number | undefined): number {
+/**
+ * Like {@link raise}, for a caller that derives its own value, `byClock`, from the clock.
+ *
+ * @internal
+ */
+export function raiseTo(byClock: number, last: number, bump: number | undefined): number {
   const raised = bump === undefined && byClock > last ? byClock : last + (bump ?? STEP)
   if (!Number.isSafeInteger(raised))
     throw new RangeError(

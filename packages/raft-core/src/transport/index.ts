@@ -34,4 +34,4 @@ export {
   mergeTls,
   outboundTls,
 } from './tls-options.ts'
-export { Calling } from '../deprecated.ts'
+export { Calling } from './deprecated.ts'

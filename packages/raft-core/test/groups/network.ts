@@ -4,11 +4,10 @@ import {
   type Environment,
   type Message,
   RaftError,
-  sleep,
   type Transport,
   type TransportHandlers,
-  unlessAborted,
 } from '../../src/index.ts'
+import { sleep, unlessAborted } from '../../src/internal.ts'
 import { untilAborted } from '../../src/node/snapshots/snapshot-stream.ts'
 import { macrotask } from '../support/world.ts'
 

@@ -2,14 +2,8 @@
 import { expect, test, vi } from 'vitest'
 import { shareEnvironment } from '../../src/groups/shared-environment.ts'
 import { SnapshotScheduler } from '../../src/groups/snapshot-scheduler.ts'
-import {
-  type Message,
-  type OpenSnapshot,
-  type Peer,
-  sleep,
-  unlessAborted,
-  wrapTransport,
-} from '../../src/index.ts'
+import { type Message, type OpenSnapshot, type Peer, wrapTransport } from '../../src/index.ts'
+import { sleep, unlessAborted } from '../../src/internal.ts'
 import { appendEntries, commands, installSnapshot, preVote } from '../support/messages.ts'
 import { createCluster } from './group-cluster.ts'
 import { pass, virtualTime } from './network.ts'

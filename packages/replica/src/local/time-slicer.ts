@@ -1,4 +1,5 @@
-import { bindContext, type Environment } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import type { Work } from '../codec/work.ts'
 
 /** Runs incremental tasks serially, yielding to the event loop between time slices. */

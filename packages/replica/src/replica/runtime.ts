@@ -1,12 +1,6 @@
 import type { Health, Leadership, RunningMember } from '@coracle/cluster'
-import {
-  AbortScope,
-  bindContext,
-  RaftError,
-  type ReadOptions,
-  runAfter,
-  type Waiting,
-} from '@coracle/raft-core'
+import { RaftError, type ReadOptions, type Waiting } from '@coracle/raft-core'
+import { AbortScope, bindContext, runAfter } from '@coracle/raft-core/internal'
 import type { CallOptions } from '../calls.ts'
 import { isSame, type Packed, unpack } from '../codec/packed.ts'
 import type { Work } from '../codec/work.ts'

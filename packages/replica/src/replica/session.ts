@@ -1,10 +1,5 @@
-import {
-  bindContext,
-  type LogIndex,
-  type NodeStatus,
-  type RaftError,
-  type Term,
-} from '@coracle/raft-core'
+import type { LogIndex, NodeStatus, RaftError, Term } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import { encode } from '../codec/encode.ts'
 import { bytesOf } from '../codec/packed.ts'
 import { ReplicaError } from '../errors.ts'

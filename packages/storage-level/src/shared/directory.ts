@@ -1,4 +1,5 @@
-import { type GroupCatalog, INCOMPLETE_COPY, RaftError, StorageError } from '@coracle/raft-core'
+import { RaftError, StorageError } from '@coracle/raft-core'
+import { type GroupCatalog, INCOMPLETE_COPY } from '@coracle/raft-core/internal'
 import { type Reader, readHardState } from '@coracle/raft-core/codec'
 import type { Batch, Keyspace } from '../database.ts'
 import { GarbageCollector } from '../garbage-collector.ts'

@@ -1,10 +1,5 @@
-import {
-  type AsyncStorage,
-  checkGroupName,
-  type Closable,
-  type GroupCatalog,
-  RaftError,
-} from '@coracle/raft-core'
+import { type AsyncStorage, type Closable, RaftError } from '@coracle/raft-core'
+import { checkGroupName, type GroupCatalog } from '@coracle/raft-core/internal'
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { Database, type Keyspace } from '../database.ts'
 import type { Engine } from '../engine.ts'

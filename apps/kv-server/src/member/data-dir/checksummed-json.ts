@@ -3,7 +3,7 @@
  * still be well-formed.
  */
 import { crc32 } from 'node:zlib'
-import { newerFormatError } from '@coracle/raft-core'
+import { newerFormatError } from '@coracle/raft-core/internal'
 import { decodeText } from '../../base/text/text-file.ts'
 
 /** Serializes `value` as JSON, and adds a checksum of the listed fields. */

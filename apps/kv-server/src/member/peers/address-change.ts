@@ -1,5 +1,6 @@
 /** Detects changed peer URLs on restart, and waits for the membership update. */
-import { type Environment, type RaftNode, sleep } from '@coracle/raft-core'
+import type { Environment, RaftNode } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import type { ServerConfig } from '../config/config.ts'
 import { type Identity, recordPeerUrls } from '../data-dir/identity.ts'
 import { CLUSTER_FLAGS } from '../flags/clustering.ts'

@@ -5,7 +5,8 @@
  * root password also starts from a snapshot.
  */
 import { createHash } from 'node:crypto'
-import { type RaftNode, sleep } from '@coracle/raft-core'
+import type { RaftNode } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError } from '../data-dir/identity.ts'
 import { joinPeerUrls, splitPeerUrls } from './addresses.ts'

@@ -1,6 +1,7 @@
 /** Detects a cluster that is open although the member is configured to require a password. */
 import type { KvStateMachine } from '@coracle/kv-state-machine'
-import { awaitReplay, type RaftNode } from '@coracle/raft-core'
+import type { RaftNode } from '@coracle/raft-core'
+import { awaitReplay } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
 import type { ServerConfig } from '../config/config.ts'
 import { DirectoryError, readIdentity, recordRootPassword } from '../data-dir/identity.ts'

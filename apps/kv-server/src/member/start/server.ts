@@ -11,11 +11,11 @@ import {
 import {
   type Environment,
   type RaftNode,
-  runAfter,
   type Storage,
   systemEnvironment,
   type Transport,
 } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 import { formatFamilies } from '@coracle/etcd-protocol/metrics'
 import type { Log } from '../../base/log/log.ts'
 import { requestTimeoutMs, type ServerConfig } from '../config/config.ts'

@@ -1,6 +1,6 @@
 /** Notifies systemd of readiness, liveness and shutdown (sd_notify(3)), as etcd does. */
 import { getSystemErrorName } from 'node:util'
-import { capDelay } from '@coracle/raft-core'
+import { capDelay } from '@coracle/raft-core/internal'
 import type { Log } from '../../base/log/log.ts'
 
 /**

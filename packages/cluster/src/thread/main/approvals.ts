@@ -1,4 +1,5 @@
-import { bindContext, type ProposeOptions, RaftError, type Term } from '@coracle/raft-core'
+import { type ProposeOptions, RaftError, type Term } from '@coracle/raft-core'
+import { bindContext } from '@coracle/raft-core/internal'
 import { checkFunction } from '@coracle/raft-core/checks'
 import type { Approval, ToWorker } from '../shared/calls.ts'
 import type { SharedValue } from '../shared/shared-value.ts'

@@ -1,10 +1,5 @@
-import {
-  AbortScope,
-  RaftError,
-  type RaftNode,
-  type ReadOptions,
-  type Waiting,
-} from '@coracle/raft-core'
+import { RaftError, type RaftNode, type ReadOptions, type Waiting } from '@coracle/raft-core'
+import { AbortScope } from '@coracle/raft-core/internal'
 import type { Health } from '../../health.ts'
 import { type MemberContext, succeeds } from '../../member/context.ts'
 import { LazyStream } from '../../member/lazy-stream.ts'

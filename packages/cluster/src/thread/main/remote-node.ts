@@ -1,12 +1,11 @@
-import {
-  type Applied,
-  checkWaiting,
-  type MembershipChangeOptions,
-  type NodeStatus,
-  type ProposeOptions,
-  type StartedNode,
-  Watchers,
+import type {
+  Applied,
+  MembershipChangeOptions,
+  NodeStatus,
+  ProposeOptions,
+  StartedNode,
 } from '@coracle/raft-core'
+import { checkWaiting, Watchers } from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
 import { succeeds } from '../../member/context.ts'
 import type { NodeOperation, ToWorker } from '../shared/calls.ts'

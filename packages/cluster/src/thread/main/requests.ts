@@ -1,10 +1,5 @@
-import {
-  checkWaiting,
-  type NodeOptions,
-  RaftError,
-  unlessAborted,
-  type Waiting,
-} from '@coracle/raft-core'
+import { type NodeOptions, RaftError, type Waiting } from '@coracle/raft-core'
+import { checkWaiting, unlessAborted } from '@coracle/raft-core/internal'
 
 const LIMITS = {
   proposals: 'maxPendingProposals',

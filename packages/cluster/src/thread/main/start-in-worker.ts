@@ -1,4 +1,5 @@
-import { checkStateMachine, RaftError } from '@coracle/raft-core'
+import { RaftError } from '@coracle/raft-core'
+import { checkStateMachine } from '@coracle/raft-core/internal'
 import { checkOptional } from '@coracle/raft-core/checks'
 import type { Health } from '../../health.ts'
 import { Lifetime } from '../../member/lifetime.ts'

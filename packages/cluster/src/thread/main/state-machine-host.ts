@@ -1,15 +1,14 @@
 import {
   assert,
   beginSnapshot,
-  checkResults,
   type Command,
   type DurableStateMachine,
   type LogIndex,
   type StateMachine,
   type Term,
   type Waiting,
-  withEntries,
 } from '@coracle/raft-core'
+import { checkResults, withEntries } from '@coracle/raft-core/internal'
 import type { MainCalls, ToWorker } from '../shared/calls.ts'
 import type { Streams } from '../shared/streams.ts'
 

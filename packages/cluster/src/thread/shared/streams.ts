@@ -1,4 +1,5 @@
-import { runAfter, systemEnvironment } from '@coracle/raft-core'
+import { systemEnvironment } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 import { checkBytes } from '@coracle/raft-core/checks'
 import type { Handlers } from './channel.ts'
 

@@ -2,7 +2,8 @@
  * The JSON gateway: etcd's API as JSON over HTTP, compatible with grpc-gateway. It calls the methods
  * directly, without gRPC.
  */
-import { type Environment, nextTurn, runAfter } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { nextTurn, runAfter } from '@coracle/raft-core/internal'
 import type { Rpc } from '../../services/context/method.ts'
 import { timeout, unexpected } from '../../protocol/errors.ts'
 import { LongResponse } from '../../protocol/long-response.ts'

@@ -4,7 +4,8 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { type Environment, nextTurn } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import { WebSocketServer } from 'ws'
 import type { Rpc } from '../../services/context/method.ts'
 import { unexpected } from '../../protocol/errors.ts'

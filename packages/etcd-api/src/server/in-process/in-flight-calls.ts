@@ -1,6 +1,7 @@
 /** Tracks in-flight calls from in-process clients, so that they can be drained on shutdown. */
 import { NotSentError } from '@coracle/etcd-client/carrier'
-import { type Environment, runAfter } from '@coracle/raft-core'
+import type { Environment } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 import { stopped } from '../../protocol/errors.ts'
 
 export class InFlightCalls {

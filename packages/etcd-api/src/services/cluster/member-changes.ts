@@ -8,8 +8,8 @@ import {
   type NodeId,
   type NodeStatus,
   RaftError,
-  sleep,
 } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import type { ServiceContext } from '../context/context.ts'
 import * as errors from '../../protocol/errors.ts'
 import { memberId, nodeIdOf } from '../../protocol/ids.ts'

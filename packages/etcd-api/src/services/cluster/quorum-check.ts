@@ -3,7 +3,8 @@
  * cluster would have no quorum.
  */
 import { encodeCommand, ownCommand } from '@coracle/kv-state-machine'
-import { type NodeId, RaftError, sleep } from '@coracle/raft-core'
+import { type NodeId, RaftError } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import type { ServiceContext } from '../context/context.ts'
 import * as errors from '../../protocol/errors.ts'
 

@@ -5,7 +5,7 @@
  * values than before its restart, send history to new watches, and check permissions against
  * outdated users and roles, or not at all.
  */
-import { runAfter } from '@coracle/raft-core'
+import { runAfter } from '@coracle/raft-core/internal'
 import { hasUnappliedAuthChange } from '../access/unapplied-auth.ts'
 import * as errors from '../../protocol/errors.ts'
 import type { ResolvedOptions } from '../options/options.ts'

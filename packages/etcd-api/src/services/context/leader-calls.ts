@@ -1,7 +1,8 @@
 /** Calls that only the leader can execute; followers forward them. */
 import { type Codec, codecsOf, type RequestOf, type ResponseOf } from '@coracle/etcd-protocol'
 import type { Methods } from '@coracle/etcd-protocol/wire'
-import { RaftError, sleep } from '@coracle/raft-core'
+import { RaftError } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import * as errors from '../../protocol/errors.ts'
 import { EtcdError } from '../../protocol/errors.ts'
 import type { ServiceContext } from './context.ts'

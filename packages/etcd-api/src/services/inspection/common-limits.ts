@@ -5,7 +5,8 @@
  */
 import { codecsOf } from '@coracle/etcd-protocol'
 import type { LimitsResponse } from '@coracle/etcd-protocol/wire'
-import { type NodeId, type Peer, sleep } from '@coracle/raft-core'
+import type { NodeId, Peer } from '@coracle/raft-core'
+import { sleep } from '@coracle/raft-core/internal'
 import * as errors from '../../protocol/errors.ts'
 import type { ServiceContext } from '../context/context.ts'
 import type { LeaderCalls } from '../context/leader-calls.ts'

@@ -8,7 +8,7 @@ import {
   type TxnRequest,
 } from '@coracle/kv-state-machine'
 import { putCost } from '@coracle/kv-state-machine/maintenance'
-import { nextTurn } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import type { Call, Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { checkWritable } from '../context/following.ts'

@@ -11,7 +11,8 @@ import type {
   StatusResponse,
 } from '@coracle/etcd-protocol/wire'
 import type { CooperativeKvStateMachine } from '@coracle/kv-state-machine'
-import { nextTurn, RaftError } from '@coracle/raft-core'
+import { RaftError } from '@coracle/raft-core'
+import { nextTurn } from '@coracle/raft-core/internal'
 import type { Cancellable } from '../call/call.ts'
 import type { ServiceContext } from '../context/context.ts'
 import { describeMigration } from '../context/following.ts'

@@ -1,5 +1,6 @@
+import { raiseRevision as deprecatedRaiseRevision, systemEnvironment } from '@coracle/raft-core'
 import { expect, test } from 'vitest'
-import { raiseRevision, systemEnvironment } from '../../src/index.ts'
+import { raiseRevision } from '../src/recovery/raise-revision.ts'
 
 const restore = (date: string, last = 1, bump?: number) =>
   raiseRevision(last, bump, { ...systemEnvironment(), timeOfDay: () => Date.parse(date) })
@@ -22,3 +23,13 @@ test('a restore bumps the revision by a fixed amount if the backup is ahead of t
   expect(restore('2040', last)).toBe(last + 1e9)
   expect(restore('2040', last, 5)).toBe(last + 5)
 })
+
+test.each(['2026', '2027-07-02', '2040'])(
+  'the deprecated export of raft-core agrees on %s',
+  (date) => {
+    const environment = { ...systemEnvironment(), timeOfDay: () => Date.parse(date) }
+    for (const last of [1, restore(date) + 1e11, restore(date) + 1e11 + 1])
+      for (const bump of [undefined, 5])
+        expect(deprecatedRaiseRevision(last, bump, environment)).toBe(restore(date, last, bump))
+  },
+)

@@ -1,0 +1,44 @@
+/**
+ * Helpers for the other Coracle packages. They can change in any release.
+ *
+ * @internal
+ * @packageDocumentation
+ */
+
+// Timers and cancellation
+export { bindContext } from './async-context.ts'
+export { capDelay, runAfter } from './environment.ts'
+export { AbortScope, nextTurn, sleep, unlessAborted } from './waiting.ts'
+
+// Running or imitating a node
+export { recognizeCopies } from './copies.ts'
+export { checkResults, withEntries } from './node/applier.ts'
+export { checkStateMachine, checkWaiting } from './node/arguments.ts'
+export { awaitReplay } from './node/await-replay.ts'
+export { START_OPTIONS } from './node/node.ts'
+export { Watchers } from './node/watchers.ts'
+
+// Inspecting and recovering the data of a stopped node
+export { commitFirstCommands } from './node/first-commands.ts'
+export { inspectState } from './node/inspect-state.ts'
+export {
+  checkStateOwner,
+  findMissingSafeguard,
+  INCOMPLETE_COPY,
+  mayBeSameCluster,
+} from './node/owner.ts'
+export { checkBumps, counterAt, raise, raiseTo } from './node/raise.ts'
+export { RECOVERY_TERM_STEP } from './node/recover-cluster.ts'
+export { loadSyncPoint } from './node/snapshots/sync-point.ts'
+
+// Storage adapters
+export {
+  corruptionError,
+  foreignFileError,
+  isFileOfVolume,
+  lostDataError,
+  newerFormatError,
+} from './contracts/data-directory.ts'
+export { checkSpaceForSnapshot, isDiskFull } from './contracts/disk-space.ts'
+export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
+export { checkGroupName } from './groups/records.ts'

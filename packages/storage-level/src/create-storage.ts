@@ -1,0 +1,32 @@
+import type { AsyncStorage, Closable } from '@coracle/raft-core'
+import { LevelStorage } from './level-storage.ts'
+import { directoryOpener, type LevelStorageOptions } from './options.ts'
+import { type SharedLevelStorage, sharedStorage } from './shared/shared-storage.ts'
+
+export interface LevelDbStorage extends AsyncStorage {
+  /**
+   * Runs a manual LevelDB compaction to reclaim disk space, without blocking reads or writes.
+   * LevelDB also compacts automatically over time.
+   */
+  defragment(): Promise<void>
+}
+
+/**
+ * Creates a Raft storage backed by LevelDB. `load` opens the directory, and rejects with a
+ * {@link StorageError} if it is locked, corrupt or not a data directory.
+ */
+export function levelStorage(options: LevelStorageOptions): LevelDbStorage & Closable {
+  return new LevelStorage(directoryOpener('levelStorage', options, false))
+}
+
+/**
+ * Creates one LevelDB or RocksDB directory for many Raft groups, whose concurrent writes share a sync.
+ * `createIfMissing` applies to the directory: set it to false after the first start.
+ *
+ * @example
+ * await using disk = sharedLevelStorage({ location: 'data' })
+ * const storage = disk.group('room-7')
+ */
+export function sharedLevelStorage(options: LevelStorageOptions): SharedLevelStorage {
+  return sharedStorage(directoryOpener('sharedLevelStorage', options, true))
+}
