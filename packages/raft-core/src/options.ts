@@ -116,7 +116,8 @@ const MAX_PRIORITY = 255
 export interface NodeOptions extends ProtocolOptions {
   /**
    * Timeout for proposals, reads and membership changes, in ticks. The error code indicates whether
-   * the request may have taken effect. Default 70.
+   * the request may have taken effect. It does not limit the catch-up in `addMember` and
+   * `replaceMember`, which continues while the new node responds. Default 70.
    */
   readonly requestTimeoutTicks: number
   /**
