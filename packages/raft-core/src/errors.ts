@@ -49,6 +49,7 @@ export class RaftError extends Error {
    * error name, so that it also recognizes errors from version 0.2.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
+    if (this !== RaftError) return Function.prototype[Symbol.hasInstance].call(this, value)
     return value instanceof Error && value.name === 'RaftError'
   }
 

@@ -29,3 +29,10 @@ test('instanceof works normally for subclasses of InvariantError', () => {
   expect(new Special()).toBeInstanceOf(Special)
   expect(new InvariantError()).not.toBeInstanceOf(Special)
 })
+
+test('a subclass of RaftError matches only its own instances', () => {
+  class ShutdownError extends RaftError {}
+  expect(new RaftError('STOPPED', '')).not.toBeInstanceOf(ShutdownError)
+  expect(new ShutdownError('STOPPED', '')).toBeInstanceOf(ShutdownError)
+  expect(new ShutdownError('STOPPED', '')).toBeInstanceOf(RaftError)
+})
