@@ -3,15 +3,9 @@ import { RaftError } from '../errors.ts'
 import { formatReplicaId, processOf } from '../groups/replica-id.ts'
 import { bootstrapMembership, type Peer } from '../types.ts'
 import type { HostedGroup } from './contract.ts'
+import { mayExistElsewhere, nextGeneration, usesName } from './name-reuse.ts'
 import { type Operation, runningGroup } from './operation.ts'
-import {
-  generationAmong,
-  hasMembers,
-  identityOf,
-  isSameGroup,
-  type ReplicaState,
-  type Survey,
-} from './reports.ts'
+import { hasMembers, identityOf, type ReplicaState, type Survey } from './reports.ts'
 
 export async function createGroup<Group extends HostedGroup>(
   operation: Operation<Group>,
@@ -79,36 +73,17 @@ function checkMembers(
     : new RaftError('MEMBERSHIP_CHANGE_REFUSED', `${conflict}; nothing was created`)
 }
 
-/** Throws unless the name is free. A replica that has never received a membership does not count. */
+/** Throws unless the name is free. */
 export function checkUnused(
   reports: Survey,
   code: 'MEMBERSHIP_CHANGE_REFUSED' | 'WRONG_STORAGE',
 ): void {
-  const replies = [...reports.values()].filter((report) => report !== null)
   for (const [process, report] of reports)
-    if (report !== null && report.state !== 'gone' && report.replica?.peers.length !== 0)
+    if (usesName(report))
       throw new RaftError(code, `it already exists on ${process}; nothing was created`)
-  const deleted = replies.flatMap((report) => report.deleted)
-  const mayExist = replies.some(
-    ({ left }) => left && !deleted.some((gone) => isSameGroup(left, gone)),
-  )
-  if (mayExist && replies.length < reports.size)
+  if (mayExistElsewhere(reports))
     throw new RaftError(
       'UNAVAILABLE',
       'it may have moved to a process that does not respond; nothing was created. Retry later, or remove lost processes from peers',
     )
-}
-
-/**
- * Returns a generation that no known replica of this name has had, even on an unreachable process. Two
- * concurrent calls normally see the same reports, and therefore choose the same members.
- */
-export function nextGeneration(reports: Survey): number {
-  const generations = [...reports.values()].flatMap((report) => {
-    if (report === null) return []
-    const { generation, state, deleted, left } = report
-    const earlier = [...deleted, ...(left ? [left] : [])].flatMap((identity) => identity.replicas)
-    return [state === 'gone' ? generation + 1 : generation, generationAmong(earlier) + 1]
-  })
-  return Math.max(0, ...generations)
 }

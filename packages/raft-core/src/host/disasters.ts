@@ -8,7 +8,8 @@ import { prefetchFirst, untilAborted, watchFailure } from '../node/snapshots/sna
 import { AbortScope } from '../waiting.ts'
 import { decodeBackup, encodeBackup } from './backup-format.ts'
 import type { HostedGroup, RecoverGroupOptions, RestoreGroupOptions } from './contract.ts'
-import { checkUnused, nextGeneration } from './create.ts'
+import { checkUnused } from './create.ts'
+import { nextGeneration } from './name-reuse.ts'
 import { type Operation, runningGroup } from './operation.ts'
 import { isSameGroup, type ReplicaState, type Survey } from './reports.ts'
 

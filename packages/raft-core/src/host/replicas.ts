@@ -2,19 +2,18 @@ import type { CatalogEntry } from '../contracts/group-catalog.ts'
 import { RaftError } from '../errors.ts'
 import type { Contact } from '../groups/dispatcher.ts'
 import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
-import { bootstrapMembership, type NodeId, type Peer } from '../types.ts'
+import { bootstrapMembership, type NodeId } from '../types.ts'
 import { AbortScope, sleep } from '../waiting.ts'
 import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
+import { findCreationRepair, hasEnded } from './name-reuse.ts'
 import { Replica } from './replica.ts'
 import {
   asRemoved,
   findEnd,
   findInvitation,
-  findRenamedMembers,
   findUnconfirmed,
-  generationAmong,
   type GroupRecord,
   identityOf,
   isBlank,
@@ -133,13 +132,15 @@ export class Replicas<Group extends HostedGroup> {
     await this.change(name, async (replica) => {
       const end = findEnd(id, replica, report)
       if (end !== null) await replica.discard(end)
-      const renamed = findRenamedMembers(replica.state, report)
-      if (renamed !== null) return await this.#bootstrapAgain(replica, renamed, report)
       const { record, isLive } = replica
+      // The sender cannot join, so this replica's creation may need a repair.
+      const inquiry = this.#inquiries.get(replica)
+      if (inquiry && isBlank(replica.state) && hasEnded(report, record.generation))
+        inquiry.due = Math.min(inquiry.due, inquiry.checks + FIRST_INQUIRY)
       const generation = findInvitation(id, record, report)
       if (generation < 0 || report.replica === null) return
       if (isLive && generation <= record.generation) return
-      // A blank sender starts again with later generations when it receives this process's report.
+      // A blank sender may still start again with a later generation: see `findCreationRepair`.
       if (!isLive && generation <= record.generation && isBlank(report.replica)) return
       if (isLive || generation <= record.generation) return this.#warnOfObstacle(replica)
       const { peers, isInitial, identity } = report.replica
@@ -158,16 +159,6 @@ export class Replicas<Group extends HostedGroup> {
       )
     })
     await this.#awaitStart(name)
-  }
-
-  async #bootstrapAgain(replica: Replica<Group>, members: Peer[], report: Report): Promise<void> {
-    const membership = bootstrapMembership(members)
-    const generation = generationAmong(membership.voters)
-    const self = formatReplicaId(this.#context.id, generation)
-    const identity = identityOf(self, membership, { cluster: null, term: 0 })
-    await replica.discard(asRemoved(replica.record))
-    await replica.create({ generation, state: 'live', identity }, [report])
-    replica.start({ membership })
   }
 
   #warnOfObstacle({ name, isLive }: Replica<Group>): void {
@@ -237,8 +228,38 @@ export class Replicas<Group extends HostedGroup> {
       this.#inquiries.set(replica, wait)
       if (++wait.checks < wait.due || inquiries++ >= MAX_INQUIRIES_PER_CHECK) continue
       wait.due = wait.checks + Math.min(wait.checks, MAX_INQUIRY_INTERVAL)
-      spawn(name, this.announce(name))
+      spawn(name, this.#inquire(name))
     }
+  }
+
+  async #inquire(name: string): Promise<void> {
+    const survey = await this.announce(name)
+    await this.change(name, (replica) => this.#repairCreation(replica, survey))
+  }
+
+  async #repairCreation(replica: Replica<Group>, survey: Survey): Promise<void> {
+    const { name, state, record } = replica
+    const repair = state && findCreationRepair(replica.id, state, survey)
+    if (state === null || repair === null) return
+    const warn = (why: string): void =>
+      this.#context.warn(
+        inGroup(name, `an earlier create on this process had no effect, because ${why}`),
+      )
+    if (repair.type === 'abandon') {
+      await replica.discard(asRemoved(record))
+      return warn(`another group of this name exists on ${repair.existsOn}`)
+    }
+    const { generation } = repair
+    const rename = (id: NodeId): NodeId => formatReplicaId(processOf(id), generation)
+    const membership = bootstrapMembership(
+      state.peers.map((peer) => ({ ...peer, id: rename(peer.id) })),
+    )
+    this.checkGenerations(membership.voters)
+    await replica.discard(asRemoved(record))
+    if (replica.hasStorage) return warn('its replica could not be replaced. Call create again')
+    const identity = identityOf(rename(replica.id), membership, { cluster: null, term: 0 })
+    await replica.create({ generation, state: 'live', identity }, survey.values())
+    replica.start({ membership })
   }
 
   /** Like `survey`, but also records that a majority has confirmed a deletion. */

@@ -62,7 +62,7 @@ export function hasMembers(state: ReplicaState | null | undefined): state is Rep
 }
 
 /** A replica with at most the first entry has acknowledged nothing, so discarding it loses no write. */
-export function isBlank(state: ReplicaState | null): state is ReplicaState {
+export function isBlank(state: ReplicaState | null): boolean {
   return state !== null && state.last.index <= 1
 }
 
@@ -169,21 +169,6 @@ export function findEnd(
   if (own !== undefined && !isSameGroup(own, replica.identity)) return null
   const isRemoved = replica.removed.includes(formatReplicaId(process, record.generation))
   return isRemoved ? asRemoved(record, replica.identity) : null
-}
-
-/**
- * A group that was created while no other process responded may have node ids that a deleted group has
- * used, and those members cannot join. Returns the members with which it must start again, or null.
- */
-export function findRenamedMembers(state: ReplicaState | null, { deleted }: Report): Peer[] | null {
-  if (!isBlank(state)) return null
-  const used = deleted.flatMap(({ replicas }) => replicas)
-  if (!state.peers.some(({ id }) => used.includes(id))) return null
-  const generation = generationAmong(used) + 1
-  return state.peers.map((peer) => ({
-    ...peer,
-    id: formatReplicaId(processOf(peer.id), generation),
-  }))
 }
 
 export function asRemoved({ generation, deleted }: GroupRecord, left?: Identity): GroupRecord {

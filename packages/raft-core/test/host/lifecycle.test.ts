@@ -86,6 +86,74 @@ describe('create', () => {
     expect([await hosts.voters('b', 'room'), hosts.warnings]).toEqual(['b~1,c~1,d~1', []])
   })
 
+  test('a partitioned call does not create a second group once the first is reachable', async () => {
+    const hosts = await withRoom('abcd')
+    await hosts.at('a').delete('room')
+    hosts.network.partition('d')
+    await hosts.at('a').create('room', ['a'])
+    await hosts.write('a', 'room', 'kept')
+    await hosts.at('d').create('room', ['b', 'c', 'd'])
+    hosts.network.heal()
+    await pass(20_000)
+    expect(['b', 'c', 'd'].flatMap((id) => hosts.at(id).list())).toEqual([])
+    expect(await hosts.read('a', 'room')).toEqual(['kept'])
+    expect(hosts.warnings).toEqual([
+      expect.stringContaining('another group of this name exists on a'),
+    ])
+  })
+
+  test('a member without entries stays in a group whose silent majority may have writes', async () => {
+    const members = ['a', 'b', 'c', 'd', 'e']
+    const hosts = await Hosts.start('abcde')
+    await hosts.at('a').create('room', ['a'])
+    await hosts.at('a').delete('room')
+    await hosts.stop('acde')
+    await hosts.at('b').create('room', members)
+    await hosts.stop('b')
+    for (const id of 'cde') await hosts.start(id)
+    await hosts.at('c').create('room', members)
+    await hosts.write('c', 'room', 'kept')
+    await hosts.stop('cde')
+    for (const id of 'ab') await hosts.start(id)
+    await pass(20_000)
+    for (const id of 'cde') await hosts.start(id)
+    await pass(20_000)
+    expect(await hosts.read('b', 'room')).toEqual(['kept'])
+    expect(hosts.warnings).toEqual([expect.stringContaining('Call move with this process as to')])
+    await hosts.at('c').move('room', { to: 'a' })
+    expect(await hosts.read('a', 'room')).toEqual(['kept'])
+  })
+
+  test('after a long partition, promptly skips the generation of a failed restore', async () => {
+    const hosts = await Hosts.start('abc')
+    await expect(hosts.at('a').restore('room', (async function* () {})())).rejects.toThrow('backup')
+    hosts.network.partition('c')
+    await hosts.at('c').create('room', ['a', 'c'])
+    await pass(100_000)
+    hosts.network.heal()
+    await pass(20_000)
+    await hosts.write('c', 'room', 'first')
+    expect([await hosts.voters('a', 'room'), hosts.warnings]).toEqual(['a~1,c~1', []])
+  })
+
+  test('asks for another call if a replica with a used generation cannot be replaced', async () => {
+    let failures = 0
+    async function deleteState(): Promise<void> {
+      if (failures-- > 0) throw new Error('busy')
+    }
+    const hosts = await Hosts.start('abc', { deleteState })
+    await hosts.at('a').create('room', ['a', 'b'])
+    await hosts.at('a').delete('room')
+    hosts.network.partition('c')
+    await hosts.at('c').create('room', ['b', 'c'])
+    failures = 1
+    hosts.network.heal()
+    await pass(20_000)
+    expect(hosts.warnings.at(-1)).toContain('Call create again')
+    await hosts.at('c').create('room', ['b', 'c'])
+    expect(await hosts.read('b', 'room')).toEqual([])
+  })
+
   test('does not wait for a silent process, which joins when it returns', async () => {
     const hosts = await Hosts.start('abc')
     hosts.network.partition('c')
