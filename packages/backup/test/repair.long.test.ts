@@ -179,7 +179,8 @@ test('an agent that is closed right after startup does not silently skip the bac
 
 test('close logs a warning if the elected agent has crashed', async () => {
   const [{ client }, to] = [await newServer(), await newDirectory()]
-  await client.put('.coracle/backup/runners/1', to, { lease: await client.leases.grant(600) })
+  const lease = await client.leases.grant(600)
+  await client.put(`.coracle/backup/runners/${lease.id.toString(16)}`, to, { lease })
   const agent = await newAgent(client, { to })
   await agent.close()
   expect((await agent.logged('backup-failing')).message).toContain('may not be in the archive')
