@@ -11,8 +11,8 @@ import ts from 'typescript'
 export function findInternalExports(directory) {
   const files = [join(directory, 'index.ts'), join(directory, 'internal.ts')]
   const [exported, helpers] = readExports(files)
-  const isHelper = ({ target }) =>
-    hasTag(target, 'internal') || helpers.some((helper) => helper.target === target)
+  const isHelper = ({ isInternal, target }) =>
+    isInternal || helpers.some((helper) => helper.target === target)
   return exported
     .filter((each) => isHelper(each) && !each.isDeprecated)
     .map(({ name }) => `${files[0]} exports the internal ${name}: export it only from internal.ts`)
@@ -48,11 +48,13 @@ function exportsOf(checker, source) {
         wildcards.find(({ moduleSpecifier }) => symbolsOf(moduleSpecifier).includes(symbol))
       const position = node.getStart()
       const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0
+      const target = isAlias ? checker.getAliasedSymbol(symbol) : symbol
       return {
         name: symbol.name,
         position,
         task: headings.findLast(({ index }) => index < position)?.[1] ?? null,
-        target: isAlias ? checker.getAliasedSymbol(symbol) : symbol,
+        target,
+        isInternal: hasTag(target, 'internal'),
         isDeprecated: hasTag(symbol, 'deprecated'),
       }
     })

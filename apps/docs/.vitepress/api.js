@@ -1,25 +1,24 @@
-/** The API reference: a page for each entry point, from its types and docstrings. */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
-import { Application, Converter } from 'typedoc'
-import { libraries, publicExports } from '../../../tooling/tasks/libraries.js'
-import { ROOT, SITE } from './routes.js'
+/** Writes the API reference from the libraries' types and doc comments. */
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Application, Converter, ReflectionKind } from 'typedoc'
+import { listPackages } from './api-pages.js'
+import { SITE } from './routes.js'
 
-const OMITTED = new Set([
-  // Generated code that the .proto files already document.
-  'etcd-api/protocol',
-  'etcd-protocol/wire',
-  // Released, but meant for the upper layers, and `cluster` documents the same exports.
-  'raft-core/log',
-])
+/** TypeDoc writes a page for each module, so each page gets a generated module in this directory. */
+const MODULES = join(SITE, '.vitepress/api-modules')
 
 /** The packages in each section of the manual. Unlisted packages appear under Internals. */
 const SECTIONS = {
   'Raft libraries': [
     'raft-core',
-    'storage-',
-    'transport-',
+    'storage-memory',
+    'storage-level',
+    'transport-tcp',
+    'transport-grpc',
     'kv-state-machine',
+    'storage-file',
+    'transport-memory',
     'cluster',
     'replica',
   ],
@@ -27,20 +26,31 @@ const SECTIONS = {
   'Tables and embedded': ['tables', 'embedded'],
 }
 
-const ENTRY_POINTS = libraries(ROOT)
-  .flatMap(({ folder, manifest }) =>
-    publicExports({ folder, manifest }, ROOT).map(([path, conditions]) => ({
-      name: posix.join(posix.basename(manifest.name), path),
-      description: path === '.' ? manifest.description : null,
-      file: join(ROOT, folder, conditions['@coracle/source']),
-    })),
-  )
-  .filter(({ name }) => !OMITTED.has(name))
-
 export async function writeApi() {
+  const packages = listPackages()
+  const pages = packages.flatMap((library) => library.pages)
+  rmSync(MODULES, { recursive: true, force: true })
+  mkdirSync(MODULES)
+  await runTypeDoc(pages)
+  for (const page of pages) replaceTitle(page)
+  for (const library of packages.filter(isSplit))
+    writeFileSync(fileOf(library.name), formatOverview(library))
+  writeFileSync(fileOf('index'), formatIndex(packages))
+}
+
+const fileOf = (route) => join(SITE, `api/${route}.md`)
+const isSplit = ({ pages }) => pages[0].task !== null
+
+function writeModule({ entry, names }, at) {
+  const file = join(MODULES, `${at}.ts`)
+  writeFileSync(file, `export { ${names.join(', ')} } from ${JSON.stringify(entry.file)}\n`)
+  return file.replaceAll('\\', '/')
+}
+
+async function runTypeDoc(pages) {
   const typedoc = await Application.bootstrapWithPlugins({
     name: 'API',
-    entryPoints: ENTRY_POINTS.map(({ file }) => file.replaceAll('\\', '/')),
+    entryPoints: pages.map(writeModule),
     tsconfig: join(SITE, '.vitepress/tsconfig.api.json'),
     out: join(SITE, 'api'),
     plugin: ['typedoc-plugin-markdown'],
@@ -69,37 +79,71 @@ export async function writeApi() {
     tableColumnSettings: { hideModifiers: true, hideInherited: true, hideOverrides: true },
   })
   typedoc.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
-    for (const [place, module] of project.children.entries()) module.name = ENTRY_POINTS[place].name
+    for (const [at, module] of project.children.entries()) module.name = pages[at].route
     for (const each of Object.values(project.reflections).filter(isDeprecated))
       project.removeReflection(each)
   })
   const project = await typedoc.convert()
-  if (project !== undefined) await typedoc.generateOutputs(project)
+  if (project !== undefined) {
+    for (const method of Object.values(project.reflections).filter(isRepeatedMethod))
+      project.removeReflection(method)
+    for (const { route, names } of pages.filter(({ task }) => task !== null))
+      keepExportOrder(project.getChildByName([route]), names)
+    await typedoc.generateOutputs(project)
+  }
   if (typedoc.logger.hasErrors()) throw new Error('TypeDoc failed: see its messages above')
-  const index = join(SITE, 'api/index.md')
-  writeFileSync(index, groupIndex(readFileSync(index, 'utf8')))
 }
 
-/** Regroups TypeDoc's alphabetical index by audience. The sidebar uses the same groups. */
-function groupIndex(index) {
-  const items = index.split('\n')
-  const formatItem = ({ name, description }) => {
-    const item = items.find((each) => each.startsWith(`- [${name}](`))
-    if (item === undefined) throw new Error(`TypeDoc's index lacks ${name}`)
-    return description === null ? item : `${item}: ${description}`
-  }
-  const listed = Object.entries(SECTIONS).map(([title, prefixes]) => ({
-    title,
-    entries: prefixes.flatMap((prefix) =>
-      ENTRY_POINTS.filter(({ name }) => name.startsWith(prefix)),
-    ),
-  }))
-  const others = ENTRY_POINTS.filter(
-    (each) => !listed.some(({ entries }) => entries.includes(each)),
+/** Replaces TypeDoc's alphabetical groups, so that a task's page begins with its entry function. */
+function keepExportOrder(module, names) {
+  const [group] = module.groups
+  group.title = 'Exports'
+  group.children = module.children.toSorted((a, b) => names.indexOf(a.name) - names.indexOf(b.name))
+  module.groups = [group]
+}
+
+/** Whether a method is inherited from a type on the same page, which already documents it. */
+function isRepeatedMethod({ kind, parent, inheritedFrom }) {
+  return (
+    kind === ReflectionKind.Method && inheritedFrom?.reflection?.parent.parent === parent.parent
   )
-  const sections = [...listed, { title: 'Internals', entries: others }].map(
-    ({ title, entries }) => `## ${title}\n\n${entries.map(formatItem).join('\n')}`,
-  )
+}
+
+/** TypeDoc drops tags on `export { name as oldName }`, so every alias is treated as deprecated. */
+function isDeprecated(reflection) {
+  const target = reflection.isReference() ? reflection.tryGetTargetReflection() : reflection
+  return reflection.isDeprecated() || reflection.name !== target?.name
+}
+
+function replaceTitle({ route, task, entry }) {
+  const title = `# ${task ?? entry.name}\n\nImport these names from \`@coracle/${entry.name}\`.`
+  writeFileSync(fileOf(route), readFileSync(fileOf(route), 'utf8').replace(/^# .*/m, title))
+}
+
+function formatOverview({ name, description, pages }) {
+  const rows = pages.map(({ task, route, names }) => {
+    const first = names.slice(0, 3).map((each) => `\`${each}\``)
+    const more = names.length > first.length ? ` and ${names.length - first.length} more` : ''
+    return `| [${task}](${route}.md) | ${first.join(', ')}${more} |`
+  })
+  return `# ${name}
+
+${description}. See [the package's guide](../../../packages/${name}/README.md) for examples.
+
+| task | exports |
+|---|---|
+${rows.join('\n')}
+`
+}
+
+/** Groups the packages by audience. The sidebar is built from this page. */
+function formatIndex(packages) {
+  const listed = Object.values(SECTIONS).flat()
+  const others = packages.map(({ name }) => name).filter((name) => !listed.includes(name))
+  const sections = Object.entries({ ...SECTIONS, Internals: others }).map(([title, names]) => {
+    const items = names.map((name) => formatItem(packages.find((each) => each.name === name)))
+    return `## ${title}\n\n${items.join('\n')}`
+  })
   return `# API
 
 The [package guide](../start/choosing.md) explains which packages to use. All names begin with \`@coracle/\`.
@@ -108,8 +152,9 @@ ${sections.join('\n\n')}
 `
 }
 
-/** TypeDoc drops tags on `export { name as oldName }`, so every alias is treated as deprecated. */
-function isDeprecated(reflection) {
-  const target = reflection.isReference() ? reflection.tryGetTargetReflection() : reflection
-  return reflection.isDeprecated() || reflection.name !== target?.name
+function formatItem({ name, description, pages }) {
+  const nested = pages
+    .filter(({ route }) => route !== name)
+    .map(({ task, route }) => `\n  - [${task ?? route}](${route}.md)`)
+  return `- [${name}](${name}.md): ${description}${nested.join('')}`
 }

@@ -4,15 +4,24 @@ import { defineConfig } from 'vitepress'
 import { anchorOf } from '../../../tooling/tasks/markdown.js'
 import { linksToRoutes, MANUAL, routeOf, SITE, targetOf } from './routes.js'
 
+/** Builds sidebar items from a list of links, which may be nested. */
+function itemsOf(page, list) {
+  return [...list.matchAll(/^- \[(.+?)\]\((.+?)\).*((?:\n {2}.*)*)/gm)].map(
+    ([, text, link, nested]) => {
+      const item = { text, link: `/${routeOf(targetOf(MANUAL + page, link))}` }
+      const items = itemsOf(page, nested.replaceAll('\n  ', '\n'))
+      return items.length === 0 ? item : { ...item, collapsed: true, items }
+    },
+  )
+}
+
 /** Builds sidebar groups from the headings and link lists of an index page. */
 function groupsOf(page, source = readFileSync(join(SITE, page), 'utf8'), level = '##') {
   const [, ...sections] = source.split(`\n${level} `)
   return sections
     .filter((section) => /^- \[/m.test(section))
     .map((section) => {
-      const links = [...section.split('\n#')[0].matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(
-        ([, text, link]) => ({ text, link: `/${routeOf(targetOf(MANUAL + page, link))}` }),
-      )
+      const links = itemsOf(page, section.split('\n#')[0])
       const items = [...links, ...groupsOf(page, section, `${level}#`)]
       // VitePress expands the group that contains the current page.
       return { text: section.split('\n')[0], collapsed: true, items }

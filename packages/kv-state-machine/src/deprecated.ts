@@ -24,6 +24,8 @@ export type KvInTurns = CooperativeKvStateMachine
 /**
  * Maps items in batches, yielding between them. For backward compatibility, `map` is not passed an
  * index.
+ *
+ * @deprecated Not part of the public API.
  */
 export function mapped<Item, Result>(
   items: ArrayLike<Item>,

@@ -1,5 +1,5 @@
 /**
- * Helpers for the other Coracle packages. They can change in any release.
+ * Helpers for the other Coracle packages. They can change in any minor release.
  *
  * @internal
  * @packageDocumentation

@@ -3,8 +3,6 @@
 // Creating a transport
 export { grpcTransport } from './transport.ts'
 export type { GrpcTransportOptions, TlsMaterial } from './options.ts'
-
-// Operating a transport
 export type { GrpcTransport } from './transport.ts'
 export type { GrpcEvent } from './options.ts'
 

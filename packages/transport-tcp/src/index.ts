@@ -3,8 +3,6 @@
 // Creating a transport
 export { tcpTransport } from './transport.ts'
 export type { TcpTransportOptions, TlsMaterial } from './options.ts'
-
-// Operating a transport
 export type { TcpTransport } from './transport.ts'
 export type { TcpEvent } from './options.ts'
 

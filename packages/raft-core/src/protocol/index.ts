@@ -1,14 +1,14 @@
 /** Exports the I/O-free Raft protocol, for callers that implement their own run loop. */
-export { CheckedRaft } from './checked-raft.ts'
 export {
+  Raft,
   type Effects,
   type FetchWork,
   type MembershipOutcome,
   type PeerStatus,
   type ProposeOutcome,
   type ProtocolMessage,
-  Raft,
   type RaftInit,
   type ReadOutcome,
   stateOf,
 } from './raft.ts'
+export { CheckedRaft } from './checked-raft.ts'

@@ -2,6 +2,14 @@
  * Building blocks shared by the network transports: options, address parsing, reconnection and
  * connection limits.
  */
+export {
+  peerTransport,
+  type InboundObservers,
+  type SnapshotTransfer,
+  type Wire,
+  type WireInbound,
+  type WireLink,
+} from './peer-transport.ts'
 export { type Address, formatAddress, formatPlace, parseAddress, type Place } from './address.ts'
 export { isBulkMessage } from './bulk.ts'
 export { explainTlsError, guardHttpHandler } from './callbacks.ts'
@@ -18,14 +26,6 @@ export {
   resolveNumbers,
 } from './options.ts'
 export { applyPartialChains } from './partial-chains.ts'
-export {
-  type InboundObservers,
-  peerTransport,
-  type SnapshotTransfer,
-  type Wire,
-  type WireInbound,
-  type WireLink,
-} from './peer-transport.ts'
 export { type Listening, placeToCall, type Security } from './places.ts'
 export {
   authorizeCaller,
