@@ -28,7 +28,10 @@ const SECTIONS = {
 
 export async function writeApi() {
   const packages = listPackages()
-  const pages = packages.flatMap((library) => library.pages)
+  // A name that several packages export is documented on its first page, so the core comes first.
+  const pages = packages
+    .toSorted((a, b) => isSplit(b) - isSplit(a))
+    .flatMap((library) => library.pages)
   rmSync(MODULES, { recursive: true, force: true })
   mkdirSync(MODULES)
   await runTypeDoc(pages)
@@ -105,7 +108,8 @@ function keepExportOrder(module, names) {
 /** Whether a method is inherited from a type on the same page, which already documents it. */
 function isRepeatedMethod({ kind, parent, inheritedFrom }) {
   return (
-    kind === ReflectionKind.Method && inheritedFrom?.reflection?.parent.parent === parent.parent
+    [ReflectionKind.Method, ReflectionKind.Accessor].includes(kind) &&
+    inheritedFrom?.reflection?.parent.parent === parent.parent
   )
 }
 
