@@ -105,6 +105,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    * this process, returns it, so the call is safe to retry. A deleted name gives a new, empty group.
    *
    * Rejects with `MEMBERSHIP_CHANGE_REFUSED`, and creates nothing, if the group exists with other members.
+   * Once a group has moved, its members accept any list. Rejects with `UNAVAILABLE` if the group may have
+   * moved to an unresponsive process, and with `OUTCOME_UNKNOWN` if a concurrent call chose other members.
    */
   create(name: string, members: readonly NodeId[]): Promise<Group>
 
@@ -132,6 +134,9 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    * The others do so when they return. Can be called on any process, and does nothing if there is no such
    * group. After `OUTCOME_UNKNOWN`, the group may keep running elsewhere until this process reaches it.
    * Rejects with `UNAVAILABLE` if it finds no replica, but an unresponsive process may have one.
+   *
+   * If two groups have the name, deletes only one, preferring that of this process, and rejects with
+   * `MEMBERSHIP_CHANGE_REFUSED`. Another call would delete the second group.
    */
   delete(name: string): Promise<void>
 

@@ -38,14 +38,20 @@ export async function deleteGroup<Group extends HostedGroup>({
     return { target: group ?? record.deleted.at(-1), isSeen: seen !== undefined }
   })
   const after = await replicas.announce(name)
+  // The target may be an earlier group of this name, or one of two duplicates.
+  const [survivor] = [...after].find(([, report]) => hasMembers(report?.replica)) ?? []
+  // Callers retry after OUTCOME_UNKNOWN, which would delete the duplicate that they want to keep.
+  if (survivor !== undefined && isSeen)
+    throw new RaftError(
+      'MEMBERSHIP_CHANGE_REFUSED',
+      `one group of this name was deleted, but not the other, which runs on ${survivor}. Call delete again only to delete that group too`,
+    )
   const missing = target === undefined ? null : findUnconfirmed(target, after)
   if (missing !== null)
     throw new RaftError(
       'OUTCOME_UNKNOWN',
       `it is deleted on this process, but ${missing.join(' and ')} did not confirm that. They delete it when this process reaches a host there. Retry to make sure`,
     )
-  // The target may be an earlier group of this name.
-  const [survivor] = [...after].find(([, report]) => hasMembers(report?.replica)) ?? []
   if (survivor !== undefined)
     throw new RaftError(
       'OUTCOME_UNKNOWN',

@@ -76,8 +76,9 @@ function describeForeign(id: NodeId, other: string, isMember: boolean): string {
 function describeForeignReplica(id: NodeId, other: string): string {
   return (
     `node ${id} rejects ${other}, which belongs to another group of the same name, so the group was ` +
-    'probably created twice. Both keep their own data. Decide which one to keep, and delete the ' +
-    'other on one of its members'
+    'probably created twice. Both keep their own data. If one of them was already deleted, a group ' +
+    'host removes its replicas, and no action is needed. Otherwise, decide which one to keep, and ' +
+    'delete the other on a process whose replica still has the membership of that group'
   )
 }
 

@@ -62,6 +62,19 @@ describe('create', () => {
     expect(await hosts.read('c', 'room')).toEqual(['right'])
   })
 
+  test('deleting one of two groups of a name keeps the other, and does not invite a retry', async () => {
+    const hosts = await withRoom('abcd')
+    hosts.network.partition('d')
+    await hosts.at('d').create('room', ['d'])
+    await hosts.write('d', 'room', 'duplicate')
+    hosts.network.heal()
+    await pass(2_000)
+    await expect(hosts.at('d').delete('room')).rejects.toMatchObject({
+      code: 'MEMBERSHIP_CHANGE_REFUSED',
+    })
+    expect(hosts.storing('room')).toBe('abc')
+  })
+
   test('does not return the replica of a group whose deletion this process has missed', async () => {
     const hosts = await withRoom('abc')
     await hosts.stop('c')
