@@ -70,6 +70,7 @@ async function runTypeDoc(pages) {
     hideBreadcrumbs: true,
     hidePageHeader: true,
     useCodeBlocks: true,
+    expandObjects: true,
     expandParameters: true,
     // VitePress and TypeDoc generate different anchors for duplicate headings.
     useHTMLAnchors: true,

@@ -248,6 +248,7 @@ export interface KvEvent {
   readonly pair: KvPair
 }
 
+/** A batch of changes from {@link KvStore.watch}. */
 export interface KvWatchBatch {
   /** Events in revision order. A revision is never split across batches. */
   readonly events: readonly KvEvent[]
@@ -280,6 +281,7 @@ export interface KvMirrorOptions extends Waiting {
     | undefined
 }
 
+/** A local copy of a range of keys, which {@link KvStore.mirror} keeps up to date. */
 export interface KvMirror extends Closable {
   /**
    * The key-value pairs at `revision`, indexed by key string. In keys that are not valid UTF-8, each
@@ -300,7 +302,7 @@ export interface KvMirror extends Closable {
 /** A lease or its id. The id may be a decimal string, as in the JSON form of a lease or pair. */
 export type KvLeaseId = KvLease | bigint | string | { readonly id: string }
 
-/** A lease that renews itself after a third of its TTL. */
+/** A lease from {@link KvStore.lease}, which renews itself after a third of its TTL. */
 export interface KvRenewedLease extends KvLease, Closable {
   /**
    * Aborts before the cluster can expire the lease. The reason has the code `UNAVAILABLE` if no

@@ -21,7 +21,7 @@ import { NO_STAMP } from './records.ts'
 import { shareEnvironment } from './shared-environment.ts'
 
 export interface SharedTransportOptions {
-  /** This process's id, which is its node id in every group. Default: the transport's `nodeId`. */
+  /** This process's id, from which its node ids are derived. Default: the transport's `nodeId`. */
   readonly id?: NodeId | undefined
   /**
    * The processes to stay connected to, whether or not a running group includes them. With mutual TLS,
@@ -36,7 +36,7 @@ export interface SharedTransportOptions {
   readonly onStoppedGroup?: ((group: StoppedGroup) => unknown) | undefined
   /**
    * The limit on each of three queues, for all groups together, in bytes: entries that wait to be sent,
-   * and, with `nodeOptions`, pending proposals and entries that wait to be written. At the limit, the
+   * and, with a host or `nodeOptions`, pending proposals and unwritten entries. At the limit, the
    * groups with the longest queues lose messages or reject proposals. The other groups may fill the last
    * two queues up to twice the limit. Default 64 MiB.
    */
@@ -52,6 +52,7 @@ export interface SharedTransportOptions {
   readonly onWarning?: ((message: string) => void) | undefined
 }
 
+/** One transport that carries the messages of many Raft groups. */
 export interface SharedTransport extends AsyncDisposable, Closable {
   /**
    * Options to spread into `startNode` or `startKvStore`. They make the nodes share their timers and
