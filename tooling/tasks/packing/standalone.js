@@ -10,9 +10,12 @@ import { dirname, join, posix } from 'node:path'
 import { listFiles, readManifest, writeManifest } from './archive.js'
 
 const SCOPE = '@coracle/'
-/** Matches `@coracle/` imports, except in comments. Captures the package name and the subpath. */
+/**
+ * Matches `@coracle/` imports, except in comments. Code can follow a block comment on the same line.
+ * Captures the package name and the subpath.
+ */
 const IMPORT =
-  /(?<=\b(?:from |import |import\(|require\()['"])(?<!^\s*(?:\*|\/[*/]).*)(@coracle\/[\w-]+)([^'"]*)/gm
+  /(?<=\b(?:from |import |import\(|require\()['"])(?<!^\s*(?:\/\/.*|(?=\/?\*)(?:(?!\*\/).)*))(@coracle\/[\w-]+)([^'"]*)/gm
 
 /** Lists a manifest's `@coracle/` dependencies. */
 export function ownDependencies({ dependencies = {} }) {

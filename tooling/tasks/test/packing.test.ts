@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { isInstalled } from '@coracle/tooling-test-support'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { commitToBranch, git } from '../packing/branch.js'
+import { writeStandalone } from '../packing/standalone.js'
 import { addToVendor } from '../packing/vendor-folder.js'
 
 let scratch: string
@@ -67,6 +68,26 @@ describe.runIf(isInstalled('pnpm'))('a vendored tarball', () => {
     await addToVendor(packedLibrary(), project)
     expect(readFileSync(join(project, '.gitignore'), 'utf8')).toBe('*\n')
   })
+})
+
+test.each([
+  [`export { a } from '%'`, true],
+  [`/** @deprecated */ a, } from '%'`, true],
+  [` */ a, } from '%'`, true],
+  [`/** import { a } from '%' */`, false],
+  [` * import { a } from '%'`, false],
+  [`// import { a } from '%'`, false],
+])('a standalone library redirects only the imports outside comments: %s', (line, isCode) => {
+  const [content, core, target] = [packedLibrary(), packedLibrary(), join(scratch, 'standalone')]
+  const exports = { '.': { default: './dist/index.js' } }
+  writeFileSync(join(core, 'package.json'), JSON.stringify({ name: '@coracle/core', exports }))
+  writeFileSync(join(content, 'package.json'), '{ "name": "@coracle/tables", "files": [] }')
+  mkdirSync(join(content, 'dist'))
+  writeFileSync(join(content, 'dist/index.js'), line.replace('%', '@coracle/core'))
+  writeStandalone(content, { needed: [core], target })
+  expect(readFileSync(join(target, 'dist/index.js'), 'utf8')).toBe(
+    line.replace('%', isCode ? '../bundled/core/dist/index.js' : '@coracle/core'),
+  )
 })
 
 describe('a release commit', () => {
