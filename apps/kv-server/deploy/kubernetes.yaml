@@ -1,5 +1,5 @@
 # Rendered by helm from the chart in this directory, whose files have the SHA-256
-# 28e5ccf3b2c4c9957d55e5e32b56eb550024707289dcd63848b00ce6295136e5
+# b1f63011e94a4bd46fecbb2bd566f2c8f0a1072f1c5e6659f2e8870cc7f8555c
 ---
 # Source: coracle/templates/disruption-budget.yaml
 # Node drains may evict only one member at a time.
@@ -89,7 +89,7 @@ metadata:
     app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
-    checksum/rollout: "79bc731e645f7353b8d52d02ad1c8d4e7a3e9fb4799b209bb0f20f21b6b8910d"
+    checksum/rollout: "0c68a6fd7a72a0df29a0267ce570e366d86698a2c73f19880aa03b630ec5e921"
     # Read by the checks of the next upgrade.
     coracle/chart: "coracle"
     coracle/replicas: "3"
