@@ -10,7 +10,7 @@ import { alongside } from '../base/tasks.ts'
 
 /**
  * After each lease poll, wait 20 times as long as the poll took. This limits polling to about 5% of
- * the time.
+ * the time. The faster of the last two polls counts, because one may have waited for an outage to end.
  */
 const POLL_PAUSE_FACTOR = 20
 
@@ -28,6 +28,7 @@ export class Follower {
   readonly #progress = new EventEmitter()
   #revision = 0
   #pollMs = 0
+  #previousPollMs = 0
   /** Tail of the promise chain that serialises target updates. */
   #lastUpdate: Promise<unknown> = Promise.resolve()
 
@@ -49,7 +50,7 @@ export class Follower {
 
   /** Minimum delay before the next {@link surveyLeases} call. */
   get surveyPauseMs(): number {
-    return POLL_PAUSE_FACTOR * this.#pollMs
+    return POLL_PAUSE_FACTOR * Math.min(this.#pollMs, this.#previousPollMs)
   }
 
   /**
@@ -78,6 +79,7 @@ export class Follower {
     const { clock = systemClock } = this.#source
     const begun = clock.now()
     const batch = await this.#leases.poll(signal)
+    this.#previousPollMs = this.#pollMs
     this.#pollMs = clock.now() - begun
     // Wait for the target to catch up. It cannot revoke an expired lease until it has applied the
     // deletion of the lease's keys.
