@@ -72,6 +72,15 @@ test('a restarted voter is not demoted when another voter is replaced', () =>
     expect(deployment.membership?.voters).toContain(restarted!.member!.node.id)
   }))
 
+test('a read is ignored only if it finds no writes at a host that may be empty', () =>
+  runScript(3, async (deployment, leader) => {
+    expect(await leader.read()).toEqual([])
+    leader.mayBeEmpty = true
+    expect(await leader.read()).toBeNull()
+    await deployment.call({ mustSucceed: true })
+    expect(await leader.read()).toEqual([1])
+  }))
+
 test('the operator simulation is deterministic for a given seed', async () => {
   const run = () => simulateOperator({ seed: 2, traceLines: 100 })
   expect(await run()).toEqual(await run())

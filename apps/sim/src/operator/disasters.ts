@@ -88,15 +88,20 @@ async function recoverFromDisaster(
     deployment.hosts.filter((host) => !leftRunning.includes(host)),
   )
   for (const host of [chosen, ...alsoChosen]) await recover(host)
-  for (const host of others) if (![...forgotten, ...alsoChosen].includes(host)) host.wipe()
-  const order = await startInAnyOrder(deployment, chosen)
-  checkOriginalDetected(deployment, chosen, leftRunning)
+  const wiped = others.filter((host) => ![...forgotten, ...alsoChosen].includes(host))
+  for (const host of wiped) host.wipe()
 
+  const order = chooseStartOrder(deployment, chosen)
   // Wiped hosts may bootstrap a new cluster if they start before the recovered host.
   const mayBootstrap =
     founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
+  for (const host of wiped) host.mayBeEmpty = mayBootstrap
+  await startInOrder(deployment, order)
+  checkOriginalDetected(deployment, chosen, leftRunning)
+
   if (forgotten.length + alsoChosen.length > 0 || mayBootstrap)
     wipeConflictingHosts(deployment, chosen)
+  for (const host of wiped) host.mayBeEmpty = false
   for (const host of deployment.hosts) host.mayBeRejected = false
   await world.eventually('all serve', async () => {
     if (chosen.warnings.at(-1)?.includes('confirmation of its recovery')) {
@@ -131,10 +136,13 @@ async function stop({ world }: Deployment, hosts: readonly Host[]): Promise<void
     else host.crash()
 }
 
-async function startInAnyOrder(deployment: Deployment, chosen: Host): Promise<readonly Host[]> {
-  const { world, hosts } = deployment
+function chooseStartOrder({ world, hosts }: Deployment, chosen: Host): readonly Host[] {
   const stopped = world.random.shuffle(hosts.filter(({ isUp }) => !isUp))
-  const order = world.random.chance(0.5) ? [...new Set([chosen, ...stopped])] : stopped
+  return world.random.chance(0.5) ? [...new Set([chosen, ...stopped])] : stopped
+}
+
+async function startInOrder(deployment: Deployment, order: readonly Host[]): Promise<void> {
+  const { world, hosts } = deployment
   for (const host of hosts) host.mayBeRejected = true
   const spread = world.random.pick([0, 1, 8])
   for (const host of order) {
@@ -142,7 +150,6 @@ async function startInAnyOrder(deployment: Deployment, chosen: Host): Promise<re
     await world.sleepTimeouts(spread * world.random.next())
   }
   await world.sleepTimeouts(20)
-  return order
 }
 
 /**

@@ -23,6 +23,11 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
    * misconfigure the host on purpose.
    */
   mayBeRejected = false
+  /**
+   * Whether the operator may have made this host part of a new, empty cluster. A read that finds no
+   * writes is then ignored.
+   */
+  mayBeEmpty = false
   #stateMachine = this.#openMachine()
 
   /** The running member, or null while it is starting, closing or stopped. */
@@ -40,7 +45,8 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
   }
 
   async read(): Promise<readonly number[] | null> {
-    return this.member && (await this.#stateMachine.read(this.member.node))
+    const found = this.member && (await this.#stateMachine.read(this.member.node))
+    return this.mayBeEmpty && found?.length === 0 ? null : found
   }
 
   start(options: ClusterOptions, onServing?: (member: RunningMember<number>) => void): void {
