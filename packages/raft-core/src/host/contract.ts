@@ -149,7 +149,7 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
   /**
    * Creates a group from a backup, with this process as its only member. Add the others with `move`.
    * Rejects with `WRONG_STORAGE` if the group exists, so delete it first, and with a RangeError if the
-   * backup is corrupt. After a failure, nothing is restored.
+   * backup is corrupt. After a failure, nothing is restored. `backup` is always closed.
    */
   restore(
     name: string,

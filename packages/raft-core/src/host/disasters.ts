@@ -4,7 +4,7 @@ import { processOf } from '../groups/replica-id.ts'
 import { importSnapshot } from '../node/bootstrap-from-state.ts'
 import { RECOVERY_TERM_STEP, recoverCluster } from '../node/recover-cluster.ts'
 import type { Waiting } from '../node/requests.ts'
-import { prefetchFirst, untilAborted, watchFailure } from '../node/snapshots/snapshot-stream.ts'
+import { untilAborted, watchFailure } from '../node/snapshots/snapshot-stream.ts'
 import { AbortScope } from '../waiting.ts'
 import { decodeBackup, encodeBackup } from './backup-format.ts'
 import type { HostedGroup, RecoverGroupOptions, RestoreGroupOptions } from './contract.ts'
@@ -39,8 +39,7 @@ export async function restoreGroup<Group extends HostedGroup>(
   { firstCommands, signal }: RestoreGroupOptions,
 ): Promise<Group> {
   using scope = new AbortScope(operation.context.signal, signal)
-  // A stream that fails before it is read, such as that of a missing file, would crash the process.
-  const input = watchFailure(prefetchFirst(backup), scope.signal)
+  const input = watchFailure(backup, scope.signal)
   await importBackup(operation, input.chunks, firstCommands).finally(input.close)
   return await runningGroup(operation)
 }

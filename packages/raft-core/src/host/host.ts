@@ -13,6 +13,7 @@ import { checkGroupName } from '../groups/records.ts'
 import { processOf } from '../groups/replica-id.ts'
 import { share } from '../groups/shared-transport.ts'
 import { checkWaiting, idFrom } from '../node/arguments.ts'
+import { closeIterator, prefetchFirst } from '../node/snapshots/snapshot-stream.ts'
 import type { NodeId } from '../types.ts'
 import { emitWarning, inGroup, namesGroup, warnUnknownOptions } from '../warnings.ts'
 import { checkNames, findProcess, moveFrom, processesFrom } from './arguments.ts'
@@ -251,15 +252,18 @@ export async function startGroupHost<Group extends HostedGroup>(
         throw withGroup(name, error)
       }
     },
-    restore: (name, backup, how = {}) =>
-      run(name, (operation) => {
-        if (!(Symbol.asyncIterator in Object(backup)))
-          throw wrongType('backup', 'an async iterable', backup)
+    async restore(name, backup, how = {}) {
+      if (!(Symbol.asyncIterator in Object(backup)))
+        throw wrongType('backup', 'an async iterable', backup)
+      // A stream that fails before it is read, such as that of a missing file, would crash the process.
+      const chunks = prefetchFirst(backup)
+      return await run(name, (operation) => {
         checkWaiting(how)
         checkNames(how, ['firstCommands', 'signal'])
         checkOptional(how, { firstCommands: 'function' })
-        return restoreGroup(operation, backup, how)
-      }),
+        return restoreGroup(operation, chunks, how)
+      }).finally(() => closeIterator(chunks))
+    },
     recover: (name, how = {}) =>
       run(name, (operation) => {
         checkObject('options', how)

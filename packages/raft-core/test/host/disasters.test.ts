@@ -133,8 +133,14 @@ test('allowRollback starts directories that were all restored from copies', asyn
 })
 
 describe('a backup', () => {
-  test('is read immediately, so that a file stream has an error listener, and is always closed', async () => {
-    const hosts = await withRoom()
+  // Reading a file stream adds its error listener.
+  test.each([
+    { when: 'the group exists', name: 'room', error: { code: 'WRONG_STORAGE' } },
+    { when: 'the name is invalid', name: '', error: { name: 'RangeError' } },
+    { when: 'the host has closed', name: 'copy', isClosed: true, error: { code: 'STOPPED' } },
+  ])('is read immediately, and closed, if $when', async ({ name, isClosed, error }) => {
+    const host = (await withRoom()).at('a')
+    if (isClosed) await host.close()
     const steps: string[] = []
     async function* file() {
       try {
@@ -144,9 +150,9 @@ describe('a backup', () => {
         steps.push('closed')
       }
     }
-    const restoring = hosts.at('a').restore('room', file())
+    const restoring = host.restore(name, file())
     expect(steps).toEqual(['opened'])
-    await expect(restoring).rejects.toMatchObject({ code: 'WRONG_STORAGE' })
+    await expect(restoring).rejects.toMatchObject(error)
     await until(() => steps.includes('closed'))
   })
 

@@ -170,7 +170,7 @@ export function watchFailure(
       failed = true
       throw error
     } finally {
-      release(iterator)
+      closeIterator(iterator)
     }
   }
   const chunks = watched()
@@ -178,17 +178,17 @@ export function watchFailure(
     chunks,
     hasFailed: () => failed,
     close: () => {
-      release(chunks)
+      closeIterator(chunks)
       // If the stream was never read, the `finally` block above does not run, so close the source
       // here.
-      if (!isTaken) release(source[Symbol.asyncIterator]())
+      if (!isTaken) closeIterator(source[Symbol.asyncIterator]())
       isTaken = true
     },
   }
 }
 
 /** Closes the iterator without waiting, because the source may hang. */
-function release(iterator: AsyncIterator<Uint8Array>): void {
+export function closeIterator(iterator: AsyncIterator<Uint8Array>): void {
   iterator.return?.().catch(() => {})
 }
 
