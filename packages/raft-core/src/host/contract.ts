@@ -136,7 +136,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    * Rejects with `UNAVAILABLE` if it finds no replica, but an unresponsive process may have one.
    *
    * If two groups have the name, deletes only one, preferring that of this process, and rejects with
-   * `MEMBERSHIP_CHANGE_REFUSED`. Another call would delete the second group.
+   * `MEMBERSHIP_CHANGE_REFUSED`. To delete the second group, call it on one of that group's members.
+   * The same applies to a group that was created without knowledge of this process's latest deletion.
    */
   delete(name: string): Promise<void>
 

@@ -9,6 +9,7 @@ import {
   findUnconfirmed,
   hasMembers,
   isSameGroup,
+  mayDuplicate,
   type Survey,
   withDeleted,
 } from './reports.ts'
@@ -22,8 +23,12 @@ export async function deleteGroup<Group extends HostedGroup>({
   const before = await replicas.survey(name)
   const { target, isSeen } = await replicas.change(name, async (replica) => {
     const { record, isLive } = replica
+    // The call may be a retry for this group, and must then spare its duplicate.
+    const deleted = isLive || record.left ? undefined : record.deleted.at(-1)
     const running = [...before.values()].flatMap((report) =>
-      hasMembers(report?.replica) ? [report.replica.identity] : [],
+      hasMembers(report?.replica) && !mayDuplicate(report, deleted)
+        ? [report.replica.identity]
+        : [],
     )
     // Another member may know more than a replica that has failed, or has just been created.
     const own = isLive ? replica.identity : undefined
@@ -39,19 +44,20 @@ export async function deleteGroup<Group extends HostedGroup>({
   })
   const after = await replicas.announce(name)
   // The target may be an earlier group of this name, or one of two duplicates.
-  const [survivor] = [...after].find(([, report]) => hasMembers(report?.replica)) ?? []
-  // Callers retry after OUTCOME_UNKNOWN, which would delete the duplicate that they want to keep.
-  if (survivor !== undefined && isSeen)
+  const [survivor, itsReport] = [...after].find(([, report]) => hasMembers(report?.replica)) ?? []
+  const missing = target === undefined ? null : findUnconfirmed(target, after)
+  const outcome =
+    missing === null
+      ? `one group of this name ${isSeen ? 'was' : 'had already been'} deleted`
+      : `it is deleted on this process, but ${missing.join(' and ')} did not confirm that. They delete it when this process reaches a host there`
+  // After OUTCOME_UNKNOWN, callers may retry on a member of the duplicate that they want to keep.
+  if (itsReport && (isSeen || mayDuplicate(itsReport, target)))
     throw new RaftError(
       'MEMBERSHIP_CHANGE_REFUSED',
-      `one group of this name was deleted, but not the other, which runs on ${survivor}. Call delete again only to delete that group too`,
+      `${outcome}. Another group has the same name, and was not deleted. To delete it too, call delete on ${survivor}`,
     )
-  const missing = target === undefined ? null : findUnconfirmed(target, after)
   if (missing !== null)
-    throw new RaftError(
-      'OUTCOME_UNKNOWN',
-      `it is deleted on this process, but ${missing.join(' and ')} did not confirm that. They delete it when this process reaches a host there. Retry to make sure`,
-    )
+    throw new RaftError('OUTCOME_UNKNOWN', `${outcome}. Retry on this process to make sure`)
   if (survivor !== undefined)
     throw new RaftError(
       'OUTCOME_UNKNOWN',

@@ -3,6 +3,7 @@ import { parseReplicaId, processOf } from '../groups/replica-id.ts'
 import type { NodeId } from '../types.ts'
 import {
   generationAmong,
+  hasMembers,
   type Identity,
   isBlank,
   isSameGroup,
@@ -77,9 +78,10 @@ export function findCreationRepair(
   for (const [process, report] of survey) {
     if (!usesName(report)) continue
     const other = report.replica?.identity
-    if (isBlank(report.replica)) {
+    if (other !== undefined && isBlank(report.replica)) {
       // A later generation has yet to invite this process or elect its leader.
       if (report.generation > generation) isFree = false
+      if (mayHaveWrites(other, state.identity, survey)) isFree = false
     } else if (
       other === undefined ||
       isSameGroup(state.identity, other) ||
@@ -89,4 +91,15 @@ export function findCreationRepair(
     else return { type: 'abandon', existsOn: process }
   }
   return isFree ? { type: 'bootstrap', generation: nextGeneration(survey) } : null
+}
+
+/** Whether the other members of a blank replica's group may have committed writes without it. */
+function mayHaveWrites({ voters }: Identity, own: Identity, survey: Survey): boolean {
+  const possible = voters.map(parseReplicaId).filter(({ process, generation }) => {
+    const report = survey.get(process)
+    const isInOwn = hasMembers(report?.replica) && isSameGroup(own, report.replica.identity)
+    // A process that is no longer in `peers` will not return.
+    return survey.has(process) && !hasEnded(report, generation) && !isInOwn
+  })
+  return 2 * possible.length > voters.length
 }

@@ -121,6 +121,14 @@ export function mergeDeleted(
   return deleted.slice(-MAX_DELETED)
 }
 
+/** A group that reuses a name inherits its deletions. Any other group may have existed alongside. */
+export function mayDuplicate(report: Report, deleted: Identity | undefined): boolean {
+  if (deleted === undefined) return false
+  const mayHaveForgotten =
+    report.deleted.length >= MAX_DELETED && report.generation > generationAmong(deleted.replicas)
+  return !mayHaveForgotten && !report.deleted.some((known) => isSameGroup(deleted, known))
+}
+
 /** Returns the voters of a deleted group whose confirmation is missing, unless they are a minority. */
 export function findUnconfirmed(group: Identity, reports: Survey): readonly NodeId[] | null {
   const missing = awaitedVoters(group, reports)

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { collect } from '../../src/conformance/check.ts'
 import { stream } from '../../src/conformance/applying.ts'
 import { pass, until } from '../groups/network.ts'
@@ -154,6 +154,15 @@ describe('a backup', () => {
     expect(steps).toEqual(['opened'])
     await expect(restoring).rejects.toMatchObject(error)
     await until(() => steps.includes('closed'))
+  })
+
+  test('is closed only once', async () => {
+    const hosts = await withRoom()
+    const end = async () => ({ done: true, value: undefined }) as const
+    const close = vi.fn<typeof end>(end)
+    const empty = { [Symbol.asyncIterator]: () => ({ next: end, return: close }) }
+    await expect(hosts.at('a').restore('copy', empty)).rejects.toThrow('corrupt')
+    expect(close).toHaveBeenCalledOnce()
   })
 
   test('is not restored with a misspelt option', async () => {

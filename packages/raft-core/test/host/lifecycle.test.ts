@@ -10,9 +10,9 @@ import { Hosts, startRoom } from './hosts.ts'
 const ABC = ['a', 'b', 'c']
 const FAILING = { start: () => Promise.reject(new Error('too many open files')) }
 
-async function withRoom(ids: string): Promise<Hosts> {
+async function withRoom(ids: string, members = ABC): Promise<Hosts> {
   const hosts = await Hosts.start(ids)
-  await hosts.at('a').create('room', ABC)
+  await hosts.at('a').create('room', members)
   await hosts.write('a', 'room', 'first')
   return hosts
 }
@@ -135,6 +135,40 @@ describe('create', () => {
     expect(hosts.warnings).toEqual([expect.stringContaining('Call move with this process as to')])
     await hosts.at('c').move('room', { to: 'a' })
     expect(await hosts.read('a', 'room')).toEqual(['kept'])
+  })
+
+  test('a partitioned call does not take a member without entries from another group', async () => {
+    const hosts = await withRoom('abcdef', ['a', 'd'])
+    await hosts.at('a').delete('room')
+    await hosts.stop('acdef')
+    await hosts.at('b').create('room', ['b', 'e', 'f'])
+    await hosts.stop('b')
+    for (const id of 'ef') await hosts.start(id)
+    await hosts.at('e').create('room', ['b', 'e', 'f'])
+    await hosts.write('e', 'room', 'kept')
+    await hosts.stop('ef')
+    await hosts.start('c')
+    await hosts.at('c').create('room', ['a', 'b', 'c', 'd'])
+    for (const id of 'abd') await hosts.start(id)
+    await pass(10_000)
+    for (const id of 'ef') await hosts.start(id)
+    await until(() => hosts.storing('room') === 'bef')
+    expect(await hosts.read('b', 'room')).toEqual(['kept'])
+  })
+
+  test('a partitioned call does not wait for a process that is no longer a peer', async () => {
+    const hosts = await withRoom('abcde', ['a', 'b'])
+    await hosts.at('a').delete('room')
+    await hosts.stop('abce')
+    await hosts.at('d').create('room', ['d', 'e'])
+    await hosts.stop('d')
+    await hosts.start('c')
+    await hosts.at('c').create('room', ABC)
+    for (const id of 'abd') await hosts.start(id)
+    const peers = [...ABC, 'd'].map((id) => ({ id, address: id }))
+    for (const { id } of peers) hosts.at(id).setPeers(peers)
+    await until(() => hosts.storing('room').startsWith('abc'))
+    expect(await hosts.read('c', 'room')).toEqual([])
   })
 
   test('after a long partition, promptly skips the generation of a failed restore', async () => {
@@ -325,6 +359,53 @@ describe('delete', () => {
     hosts.network.heal()
     await until(() => hosts.storing('room') === '')
     await hosts.at('a').delete('room')
+  })
+
+  test('works on a non-member after more reuses of a name than a process remembers', async () => {
+    const hosts = await Hosts.start('ab')
+    for (const caller of ['a', ...Array<string>(9).fill('b'), 'a']) {
+      hosts.network.partition('a')
+      await hosts.at('b').create('room', ['b'])
+      await hosts.write('b', 'room', 'first')
+      hosts.network.heal()
+      await pass(2_000)
+      await hosts.at(caller).delete('room')
+      expect(hosts.storing('room')).toBe('')
+    }
+  })
+
+  describe('of a duplicate', () => {
+    async function withDuplicate(): Promise<Hosts> {
+      const hosts = await withRoom('abc', ['a'])
+      hosts.network.partition('a')
+      await hosts.at('b').create('room', ['b', 'c'])
+      await hosts.write('b', 'room', 'duplicate')
+      hosts.network.heal()
+      await pass(3_000)
+      return hosts
+    }
+
+    test('spares the other group when it is retried on any member', async () => {
+      const hosts = await withDuplicate()
+      hosts.network.partition('b')
+      await expect(hosts.at('b').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+      hosts.network.heal()
+      await until(() => hosts.storing('room') === 'a')
+      for (const id of 'bbc')
+        await expect(hosts.at(id).delete('room')).rejects.toMatchObject({
+          code: 'MEMBERSHIP_CHANGE_REFUSED',
+          message: expect.stringContaining('call delete on a'),
+        })
+      expect(await hosts.read('a', 'room')).toEqual(['first'])
+      await hosts.at('a').delete('room')
+      expect(hosts.storing('room')).toBe('')
+    })
+
+    test('reports that a majority has not confirmed it', async () => {
+      const hosts = await withDuplicate()
+      await hosts.stop('c')
+      await expect(hosts.at('b').delete('room')).rejects.toThrow('c did not confirm')
+    })
   })
 
   test('does not take unresponsive processes for a missing group', async () => {

@@ -79,9 +79,10 @@ export function prefetchFirst(
   // Prevent an unhandled rejection. The error is thrown later, when the first chunk is read.
   first.catch(() => {})
   const requested = [first]
+  let closing: Promise<IteratorResult<Uint8Array>> | undefined
   return {
     next: () => requested.pop() ?? source.next(),
-    return: async () => source.return?.() ?? { done: true, value: undefined },
+    return: async () => (closing ??= source.return?.()) ?? { done: true, value: undefined },
     [Symbol.asyncIterator]() {
       return this
     },
