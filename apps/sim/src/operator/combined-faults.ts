@@ -31,9 +31,28 @@ export const combineFaults: Operation = async (deployment) => {
     await world.sleepTimeouts(random.exponential(2))
   }
   await invariants.underLoad(() => faults.during(operate))
-  await deployment.checkProgress()
+  await Promise.all([deployment.checkProgress(), confirmDepartures(deployment)])
   await deployment.waitUntilHealthy()
   await deployment.retire(deployment.hosts.slice(deployment.voters))
+}
+
+/**
+ * A recovered member waits for every host that has contacted it. If the operator has decommissioned
+ * those hosts, the warning asks for a restart.
+ */
+function confirmDepartures(deployment: Deployment): Promise<void> {
+  const { world, hosts } = deployment
+  return world.eventually('all hosts started', () => {
+    const starting = hosts.filter(({ member }) => member === null)
+    for (const host of starting) {
+      const [, awaited] =
+        /a reply from (.+), where the previous cluster/.exec(host.warnings.at(-1) ?? '') ?? []
+      if (awaited === undefined || hosts.some(({ address }) => awaited.includes(address))) continue
+      host.crash()
+      deployment.start(host)
+    }
+    return starting.length === 0
+  })
 }
 
 async function prepareActions(deployment: Deployment): Promise<Record<string, Action>> {
