@@ -72,10 +72,12 @@ test('a restarted voter is not demoted when another voter is replaced', () =>
     expect(deployment.membership?.voters).toContain(restarted!.member!.node.id)
   }))
 
-test('a read is ignored only if it finds no writes at a host that may be empty', () =>
+test('an empty read is ignored only in a cluster that bootstrapped without the recovered host', () =>
   runScript(3, async (deployment, leader) => {
     expect(await leader.read()).toEqual([])
-    leader.mayBeEmpty = true
+    leader.mayBootstrapWithout = leader.address
+    expect(await leader.read()).toEqual([])
+    leader.mayBootstrapWithout = deployment.nextAddress()
     expect(await leader.read()).toBeNull()
     await deployment.call({ mustSucceed: true })
     expect(await leader.read()).toEqual([1])

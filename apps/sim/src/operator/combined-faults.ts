@@ -31,7 +31,7 @@ export const combineFaults: Operation = async (deployment) => {
     await world.sleepTimeouts(random.exponential(2))
   }
   await invariants.underLoad(() => faults.during(operate))
-  await Promise.all([deployment.checkProgress(), confirmDepartures(deployment)])
+  await Promise.all([deployment.checkProgress(), restartBlockedMembers(deployment)])
   await deployment.waitUntilHealthy()
   await deployment.retire(deployment.hosts.slice(deployment.voters))
 }
@@ -40,7 +40,7 @@ export const combineFaults: Operation = async (deployment) => {
  * A recovered member waits for every host that has contacted it. If the operator has decommissioned
  * those hosts, the warning asks for a restart.
  */
-function confirmDepartures(deployment: Deployment): Promise<void> {
+function restartBlockedMembers(deployment: Deployment): Promise<void> {
   const { world, hosts } = deployment
   return world.eventually('all hosts started', () => {
     const starting = hosts.filter(({ member }) => member === null)

@@ -95,13 +95,13 @@ async function recoverFromDisaster(
   // Wiped hosts may bootstrap a new cluster if they start before the recovered host.
   const mayBootstrap =
     founders.length > 0 && !founders.includes(chosen.address) && order[0] !== chosen
-  for (const host of wiped) host.mayBeEmpty = mayBootstrap
+  if (mayBootstrap) for (const host of wiped) host.mayBootstrapWithout = chosen.address
   await startInOrder(deployment, order)
   checkOriginalDetected(deployment, chosen, leftRunning)
 
   if (forgotten.length + alsoChosen.length > 0 || mayBootstrap)
     wipeConflictingHosts(deployment, chosen)
-  for (const host of wiped) host.mayBeEmpty = false
+  for (const host of wiped) host.mayBootstrapWithout = null
   for (const host of deployment.hosts) host.mayBeRejected = false
   await world.eventually('all serve', async () => {
     if (chosen.warnings.at(-1)?.includes('confirmation of its recovery')) {

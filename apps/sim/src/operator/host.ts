@@ -24,10 +24,10 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
    */
   mayBeRejected = false
   /**
-   * Whether the operator may have made this host part of a new, empty cluster. A read that finds no
-   * writes is then ignored.
+   * The address of the recovered host, while this host may bootstrap a new cluster without it. An empty
+   * read is ignored only in that new cluster.
    */
-  mayBeEmpty = false
+  mayBootstrapWithout: string | null = null
   #stateMachine = this.#openMachine()
 
   /** The running member, or null while it is starting, closing or stopped. */
@@ -45,8 +45,12 @@ export class Host extends SimulatedHost<RunningMember<number>, World> {
   }
 
   async read(): Promise<readonly number[] | null> {
-    const found = this.member && (await this.#stateMachine.read(this.member.node))
-    return this.mayBeEmpty && found?.length === 0 ? null : found
+    const { member, mayBootstrapWithout } = this
+    if (member === null) return null
+    const found = await this.#stateMachine.read(member.node)
+    if (mayBootstrapWithout === null || found?.length !== 0) return found
+    const { peers } = member.node.status().membership
+    return peers.some(({ address }) => address === mayBootstrapWithout) ? found : null
   }
 
   start(options: ClusterOptions, onServing?: (member: RunningMember<number>) => void): void {

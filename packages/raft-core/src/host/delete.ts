@@ -23,7 +23,7 @@ export async function deleteGroup<Group extends HostedGroup>({
   const before = await replicas.survey(name)
   const { target, isSeen } = await replicas.change(name, async (replica) => {
     const { record, isLive } = replica
-    // The call may be a retry for this group, and must then spare its duplicate.
+    // The call may be a retry for this group, and must then not delete its duplicate.
     const deleted = isLive || record.left ? undefined : record.deleted.at(-1)
     const running = [...before.values()].flatMap((report) =>
       hasMembers(report?.replica) && !mayDuplicate(report, deleted)

@@ -121,7 +121,10 @@ export function mergeDeleted(
   return deleted.slice(-MAX_DELETED)
 }
 
-/** A group that reuses a name inherits its deletions. Any other group may have existed alongside. */
+/**
+ * Whether the reported group may have existed at the same time as the `deleted` group. A group that was
+ * created after the deletion normally inherits its record.
+ */
 export function mayDuplicate(report: Report, deleted: Identity | undefined): boolean {
   if (deleted === undefined) return false
   const mayHaveForgotten =

@@ -385,7 +385,7 @@ describe('delete', () => {
       return hosts
     }
 
-    test('spares the other group when it is retried on any member', async () => {
+    test('keeps the other group when it is retried on any former member', async () => {
       const hosts = await withDuplicate()
       hosts.network.partition('b')
       await expect(hosts.at('b').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
