@@ -161,7 +161,7 @@ export interface NodeOptions extends ProtocolOptions {
   readonly snapshotEntries: number
   /**
    * A snapshot is taken this many milliseconds after the previous snapshot or startup, provided
-   * that new entries were applied. It varies like `snapshotBytes`. 0 disables this trigger. Default
+   * that commands were applied. It varies like `snapshotBytes`. 0 disables this trigger. Default
    * one hour.
    */
   readonly snapshotAgeMs: number

@@ -10,6 +10,8 @@ import type { StateSnapshots } from './snapshots/state-snapshots.ts'
 
 type Snapshots = Pick<StateSnapshots, 'restore' | 'isReadingState' | 'noteCommand'>
 
+const NO_ENTRIES: readonly Entry[] = []
+
 /**
  * Applies committed entries to the state machine in log order, and resolves the corresponding
  * proposals (Fig. 2, Rules for Servers, first rule). State machine calls never overlap.
@@ -30,6 +32,9 @@ export class Applier<Result> {
   #includedIndex: LogIndex = 0
   #bytesApplied = 0
   #appliedTerm: Term
+  #changedIndex: LogIndex
+  /** Committed entries that were read together with the latest batch, and follow it. */
+  #readAhead = NO_ENTRIES
 
   constructor(parts: {
     readonly raft: Raft
@@ -48,6 +53,7 @@ export class Applier<Result> {
     this.#options = parts.options
     this.#warn = parts.onSnapshotFailure
     this.#appliedTerm = parts.raft.termAt(parts.raft.appliedIndex)
+    this.#changedIndex = parts.raft.appliedIndex
   }
 
   /** True if the state is exactly that of the applied index, and no call or restore is changing it. */
@@ -79,6 +85,11 @@ export class Applier<Result> {
     return this.#bytesApplied
   }
 
+  /** All entries that were applied after this index are no-ops. */
+  get changedIndex(): LogIndex {
+    return this.#changedIndex
+  }
+
   /**
    * The term of the last applied entry. The log cannot supply it, because a received snapshot
    * replaces the log before the state machine is restored.
@@ -105,9 +116,12 @@ export class Applier<Result> {
     if (this.#restoreUpTo !== null) return this.#whileBusy(this.#restore(this.#restoreUpTo))
     if (this.#isStateAhead) return this.#skipIncluded()
     const from = this.#raft.appliedIndex + 1
-    const committed = this.#raft.committedEntries(from, this.#options.maxApplyBytes)
+    const committed =
+      this.#readAhead.length > 0
+        ? this.#readAhead
+        : this.#raft.committedEntries(from, this.#options.maxApplyBytes)
     if (committed === null) return this.#whileBusy(this.#applyStored(from))
-    const entries = this.#untilNewTerm(committed)
+    const entries = this.#takeBatch(committed)
     const results = this.#apply(entries)
     if (!(results instanceof Promise)) {
       this.#settle(entries, results)
@@ -118,6 +132,7 @@ export class Applier<Result> {
 
   async #restore(index: LogIndex): Promise<() => void> {
     this.#restoreUpTo = null
+    this.#readAhead = NO_ENTRIES
     const includedIndex = await this.#snapshots.restore()
     return () => {
       this.#isRestoring = false
@@ -140,6 +155,7 @@ export class Applier<Result> {
   /** Advances over entries whose effects the state includes, and whose results are unknown. */
   #skipTo(index: LogIndex): void {
     this.#appliedTerm = this.#raft.termAt(index)
+    this.#changedIndex = index
     this.#proposals.restored({ index, term: this.#appliedTerm })
     this.#raft.applied(index)
   }
@@ -154,19 +170,25 @@ export class Applier<Result> {
         if (this.#isRestoring && error instanceof RaftError && error.code === 'COMPACTED') return []
         throw error
       })
-    const entries = this.#untilNewTerm(stored)
+    const entries = this.#takeBatch(stored)
     const results = await this.#apply(entries)
     return () => this.#settle(entries, results)
   }
 
   /**
-   * Gives the no-op that begins a term a batch of its own. While a command is applied and its
-   * proposal resolves, `appliedTerm` is then the command's own term.
+   * Returns the next batch, and keeps the other entries. The no-op that begins a term has a batch of
+   * its own. While a command is applied and its proposal resolves, `appliedTerm` is then the command's
+   * own term.
    */
-  #untilNewTerm(entries: readonly Entry[]): readonly Entry[] {
-    if (entries.at(-1)?.term === this.#appliedTerm) return entries
+  #takeBatch(entries: readonly Entry[]): readonly Entry[] {
+    if (entries.at(-1)?.term === this.#appliedTerm) {
+      this.#readAhead = NO_ENTRIES
+      return entries
+    }
     const newTerm = entries.findIndex(({ term }) => term !== this.#appliedTerm)
-    return entries.slice(0, Math.max(1, newTerm))
+    const length = Math.max(1, newTerm)
+    this.#readAhead = entries.slice(length)
+    return entries.slice(0, length)
   }
 
   #apply(entries: readonly Entry[]): readonly Result[] | Promise<readonly Result[]> {
@@ -196,6 +218,7 @@ export class Applier<Result> {
     let answered = 0
     for (const entry of entries) {
       this.#bytesApplied += entry.data.length
+      if (entry.type !== 'no-op') this.#changedIndex = entry.index
       const result = entry.type === 'command' ? results[answered++] : undefined
       this.#proposals.applied(entry.index, entry.term, result)
     }

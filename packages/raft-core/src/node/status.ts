@@ -32,7 +32,10 @@ export interface NodeStatus {
   readonly appliedTerm?: Term
   /** The last index of the latest stored snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
-  /** Set from a failed or stalled snapshot until the next successful one. Describes the failure. */
+  /**
+   * Set from a failed or stalled snapshot until the next successful one, and while the leader's snapshot
+   * does not fit on the disk. Describes the failure.
+   */
   readonly snapshotFailure?: string
   /** True while the state machine is being restored from a leader's snapshot. All reads wait. */
   readonly isRestoring?: true

@@ -37,6 +37,80 @@ test.each([ListMachine, SyncedListMachine])(
   },
 )
 
+const FULL = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
+
+test.each([
+  ['before reading it', 0],
+  ['without closing it', 1],
+])("the state machine's stream is closed if the storage rejects it %s", async (_, reads) => {
+  let open = 0
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* [text('['), text(']')]
+    } finally {
+      open -= 1
+    }
+  }
+  const begin = () => ((open += 1), chunks())
+  for (const snapshot of [begin, async () => begin()]) {
+    await using world = await World.of(['a'], {
+      stateMachine: Object.assign(new ListMachine(), { snapshot }),
+    })
+    const { node, storage } = world.at('a')
+    storage.writeSnapshot = async (_meta, stream) => {
+      if (reads > 0) await stream[Symbol.asyncIterator]().next()
+      throw FULL
+    }
+    const request = watchOutcome(node.snapshot())
+    await world.settle()
+    expect([request.state(), open]).toEqual(['failed', 0])
+  }
+})
+
+describe.each([ListMachine, SyncedListMachine])(
+  'a follower with a %o and a full disk',
+  (Machine) => {
+    async function lagBehind(): Promise<World> {
+      const world = new World()
+      const options = { ...OPTIONS, electionTicks: 10, membership: voters('a', 'b', 'c') }
+      for (const id of ['a', 'b', 'c'])
+        await world.start(id, { ...options, stateMachine: new Machine() })
+      await world.elect('a')
+      world.isolate('c')
+      await write(world, 10)
+      world.at('c').storage.snapshotWrites.failure = FULL
+      world.streams.length = 0
+      world.heal()
+      return world
+    }
+
+    test('keeps running, delays the leader, and catches up when it has space', async () => {
+      await using world = await lagBehind()
+      const { node, storage, machine, warnings } = world.at('c')
+      await world.tick(100)
+      const delays = warnings.map((warning) => /no space.* in (\d+) ms/.exec(warning)?.[1])
+      expect(delays).toEqual(['1000', '2000', '4000', '8000'])
+      expect(world.streams).toHaveLength(4)
+      expect(node.status().snapshotFailure).toContain('the disk has no space')
+
+      storage.snapshotWrites.failure = null
+      await world.tick(80)
+      expect(machine.state).toHaveLength(10)
+      expect(node.status().snapshotFailure).toBeUndefined()
+    })
+
+    test('accepts no data from a sender that does not know the delay', async () => {
+      await using world = await lagBehind()
+      await world.tick(5)
+      const open = vi.fn()
+      const offer = watchOutcome(world.receiver('c').onSnapshot(world.streams[0]!, open))
+      await world.settle()
+      expect(String(offer.error())).toMatch(/no space.*\[retry-after-ms=\d+\]/)
+      expect(open).not.toHaveBeenCalled()
+    })
+  },
+)
+
 describe('a snapshot stream that produces nothing', () => {
   async function stall(isLive = false) {
     const world = new World()

@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { awaitReplay } from '../../src/node/await-replay.ts'
+import type { Entry } from '../../src/types.ts'
 import { text } from '../support/messages.ts'
 import { ListMachine, watchOutcome, World } from '../support/world.ts'
 
@@ -95,4 +96,23 @@ test('awaitReplay outlasts the request timeout', async () => {
   world.at('b').machine.applies.open()
   await world.settle()
   expect(replayed.state()).toBe('done')
+})
+
+test('a replay reads each entry once, however many terms the log has', async () => {
+  await using world = await World.of(['a', 'b'], { handOver: false })
+  for (let term = 0; term < 20; term++) {
+    const leader = term % 2 === 0 ? 'b' : 'a'
+    await world.elect(leader)
+    watchOutcome(world.at(leader).node.propose(text(`${term}`)))
+    await world.tick()
+  }
+  const { disk } = world.at('a').storage
+  const read = vi.spyOn(disk, 'read')
+  const { machine } = await world.restart('a', { handOver: false })
+  const indexes = read.mock.results
+    .flatMap(({ value }) => value as Entry[])
+    .map(({ index }) => index)
+  expect(machine.state).toEqual(Array.from({ length: 20 }, (_, term) => `${term}`))
+  expect(indexes.length).toBeGreaterThan(40)
+  expect(indexes).toEqual([...new Set(indexes)])
 })

@@ -115,6 +115,21 @@ describe('taking snapshots', () => {
     expect(node.status().snapshotIndex).toBe(4)
   })
 
+  test("a new leader's empty entry does not cause a snapshot after snapshotAgeMs", async () => {
+    await using world = await World.of(['a', 'b', 'c'], { snapshotAgeMs: 60_000 })
+    const indexes = () => [...world.members.values()].map(({ node }) => node.status().snapshotIndex)
+    await proposeAll(world, 'a', 1)
+    world.timeMs = 100_000
+    await world.tick(2)
+    world.timeMs = 200_000
+    await world.elect('b')
+    await world.tick(2)
+    expect(indexes()).toEqual([3, 3, 3])
+    await proposeAll(world, 'b', 1)
+    await world.tick(2)
+    expect(indexes()).toEqual([5, 5, 5])
+  })
+
   test('snapshotAgeMs: 0 disables time-based snapshots', async () => {
     await using world = await World.of(['a'], { snapshotAgeMs: 0 })
     await proposeAll(world, 'a', 1)

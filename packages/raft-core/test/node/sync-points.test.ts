@@ -97,6 +97,35 @@ test("the node's own snapshot is discarded, and never restored", async () => {
   }
 })
 
+test('a second copy replaces the first one before it is written', async () => {
+  await using world = await startCluster('a')
+  const { node, storage } = world.at('a')
+  watchOutcome(node.snapshot())
+  await write(world, ['x'])
+  expect(storage.disk.snapshot?.bytes.length).toBeGreaterThan(0)
+  const sizesBefore: unknown[] = []
+  const writeSnapshot = storage.writeSnapshot.bind(storage)
+  storage.writeSnapshot = (meta, chunks, options) => {
+    if (options?.isDisposable) sizesBefore.push(storage.disk.snapshot?.bytes.length)
+    return writeSnapshot(meta, chunks, options)
+  }
+  await write(world, ['y'])
+  watchOutcome(node.snapshot())
+  await world.settle()
+  expect(sizesBefore).toEqual([0])
+  expect(storage.disk.snapshot?.bytes).toEqual(text('["x","y"]'))
+})
+
+test('startup keeps a restored snapshot until its sync point is durable', async () => {
+  await using world = await World.of(['a'], OPTIONS)
+  await write(world, numbers(7))
+  const stateMachine = new SyncedListMachine()
+  stateMachine.syncs.failure = new Error('power failure')
+  await expect(world.restart('a', { ...OPTIONS, stateMachine })).rejects.toThrow('power failure')
+  await losePower(world, 'a', emptyDatabase())
+  expect(machineOf(world, 'a').state).toEqual(numbers(7))
+})
+
 test('a state machine can start to use sync points', async () => {
   await using world = await World.of(['a'], OPTIONS)
   await write(world, numbers(7))
@@ -157,6 +186,21 @@ describe('a lagging follower', () => {
     expect(machineOf(world, 'c').state).toEqual(numbers(10))
     expect(['a', 'b'].map((id) => machineOf(world, id).snapshots)).toEqual([1, 0])
     expect(world.at('c').storage.disk.snapshot?.bytes).toHaveLength(0)
+  })
+
+  test("discards its own copy before it receives the leader's", async () => {
+    await using world = await startCluster('a', 'b', 'c')
+    const { node, storage } = world.at('c')
+    await world.tick()
+    watchOutcome(node.snapshot())
+    await world.settle()
+    world.isolate('c')
+    await write(world, numbers(10))
+    expect(storage.disk.snapshot?.bytes.length).toBeGreaterThan(0)
+    world.heal()
+    world.stalls = () => true
+    await world.tick(6)
+    expect([storage.writing, storage.disk.snapshot?.bytes.length]).toEqual([1, 0])
   })
 
   test('causes no copy while it does not respond', async () => {
@@ -366,13 +410,14 @@ describe('data that is older than its sync point', () => {
 })
 
 describe('a leader with the default keepEntries', () => {
-  async function missWrites(keepBytes: number): Promise<World> {
+  async function missWrites(keepBytes: number, firstLeader = 'a'): Promise<World> {
     const world = new World()
     const options = { membership: voters('a', 'b', 'c'), snapshotBytes: 1_000, keepBytes }
     for (const id of ['a', 'b', 'c'])
       await world.start(id, { ...options, stateMachine: new SyncedListMachine() })
-    await world.elect('a')
+    await world.elect(firstLeader)
     world.isolate('c')
+    await world.elect('a')
     for (let round = 0; round < 4; round++) {
       for (let n = 0; n < 2_000; n++) watchOutcome(world.at('a').node.propose(text('x')))
       await world.settle()
@@ -388,6 +433,17 @@ describe('a leader with the default keepEntries', () => {
     expect(world.streams).toEqual([])
     expect(world.at('b').node.status().firstIndex).toBeGreaterThan(3_000)
   })
+
+  test.each([
+    [10_000, 0],
+    [7_000, 1],
+  ])(
+    'retains up to %i bytes for a former leader, whose position it does not know',
+    async (keepBytes, transfers) => {
+      await using world = await missWrites(keepBytes, 'c')
+      expect(world.streams).toHaveLength(transfers)
+    },
+  )
 
   test('retains at most keepBytes of them', async () => {
     await using world = await missWrites(7_000)

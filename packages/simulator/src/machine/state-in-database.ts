@@ -110,12 +110,12 @@ export class StateInDatabase {
     for (const resume of this.#hanging.splice(0)) resume()
   }
 
-  /** Makes the storage run out of space during some copies, and checks each discarded snapshot. */
+  /** Makes the storage run out of space during some copies and transfers, and checks each discarded snapshot. */
   withFullDisk(storage: Storage): Storage {
     return wrapStorage(storage, {
       writeSnapshot: (meta, chunks, options) => {
         if (meta.position.index === 0) this.#checkDiscard()
-        const isFull = options?.isDisposable === true && this.injects('no space for a copy')
+        const isFull = meta.position.index > 0 && this.injects('no space for a copy')
         return storage.writeSnapshot(meta, isFull ? untilFull(chunks) : chunks, options)
       },
     })

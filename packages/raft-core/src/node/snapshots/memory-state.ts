@@ -18,6 +18,8 @@ import {
   type StateSnapshots,
 } from './state-snapshots.ts'
 
+const NO_SPACE = 'the disk has no space for a snapshot'
+
 /** The adapter for a state machine whose snapshots are kept in the Raft storage. */
 export function memoryAdapter<Result>(
   machine: StateMachine<Result>,
@@ -101,7 +103,9 @@ export class MemoryState implements StateSnapshots {
   async take(meta: SnapshotMeta): Promise<SnapshotInterval> {
     const reader = new StateReader(this.#environment, this.#signal)
     const size = { bytes: 0 }
-    const chunks = measured(this.#reportingFailure(this.#begin(reader)), size)
+    const source = this.#begin()
+    const read = this.#reportingFailure(reader.read(source))
+    const chunks = measured(this.#isReadingState ? this.#thenResume(read) : read, size)
     this.reader = reader
     try {
       await this.#storage.writeSnapshot(meta, chunks, {
@@ -110,22 +114,22 @@ export class MemoryState implements StateSnapshots {
       })
       return size.bytes
     } catch (error) {
+      // The storage may have failed before it read a chunk, or left the stream open.
+      await reader.close(source)
       if (!(error instanceof CopyError || isDiskFull(error))) throw error
       this.#resume()
       await this.dropUnfinished()
-      throw error instanceof CopyError
-        ? error
-        : new CopyError(error, 'the disk has no space for a snapshot')
+      throw error instanceof CopyError ? error : new CopyError(error, NO_SPACE)
     } finally {
       this.reader = null
     }
   }
 
-  #begin(reader: StateReader): AsyncIterable<Uint8Array> {
+  #begin(): AsyncIterableIterator<Uint8Array> {
     try {
       const { chunks, isLive } = beginSnapshot(this.#machine)
       this.#isReadingState = isLive
-      return isLive ? this.#thenResume(reader.read(chunks)) : reader.read(prefetchFirst(chunks))
+      return prefetchFirst(chunks)
     } catch (error) {
       return this.#failRead(error)
     }
@@ -166,8 +170,14 @@ export class MemoryState implements StateSnapshots {
     after: number,
   ): Promise<SnapshotInterval> {
     const size = { bytes: after }
-    await this.#storage.writeSnapshot(meta, measured(chunks, size), { after })
-    return size.bytes
+    try {
+      await this.#storage.writeSnapshot(meta, measured(chunks, size), { after })
+      return size.bytes
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      await this.dropUnfinished()
+      throw new CopyError(error, NO_SPACE)
+    }
   }
 
   dropUnfinished(): Promise<void> {

@@ -4,10 +4,14 @@ import type { NodeOptions } from '../../options.ts'
 import type { Raft } from '../../protocol/raft.ts'
 import type { LogIndex, NodeId, SnapshotMeta } from '../../types.ts'
 import { unlessAborted } from '../../waiting.ts'
+import type { Warn } from '../../warnings.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
+import { retryAfterError } from './retry-after.ts'
+import { retryTimeouts } from './snapshot-schedule.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 import { type Counter, isSame, NOTHING_HELD, verified, watchFailure } from './snapshot-stream.ts'
+import { CopyError } from './state-snapshots.ts'
 
 /**
  * The maximum number of pending snapshot transfers. Transfers accumulate if a disk write hangs and
@@ -19,6 +23,17 @@ const MAX_PENDING_TRANSFERS = 4
 export interface StreamFailure {
   readonly failure: unknown
 }
+
+/** Consecutive snapshots that did not fit on the disk. */
+interface Shortage {
+  readonly count: number
+  readonly reason: string
+  /** The index of the latest one. */
+  readonly index: LogIndex
+  readonly retryAtTick: number
+}
+
+type Options = Pick<NodeOptions, 'partialSnapshotTicks' | 'electionTicks' | 'tickMs'>
 
 /** Restores the state machine from a received snapshot. */
 export interface Restorer {
@@ -32,10 +47,12 @@ export class SnapshotReceiver {
   readonly #raft: Raft
   readonly #store: SnapshotStore
   readonly #restorer: Restorer
-  readonly #options: Pick<NodeOptions, 'partialSnapshotTicks'>
+  readonly #options: Options
   readonly #scheduler: Scheduler
   readonly #ticker: Ticker
   readonly #signal: AbortSignal
+  readonly #warn: Warn
+  #shortage: Shortage | null = null
   /** The number of active and queued transfers. */
   #count = 0
   #last: Promise<unknown> = Promise.resolve()
@@ -46,11 +63,12 @@ export class SnapshotReceiver {
     readonly raft: Raft
     readonly store: SnapshotStore
     readonly restorer: Restorer
-    readonly options: Pick<NodeOptions, 'partialSnapshotTicks'>
+    readonly options: Options
     readonly scheduler: Scheduler
     readonly ticker: Ticker
     /** Aborted when the node stops. */
     readonly signal: AbortSignal
+    readonly onSnapshotFailure: Warn
   }) {
     this.#raft = parts.raft
     this.#store = parts.store
@@ -59,6 +77,7 @@ export class SnapshotReceiver {
     this.#scheduler = parts.scheduler
     this.#ticker = parts.ticker
     this.#signal = parts.signal
+    this.#warn = parts.onSnapshotFailure
     this.#signal.addEventListener('abort', () => this.#stream?.end.abort(this.#signal.reason))
   }
 
@@ -70,12 +89,20 @@ export class SnapshotReceiver {
     return this.#count > 0
   }
 
+  /** Why the node cannot store the snapshot that it needs, or null. */
+  get failure(): string | null {
+    return this.#shortage?.reason ?? null
+  }
+
   /**
    * Discards a partially received snapshot once it expires or is no longer needed. Called on every
    * tick.
    */
   tick(): Promise<void> | null {
     this.#endStreamOfFormerLeader()
+    // The node may also catch up from the log of another leader.
+    if (this.#shortage !== null && this.#shortage.index <= this.#raft.commitIndex)
+      this.#shortage = null
     const { unfinished, isWriting } = this.#store
     if (unfinished === null || isWriting || this.isReceiving) return null
     const isNeeded = unfinished.position.index > this.#raft.commitIndex
@@ -95,8 +122,8 @@ export class SnapshotReceiver {
 
   /**
    * Stores and installs a snapshot. Skips it if this node already has the entries, or if the sender
-   * is no longer leader. A network failure is returned as a value. A storage error is thrown, and
-   * stops the node.
+   * is no longer leader. A network failure or a lack of space is returned as a value. Any other
+   * storage error is thrown, and stops the node.
    */
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<StreamFailure | null> {
     if (this.#count >= MAX_PENDING_TRANSFERS)
@@ -129,8 +156,9 @@ export class SnapshotReceiver {
         : { isWanted: this.#raft.wantsSnapshot(message) },
     )
     if (!isWanted) return null
-    const failure = await this.#write(message, open)
+    const failure = this.#postponement() ?? (await this.#write(message, open))
     if (failure !== null) return failure
+    this.#shortage = null
     await this.#scheduler.submit(() => {
       if (this.#raft.installSnapshot(message))
         this.#restorer.restoreUpTo(message.meta.position.index)
@@ -169,11 +197,36 @@ export class SnapshotReceiver {
       await this.#store.write(meta, stream.chunks, offset)
       return null
     } catch (failure) {
+      if (failure instanceof CopyError) return this.#noteShortage(meta, failure.message)
       if (!stream.hasFailed()) throw failure
       if (counter.bytes > 0) this.#keep(meta, counter)
       else await this.#store.drop()
       return { failure }
     }
+  }
+
+  #noteShortage({ position: { index } }: SnapshotMeta, reason: string): StreamFailure {
+    const { electionTicks, tickMs } = this.#options
+    const earlier = this.#shortage?.count ?? 0
+    const delayTicks = retryTimeouts(earlier) * electionTicks
+    const retryAtTick = this.#ticker.now + delayTicks
+    this.#shortage = { count: earlier + 1, reason, index, retryAtTick }
+    this.#warn(
+      `${reason}. The node has discarded the leader's snapshot, and keeps running, but cannot catch ` +
+        `up until the disk has space. The leader tries again in ${delayTicks * tickMs} ms`,
+    )
+    return { failure: retryAfterError(reason, delayTicks * tickMs) }
+  }
+
+  /**
+   * Rejects a transfer that comes too early, before any data is sent. A new leader does not know the
+   * delay, and releases before 0.9 ignore it.
+   */
+  #postponement(): StreamFailure | null {
+    if (this.#shortage === null) return null
+    const { reason, retryAtTick } = this.#shortage
+    const delayMs = (retryAtTick - this.#ticker.now) * this.#options.tickMs
+    return delayMs > 0 ? { failure: retryAfterError(reason, delayMs) } : null
   }
 
   #heldOf({ position }: SnapshotMeta): HeldSnapshot {

@@ -11,6 +11,7 @@ import type { SnapshotProgress } from '../status.ts'
 import type { Ticker } from '../ticker.ts'
 import type { Scheduler } from '../scheduler.ts'
 import type { LogRetention } from './log-retention.ts'
+import { parseRetryAfter } from './retry-after.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 import {
   type Counter,
@@ -241,9 +242,10 @@ export class SnapshotSender {
   }
 
   #handleFailure(peer: NodeId, { backoff, controller }: Sending, cause: unknown): void {
-    const { raft, retention, ticker, trace } = this.#parts
+    const { raft, retention, ticker, options, trace } = this.#parts
     retention.release(peer)
-    backoff.noteFailure(ticker.now, { isStall: controller.signal.aborted })
+    const requestedTicks = Math.ceil(parseRetryAfter(cause) / options.tickMs)
+    backoff.noteFailure(ticker.now, { isStall: controller.signal.aborted, requestedTicks })
     this.#backoffs.set(peer, backoff)
     trace?.({ type: 'snapshot-send-failed', node: raft.id, term: raft.term, peer, cause })
   }

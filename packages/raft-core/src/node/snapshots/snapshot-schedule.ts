@@ -4,11 +4,18 @@ import type { NodeOptions } from '../../options.ts'
 /** Each node varies its size and age thresholds by up to this fraction, in either direction. */
 const SPREAD = 0.25
 /** The longest delay after a failed snapshot, in election timeouts. */
-const MAX_RETRY_TIMEOUTS = 64
+export const MAX_RETRY_TIMEOUTS = 64
+/**
+ * Each election adds an empty entry. The age of a snapshot counts only once the log has this many of
+ * them, or any other entry, because a new snapshot would have the same content.
+ */
+const MAX_EMPTY_ENTRIES = 1_000
 
 /** What has happened since the latest snapshot. */
 interface Growth {
   readonly entries: number
+  /** Whether any of the entries is not empty. */
+  readonly hasChanges: boolean
   /** The size of all commands applied since the node started. */
   readonly bytesApplied: number
   /** The least log growth that justifies rewriting the snapshot, in bytes. */
@@ -16,6 +23,11 @@ interface Growth {
   /** Multiplies all thresholds. */
   readonly factor: number
   readonly hasPeers: boolean
+}
+
+/** The delay after a failed snapshot that follows `failures` others, in election timeouts. */
+export function retryTimeouts(failures: number): number {
+  return Math.min(2 ** failures, MAX_RETRY_TIMEOUTS)
 }
 
 /** Decides when the next automatic snapshot is due, and when a failed snapshot is retried. */
@@ -45,14 +57,15 @@ export class SnapshotSchedule {
   }
 
   /** Whether `snapshotEntries`, `snapshotBytes` or `snapshotAgeMs` is reached. */
-  isDue({ entries, bytesApplied, minBytes, factor, hasPeers }: Growth): boolean {
+  isDue({ entries, hasChanges, bytesApplied, minBytes, factor, hasPeers }: Growth): boolean {
     const { snapshotEntries, snapshotBytes, snapshotAgeMs } = this.#options
     const scale = hasPeers ? factor * this.#spread : factor
     const ageMs = this.#environment.now() - this.#takenAtMs
+    const isOutdated = hasChanges || entries >= MAX_EMPTY_ENTRIES
     return (
       bytesApplied - this.#bytesAppliedAtLast >= scale * Math.max(snapshotBytes, minBytes) ||
       (snapshotEntries > 0 && entries >= factor * snapshotEntries) ||
-      (snapshotAgeMs > 0 && ageMs >= scale * snapshotAgeMs)
+      (snapshotAgeMs > 0 && isOutdated && ageMs >= scale * snapshotAgeMs)
     )
   }
 
@@ -71,7 +84,7 @@ export class SnapshotSchedule {
   /** Returns the delay before the next attempt, in milliseconds. */
   noteFailure(): number {
     const { electionTicks, tickMs } = this.#options
-    const delayMs = Math.min(2 ** this.#failures, MAX_RETRY_TIMEOUTS) * electionTicks * tickMs
+    const delayMs = retryTimeouts(this.#failures) * electionTicks * tickMs
     this.#failures += 1
     this.#retryAtMs = this.#environment.now() + delayMs
     return delayMs

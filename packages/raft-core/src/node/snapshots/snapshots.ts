@@ -79,9 +79,9 @@ export class Snapshots {
     return this.#sender.isIdle && this.#taker.isIdle
   }
 
-  /** Why the latest copy of the state has failed or stalled, or null. */
+  /** Why the latest snapshot could not be taken or stored, or null. */
   get failure(): string | null {
-    return this.#taker.failure
+    return this.#receiver.failure ?? this.#taker.failure
   }
 
   /**
@@ -114,7 +114,8 @@ export class Snapshots {
   }
 
   /**
-   * Receives a snapshot from a peer. Rejects if the stream fails; any other error stops the node.
+   * Receives a snapshot from a peer. Rejects if the stream fails or the disk has no space. Any other
+   * error stops the node.
    */
   async receive(message: InstallSnapshot, open: OpenSnapshot): Promise<void> {
     if (message.groups !== undefined)

@@ -15,6 +15,7 @@ export class StateReader {
   /** Null while the node is writing a chunk. */
   #waitedTicks: number | null = 0
   #isReading = false
+  #isDone = false
 
   constructor(environment: Environment, stopping: AbortSignal) {
     this.#environment = environment
@@ -47,25 +48,28 @@ export class StateReader {
     }
   }
 
-  async *read(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  /** Yields the chunks of `source`. Call `close` if the copy fails. */
+  async *read(source: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
     // Not `using`, because some browsers lack `Symbol.dispose`.
     const ended = new AbortScope(this.#abandoned.signal, this.#stopping)
-    const source = chunks[Symbol.asyncIterator]()
-    let isDone = false
     this.#isReading = true
     try {
       for (;;) {
         this.#waitedTicks = 0
         const next = await unlessAborted(Promise.resolve(source.next()), ended.signal)
         this.#waitedTicks = null
-        isDone = next.done === true
+        this.#isDone = next.done === true
         if (next.done === true) return
         yield next.value
       }
     } finally {
       ended[Symbol.dispose]()
-      if (!isDone) await this.#awaitBriefly(source.return?.())
     }
+  }
+
+  /** Ends the state machine's read, so that its engine can reuse the space. */
+  async close(source: AsyncIterator<Uint8Array>): Promise<void> {
+    if (!this.#isDone) await this.#awaitBriefly(source.return?.())
   }
 
   /** The copy has already failed, so an error from `work` adds nothing. */

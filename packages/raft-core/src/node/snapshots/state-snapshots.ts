@@ -119,7 +119,7 @@ export interface StateSnapshots {
   sync?(meta: SnapshotMeta): Promise<SnapshotInterval>
   /**
    * Replaces the stored snapshot with a snapshot received from the leader. `after` is the byte
-   * offset at which to resume an interrupted write.
+   * offset at which to resume an interrupted write. Throws a `CopyError` if the snapshot does not fit.
    */
   write(
     meta: SnapshotMeta,

@@ -79,6 +79,8 @@ class SyncedState implements StateSnapshots {
   readonly #parts: Dependencies
   /** The snapshot in the storage. A node discards any snapshot at startup. */
   #stored: SnapshotMeta | null = null
+  /** Whether that snapshot is this node's own copy, which a sync point covers. */
+  #isOwnCopy = false
   #isSyncing = false
   /** The last command that this node has applied, or 0 if there was none since the last restore. */
   #commandIndex: LogIndex = 0
@@ -121,21 +123,24 @@ class SyncedState implements StateSnapshots {
     await this.#saveSyncPoint(meta)
     let taking: Promise<SnapshotInterval>
     try {
+      if (this.hasData) await this.#discard()
       for (let work = copies.prepare(); work !== undefined; work = copies.prepare()) await work
       if (!copies.canTake()) throw new CopyError(new Error('canSnapshot returned false'))
       taking = copies.take(meta)
     } finally {
       this.#resume()
     }
-    return await this.#store(meta, taking)
+    return await this.#store(meta, taking, { isOwnCopy: true })
   }
 
-  write(
+  async write(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
     after: number,
   ): Promise<SnapshotInterval> {
-    return this.#store(meta, this.#parts.copies.write(meta, chunks, after))
+    if (this.hasData && this.#isOwnCopy) await this.#discard()
+    const writing = this.#parts.copies.write(meta, chunks, after)
+    return await this.#store(meta, writing, { isOwnCopy: false })
   }
 
   dropUnfinished(): Promise<void> {
@@ -159,10 +164,21 @@ class SyncedState implements StateSnapshots {
     return durableIndex
   }
 
-  async #store(meta: SnapshotMeta, writing: Promise<SnapshotInterval>): Promise<SnapshotInterval> {
+  async #store(
+    meta: SnapshotMeta,
+    writing: Promise<SnapshotInterval>,
+    { isOwnCopy }: { readonly isOwnCopy: boolean },
+  ): Promise<SnapshotInterval> {
     const interval = await writing
     this.#stored = meta
+    this.#isOwnCopy = isOwnCopy
     return interval
+  }
+
+  /** Frees the space of a snapshot that a sync point covers, so that the next one needs no more. */
+  #discard(): Promise<void> {
+    this.#stored = null
+    return discardSnapshot(this.#parts.storage)
   }
 
   /** Pauses commands until `#resume` is called. */

@@ -1,4 +1,5 @@
 import type { NodeOptions } from '../../options.ts'
+import { MAX_RETRY_TIMEOUTS } from './snapshot-schedule.ts'
 
 /** A snapshot transfer is aborted if it makes no progress for this many election timeouts. */
 const STALL_TIMEOUTS = 30
@@ -36,12 +37,18 @@ export class TransferBackoff {
 
   /**
    * Schedules a retry with exponential backoff. The first retry after a connection failure is
-   * immediate, because an interrupted transfer can be resumed only for a limited time.
+   * immediate, because an interrupted transfer can be resumed only for a limited time. The receiver
+   * can request a longer delay.
    */
-  noteFailure(now: number, { isStall }: { readonly isStall: boolean }): void {
+  noteFailure(
+    now: number,
+    { isStall, requestedTicks }: { readonly isStall: boolean; readonly requestedTicks: number },
+  ): void {
     const { electionTicks } = this.#options
     const delay = isStall ? electionTicks * 2 ** this.#stalls : 2 ** this.#failures - 1
-    this.retryAtTick = now + Math.min(delay, MAX_DELAY_TIMEOUTS * electionTicks)
+    const own = Math.min(delay, MAX_DELAY_TIMEOUTS * electionTicks)
+    const requested = Math.min(requestedTicks, MAX_RETRY_TIMEOUTS * electionTicks)
+    this.retryAtTick = now + Math.max(own, requested)
     this.#failures += 1
     if (isStall) this.#stalls += 1
   }
