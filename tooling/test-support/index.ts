@@ -8,6 +8,7 @@ export { findSnapshotTool, hasTerminals, isEtcdAtLeast, isInstalled } from './pr
 export { PROMISED_VERSION, ReleasedData } from './released-data.ts'
 export { ReleasedNames } from './released-names.ts'
 export { SlowLink, type SlowProxy, startSlowProxy } from './slow-link.ts'
+export { type SmallVolume, smallVolume } from './small-volume.ts'
 export { appendForEver, storageProcessTests } from './storage-process.ts'
 export { extendElectionTimeout, REAL_TICKS } from './ticks.ts'
 export { eventually, until, type Waiting, waitingOn } from './waiting.ts'

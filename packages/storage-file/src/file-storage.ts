@@ -16,7 +16,7 @@ import { attempt } from './errors.ts'
 import { LogState } from './log-state.ts'
 import type { EntriesExtent, RecordExtent } from './entry-index.ts'
 import type { LogRecord } from './records.ts'
-import { SnapshotFiles } from './snapshots.ts'
+import { openSnapshots, type Snapshots } from './snapshots.ts'
 import { type LogParts, type SegmentSizes, WriteAheadLog } from './write-ahead-log.ts'
 
 /** Resources held by an open storage. */
@@ -24,7 +24,7 @@ interface Opened {
   readonly directory: Directory
   readonly log: WriteAheadLog
   readonly state: LogState
-  readonly snapshots: SnapshotFiles
+  readonly snapshots: Snapshots
 }
 
 export interface FileStorageParts
@@ -87,9 +87,9 @@ export class FileStorage implements Storage {
   async writeSnapshot(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
-    { after = 0, isDisposable = false }: Parameters<Storage['writeSnapshot']>[2] = {},
+    options?: Parameters<Storage['writeSnapshot']>[2],
   ): Promise<void> {
-    await this.#lifecycle.opened.snapshots.write(meta, chunks, { after, isDisposable })
+    await this.#lifecycle.opened.snapshots.write(meta, chunks, options)
   }
 
   async dropUnfinished(): Promise<void> {
@@ -172,7 +172,7 @@ export class FileStorage implements Storage {
       onError,
       summary: () => state.summary(),
     }
-    const snapshots = await SnapshotFiles.open(parts)
+    const snapshots = await openSnapshots(parts)
     const log = await openLog(parts, state)
     return { directory, log, state, snapshots }
   }

@@ -48,9 +48,9 @@ export interface FileStorageOptions {
    */
   readonly hasOwnThread?: boolean
   /**
-   * Makes log and snapshot writes wait when the disk is full. The next segment is preallocated when
-   * the current segment is half full, so appends keep succeeding for a while after `onFull`. By
-   * default, the write fails.
+   * Makes log writes wait when the disk is full. The next segment is preallocated when the current
+   * segment is half full, so appends keep succeeding for a while after `onFull`. By default, the write
+   * fails. A snapshot that does not fit is always rejected.
    */
   readonly waitForSpace?: WaitForSpace | undefined
   /** Called for errors in background work. Default: `process.emitWarning`. */

@@ -1,11 +1,12 @@
-import { readdirSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { readdirSync, type StatsFs } from 'node:fs'
+import { mkdtemp, readFile, rm, statfs, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Storage } from '@coracle/raft-core'
 import { storageConformance } from '@coracle/raft-core/conformance'
-import { test } from 'vitest'
-import { SYSTEM_CALLS } from '../src/disk.ts'
+import { smallVolume } from '@coracle/tooling-test-support'
+import { onTestFinished, test, vi } from 'vitest'
+import { Disk as LogDisk, SYSTEM_CALLS } from '../src/disk.ts'
 import { FileStorage } from '../src/file-storage.ts'
 import type { SEGMENT_SIZES } from '../src/write-ahead-log.ts'
 import { copyLiveDirectory } from './copy-live-directory.ts'
@@ -22,6 +23,28 @@ interface Disk {
 async function createDisk(): Promise<Disk> {
   const root = await mkdtemp(join(tmpdir(), 'storage-file-'))
   return { root, location: join(root, '0'), crashes: 0, open: null, dead: [] }
+}
+
+/** Only snapshots and new segments take space. The test file must mock `node:fs/promises`. */
+async function createSmallDisk(bytes: number): Promise<Disk> {
+  const disk = await createDisk()
+  const volume = () => smallVolume(disk.location, bytes)
+  const { allocate } = LogDisk.prototype
+  const spies = [
+    vi.mocked(statfs).mockImplementation(async () => volume().space() as StatsFs),
+    vi.spyOn(LogDisk.prototype, 'allocate').mockImplementation(async function (
+      this: LogDisk,
+      file,
+      length,
+    ) {
+      volume().checkFits(length)
+      await allocate.call(this, file, length)
+    }),
+  ]
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore()
+  })
+  return disk
 }
 
 async function crash(disk: Disk): Promise<void> {
@@ -47,8 +70,9 @@ export function testConformance(options: {
   storageConformance<Disk>({
     test,
     createDisk,
+    createSmallDisk,
     async open(disk) {
-      const parts = { ...options, createIfMissing: true, calls: SYSTEM_CALLS }
+      const parts = { ...options, createIfMissing: true, calls: SYSTEM_CALLS, onError() {} }
       disk.open = new FileStorage(disk.location, parts)
       return disk.open
     },

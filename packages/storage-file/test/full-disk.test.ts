@@ -3,10 +3,10 @@ import { open, statfs } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { bootstrapMembership, ORIGIN } from '@coracle/raft-core'
-import { eventually } from '@coracle/tooling-test-support'
+import { eventually, smallVolume } from '@coracle/tooling-test-support'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Disk, SYSTEM_CALLS } from '../src/disk.ts'
-import { writeFully } from '../src/files.ts'
+import { replaceFile, writeFully } from '../src/files.ts'
 import { fileStateFiles } from '../src/index.ts'
 import { ALL, batchOf, filesIn, smallStorage, testDirectory } from './support.ts'
 
@@ -128,6 +128,31 @@ test.each(['ENOSPC', 'EMFILE', 'ENFILE'])(
     expect(Buffer.from(await files.read('file', 0, Infinity))).toEqual(content)
   },
 )
+
+test('a snapshot whose manifest does not fit is deleted', async () => {
+  await using storage = smallStorage(directory.data)
+  await storage.load()
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  vi.mocked(replaceFile).mockRejectedValueOnce(full)
+  const writing = storage.writeSnapshot(meta, Readable.from([Buffer.alloc(10)]))
+  await expect(writing).rejects.toMatchObject({ cause: full })
+  expect(await filesIn(directory.data)).toEqual(['log-1', 'manifest'])
+})
+
+test('a disposable snapshot reserves the space that its replacement needs', async () => {
+  await using storage = smallStorage(directory.data)
+  await storage.load()
+  const meta = { position: ORIGIN, membership: bootstrapMembership([]), membershipIndex: 0 }
+  await storage.writeSnapshot(meta, Readable.from([Buffer.alloc(10)]), { isDisposable: true })
+  const used = smallVolume(directory.data, 1 << 20).space()
+  const volume = smallVolume(directory.data, used.blocks - used.bavail)
+  const replace = vi.mocked(replaceFile).mockImplementationOnce(async (...args) => {
+    volume.checkFits(4_096)
+    await replace(...args)
+  })
+  await storage.writeSnapshot(meta, Readable.from([]))
+  expect(await filesIn(directory.data)).toEqual(['log-1', 'manifest', 'snapshot-2'])
+})
 
 test.each([
   {

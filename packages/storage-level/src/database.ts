@@ -1,10 +1,12 @@
-import type { StatsFs } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { StorageError } from '@coracle/raft-core'
-import { checkSpaceForSnapshot, corruptionError } from '@coracle/raft-core/internal'
+import { corruptionError } from '@coracle/raft-core/internal'
 import { CodecError, Reader, Writer } from '@coracle/raft-core/codec'
 import type { Engine } from './engine.ts'
+import { ioFailed } from './errors.ts'
+import { fileSystemAt } from './file-system.ts'
 import { keyName, type KeyRange } from './keys.ts'
+import { SnapshotFiles } from './snapshot-files.ts'
 
 /** A larger value gets its own buffer, so that the shared buffer stays small. */
 const MAX_REUSED_BYTES = 1 << 20
@@ -22,8 +24,8 @@ export interface Batch {
 
 interface DatabaseOptions {
   readonly sync: boolean
-  /** Resolves with null if the free space is unknown. */
-  readonly statfs?: () => Promise<StatsFs | null>
+  /** By default, all snapshots are in the database. */
+  readonly files?: SnapshotFiles | undefined
 }
 
 /** The records of one storage: an entire database, or one group's part of it. */
@@ -36,9 +38,9 @@ export type Keyspace = Pick<Database, keyof Database>
  */
 export class Database {
   readonly location: string
+  readonly files: SnapshotFiles
   readonly #engine: Engine
   readonly #sync: boolean
-  readonly #statfs: DatabaseOptions['statfs']
   /** Shared by all values, because large allocations trigger major garbage collections. */
   readonly #writer = new Writer()
   #failure: StorageError | null = null
@@ -47,7 +49,12 @@ export class Database {
     this.location = location
     this.#engine = engine
     this.#sync = options.sync
-    this.#statfs = options.statfs
+    this.files =
+      options.files ??
+      SnapshotFiles.of(
+        { location, fileSystem: fileSystemAt(location), fsync: false, isEnabled: false },
+        [],
+      )
   }
 
   /** The decoded value, or undefined if the key does not exist. */
@@ -129,21 +136,13 @@ export class Database {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  /**
-   * Rejects if a disposable snapshot must not grow. It cannot simply be written until the disk is full,
-   * because LevelDB accepts no write after a failed one.
-   */
-  async checkSpace(writtenBytes: number): Promise<void> {
-    const fileSystem = await this.#statfs?.()
-    if (fileSystem) checkSpaceForSnapshot(this.location, fileSystem, writtenBytes)
-  }
-
   /** Runs a LevelDB compaction to reclaim space from deleted and overwritten values. */
   async rewrite({ gte, lt }: KeyRange = ALL_KEYS): Promise<void> {
     await this.#attempt(() => this.#engine.compactRange(gte, lt))
   }
 
   async close(): Promise<void> {
+    this.files.close()
     await this.#engine.close()
   }
 
@@ -184,10 +183,7 @@ export class Database {
     } catch (cause) {
       if ((cause as { code?: unknown }).code === 'LEVEL_CORRUPTION')
         throw this.corruption('the database engine cannot read it', cause)
-      throw new StorageError('IO_FAILED', `cannot be read or written: ${String(cause)}`, {
-        location: this.location,
-        cause,
-      })
+      throw ioFailed(this.location, cause)
     }
   }
 }

@@ -1,17 +1,20 @@
-import { mkdir, readdir, stat, statfs } from 'node:fs/promises'
+import { mkdir, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageError } from '@coracle/raft-core'
 import {
   corruptionError,
   foreignFileError,
+  isDiskLow,
   isFileOfVolume,
   lostDataError,
   newerFormatError,
 } from '@coracle/raft-core/internal'
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'
+import { type FileSystem, fileSystemAt } from './file-system.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'
 import { FORMAT_KEY, FORMAT_VERSION, SHARED_FORMAT_VERSION } from './keys.ts'
+import { removeTemporaryFiles, SNAPSHOT_FILE, SnapshotFiles } from './snapshot-files.ts'
 import { WriteSequence } from './write-sequence.ts'
 import { syncPath } from './sync-directory.ts'
 
@@ -21,8 +24,8 @@ const ENGINE_FILE = /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|
 const ROCKSDB_FILE = /^(?:rocksdb\.lock|IDENTITY|OPTIONS-\d+(?:\.dbtmp)?|LOG\.old\.\d+|\d+\.blob)$/
 /** Log and table files. They are empty or absent if database creation was interrupted. */
 const DATA_FILE = /^\d+\.(?:log|ldb|sst)$/
-/** Files that LevelDB creates only after CURRENT. */
-const LATER_FILE = /^(?:MANIFEST-(?!0*1$)|\d+\.(?:log|ldb|sst)$)/
+/** Files that are created only after CURRENT. */
+const LATER_FILE = /^(?:snapshot-|MANIFEST-(?!0*1$)|\d+\.(?:log|ldb|sst)$)/
 
 export interface DirectoryOptions {
   readonly fsync: boolean
@@ -33,6 +36,10 @@ export interface DirectoryOptions {
   readonly createEngine: (location: string) => Engine
   /** Whether the directory holds many groups. Default false. */
   readonly isShared?: boolean
+  /** Default true. */
+  readonly snapshotFiles?: boolean
+  /** Default: the directory itself. */
+  readonly fileSystem?: FileSystem
 }
 
 /**
@@ -49,21 +56,51 @@ export async function openDirectory(
   const before = await attempt(location, () => check().catch(check))
   if (!options.createIfMissing && !before.hasEngine) throw lostDataError(location)
   await attempt(location, () => mkdir(location, { recursive: true, mode: 0o700 }))
-  const engine = options.createEngine(location)
-  await attempt(location, () => engine.open())
-  const database = new Database(location, engine, {
-    sync: options.fsync,
-    statfs: () => statfs(location).catch(() => null),
-  })
+  const { fsync, snapshotFiles: isEnabled = true, fileSystem = fileSystemAt(location) } = options
+  const engine = await openEngine(location, options, fileSystem)
   try {
+    const names = await attempt(location, () => listFiles(fileSystem))
+    const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled }, names)
+    const database = new Database(location, engine, { sync: fsync, files })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
-    if (options.fsync) await attempt(location, () => syncPath(location))
+    if (fsync) await attempt(location, () => syncPath(location))
     await checkFormat(database, before, options)
     return database
   } catch (error) {
-    await database.close()
+    await engine.close()
     throw error
   }
+}
+
+/**
+ * Opening the database needs free space, which a temporary snapshot file may occupy. The engines have no
+ * error code for a full disk, but any I/O error shows that no other process holds the lock.
+ */
+async function openEngine(
+  location: string,
+  { createEngine }: DirectoryOptions,
+  fileSystem: FileSystem,
+): Promise<Engine> {
+  const open = async (): Promise<Engine> => {
+    const engine = createEngine(location)
+    await attempt(location, () => engine.open())
+    return engine
+  }
+  try {
+    return await open()
+  } catch (error) {
+    const isIoError = error instanceof StorageError && error.code === 'IO_FAILED'
+    if (!isIoError || !(await attempt(location, () => removeTemporaryFiles(fileSystem))))
+      throw error
+    return await open()
+  }
+}
+
+/** On a nearly full disk, first deletes the temporary files, because the engine may start a compaction. */
+async function listFiles(fileSystem: FileSystem): Promise<readonly string[]> {
+  const space = await fileSystem.space()
+  if (space !== null && isDiskLow(space)) await removeTemporaryFiles(fileSystem)
+  return await fileSystem.list()
 }
 
 interface Inspection {
@@ -80,7 +117,9 @@ interface Inspection {
 async function inspect(location: string, engine: EngineName): Promise<Inspection> {
   const found = (await readdir(location).catch(ignoreMissing)) ?? []
   const names = found.filter((name) => !isFileOfVolume(name))
-  const foreign = names.find((name) => !ENGINE_FILE.test(name) && !ROCKSDB_FILE.test(name))
+  const foreign = names.find(
+    (name) => ![ENGINE_FILE, ROCKSDB_FILE, SNAPSHOT_FILE].some((own) => own.test(name)),
+  )
   if (foreign !== undefined) throw foreignFileError(location, foreign)
   checkEngine(location, names, engine)
   const paths = names.filter((name) => DATA_FILE.test(name)).map((name) => join(location, name))

@@ -11,9 +11,9 @@ import type { LogIndex } from '@coracle/raft-core'
  * | `t` | metadata: term runs |
  * | `o` | metadata: storage owner |
  * | `m` | metadata: indexes of membership entries |
- * | `s` | metadata: latest snapshot's generation, chunk count, size and meta |
+ * | `s` | metadata: latest snapshot's generation, chunk count, size and meta, and whether it has a file |
  * | `e` index | consecutive entries, keyed by the last index |
- * | `c` generation chunk | snapshot chunk |
+ * | `c` generation chunk | chunk of a snapshot that has no file |
  *
  * Every value starts with a CRC-32 of its key and content. Metadata records then store their write
  * number (see write-sequence.ts).

@@ -28,7 +28,7 @@ import type { Keyspace } from './database.ts'
 import { putEntries, readEntries, truncation, type Truncation } from './entry-records.ts'
 import { entryKeys, HARD_STATE_KEY, MEMBERSHIPS_KEY, OWNER_KEY, TERM_RUNS_KEY } from './keys.ts'
 import { type RecordBatch, WriteSequence } from './write-sequence.ts'
-import { LevelSnapshots } from './snapshots.ts'
+import { openSnapshots, type Snapshots } from './snapshots.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 
 /** Resources held by an open storage. */
@@ -36,7 +36,7 @@ interface Opened {
   readonly database: Keyspace
   readonly writes: WriteSequence
   readonly collector: GarbageCollector
-  readonly snapshots: LevelSnapshots
+  readonly snapshots: Snapshots
   /** The state recovered by `load`. */
   readonly stored: Stored
 }
@@ -124,13 +124,13 @@ export class LevelStorage implements Storage {
   async writeSnapshot(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,
-    { after = 0, isDisposable = false }: Parameters<Storage['writeSnapshot']>[2] = {},
+    options?: Parameters<Storage['writeSnapshot']>[2],
   ): Promise<void> {
-    await this.#lifecycle.opened.snapshots.write(meta, chunks, { after, isDisposable })
+    await this.#lifecycle.opened.snapshots.write(meta, chunks, options)
   }
 
   async dropUnfinished(): Promise<void> {
-    this.#lifecycle.opened.snapshots.dropUnfinished()
+    await this.#lifecycle.opened.snapshots.dropUnfinished()
   }
 
   async readSnapshot(): Promise<StoredSnapshot | null> {
@@ -167,7 +167,7 @@ export class LevelStorage implements Storage {
     const outline = await loadOutline(database, writes)
     const hardState = await writes.readRecord(HARD_STATE_KEY, readHardState)
     const owner = (await writes.readRecord(OWNER_KEY, readOwner)) ?? null
-    const snapshots = await LevelSnapshots.open(database, writes, collector)
+    const snapshots = await openSnapshots({ database, writes, collector })
     collector.add(entryKeys(0, outline.compacted.index + 1))
     this.#outline = outline
     const stored = {
@@ -180,9 +180,13 @@ export class LevelStorage implements Storage {
   }
 }
 
-async function release({ collector, database }: Opened): Promise<void> {
-  await collector.stop()
-  await database.close()
+async function release({ snapshots, collector, database }: Opened): Promise<void> {
+  try {
+    await snapshots.close()
+  } finally {
+    await collector.stop()
+    await database.close()
+  }
 }
 
 /** Loads the log metadata and membership entries, without reading other entries. */

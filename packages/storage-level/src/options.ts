@@ -31,6 +31,12 @@ export interface LevelStorageOptions {
    * module's namespace object. A directory can be opened only with the engine that created it.
    */
   readonly rocksdb?: object
+  /**
+   * Whether to store snapshots above 256 KiB in files. If false, opening the directory moves them into the
+   * database, so that release 0.8 can read it. Large snapshots then need several times as much disk space,
+   * and one that does not fit can stop the node. Default true.
+   */
+  readonly snapshotFiles?: boolean
 }
 
 /** Validates the options, and returns a function that opens the directory. */
@@ -40,8 +46,14 @@ export function directoryOpener(
   isShared: boolean,
 ): () => Promise<Keyspace> {
   checkObject('options', options)
-  warnUnknownOptions(caller, options, ['location', 'fsync', 'createIfMissing', 'rocksdb'])
-  checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean' })
+  warnUnknownOptions(caller, options, [
+    'location',
+    'fsync',
+    'createIfMissing',
+    'rocksdb',
+    'snapshotFiles',
+  ])
+  checkOptional(options, { fsync: 'boolean', createIfMissing: 'boolean', snapshotFiles: 'boolean' })
   if (typeof options.location !== 'string' || options.location === '')
     throw new TypeError('location must be the path of a directory')
   const location = resolve(options.location)
@@ -50,6 +62,7 @@ export function directoryOpener(
     isShared,
     fsync: options.fsync ?? true,
     createIfMissing: options.createIfMissing ?? true,
+    snapshotFiles: options.snapshotFiles ?? true,
     engineName: rocksdb ? 'RocksDB' : 'LevelDB',
     createEngine: (path) =>
       rocksdb

@@ -13,6 +13,7 @@ export interface Bounds {
 /** A write batch that also supports metadata records, which have fixed keys. */
 export interface RecordBatch extends Batch {
   putRecord(key: Uint8Array, fill: Fill): void
+  deleteRecord(key: Uint8Array): void
 }
 
 /**
@@ -106,6 +107,10 @@ export class WriteSequence {
             writer.u64(number)
             fillRecord(writer)
           })
+        },
+        deleteRecord(key) {
+          records.delete(letterOf(key))
+          batch.delete(key)
         },
       })
       batch.delete(boundsKey(number - 1))

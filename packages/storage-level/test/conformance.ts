@@ -7,12 +7,17 @@ import { storageConformance } from '@coracle/raft-core/conformance'
 import { ClassicLevel } from 'classic-level'
 import { test } from 'vitest'
 import type { Engine } from '../src/engine.ts'
-import { levelStorage, type LevelStorageOptions, sharedLevelStorage } from '../src/index.ts'
+import {
+  levelStorage,
+  type LevelStorageOptions,
+  type SharedLevelStorage,
+  sharedLevelStorage,
+} from '../src/index.ts'
 import { CHUNK_KEYS, dataKeys, type KeyRange } from '../src/keys.ts'
 import { prefixed } from '../src/shared/group-keyspace.ts'
 
 /** A data directory, plus the storage instances abandoned by simulated crashes. */
-interface Disk {
+export interface Disk {
   readonly root: string
   location: string
   crashes: number
@@ -20,16 +25,21 @@ interface Disk {
   readonly dead: Storage[]
 }
 
-async function createDisk(): Promise<Disk> {
+export async function createDisk(): Promise<Disk> {
   const root = await mkdtemp(join(tmpdir(), 'storage-level-'))
   return { root, location: join(root, '0'), crashes: 0, open: null, dead: [] }
+}
+
+export async function removeDisk(disk: Disk): Promise<void> {
+  for (const storage of disk.dead) await storage[Symbol.asyncDispose]()
+  await rm(disk.root, { recursive: true })
 }
 
 /**
  * Simulates a crash by switching to a point-in-time copy of the files. The old instance can only
  * write to the originals.
  */
-async function crash(disk: Disk): Promise<void> {
+export async function crash(disk: Disk): Promise<void> {
   const left = join(disk.root, `${++disk.crashes}`)
   copyLiveDirectory(disk.location, left)
   if (disk.open !== null) disk.dead.push(disk.open)
@@ -79,6 +89,12 @@ async function damageSnapshot(engine: Engine, chunks: KeyRange): Promise<void> {
   await engine.close()
 }
 
+/** Returns a group whose storage also closes the directory. */
+export function onlyGroupOf(disk: SharedLevelStorage): Storage {
+  const storage = disk.group('room-7')
+  return wrapStorage(storage, { [Symbol.asyncDispose]: () => storage.close().then(disk.close) })
+}
+
 /** Tests a group that is the only one in its shared directory. */
 export function testGroupConformance(
   options: Partial<LevelStorageOptions> = {},
@@ -89,11 +105,7 @@ export function testGroupConformance(
     fsync: false,
     chunks: { gte: prefixed(prefix, CHUNK_KEYS.gte), lt: prefixed(prefix, CHUNK_KEYS.lt) },
     ...(createEngine && { createEngine }),
-    open(own) {
-      const disk = sharedLevelStorage({ ...options, ...own })
-      const storage = disk.group('room-7')
-      return wrapStorage(storage, { [Symbol.asyncDispose]: () => storage.close().then(disk.close) })
-    },
+    open: (own) => onlyGroupOf(sharedLevelStorage({ ...options, ...own })),
   })
 }
 
@@ -117,10 +129,7 @@ export function testConformance({
       disk.open = open({ location: disk.location, fsync })
       return disk.open
     },
-    async removeDisk(disk) {
-      for (const storage of disk.dead) await storage[Symbol.asyncDispose]()
-      await rm(disk.root, { recursive: true })
-    },
+    removeDisk,
     crash,
     damageSnapshot: ({ location }) => damageSnapshot(createEngine(location), chunks),
     exclusive: true,

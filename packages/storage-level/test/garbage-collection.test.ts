@@ -20,13 +20,19 @@ beforeEach(async () => {
 })
 afterEach(() => rm(location, { recursive: true }))
 
+/** Keeps every snapshot in the database, where the collector is responsible for it. */
 function open(): LevelStorage {
   const createEngine = (path: string): Engine => {
     engine = new ClassicLevel(path, { keyEncoding: 'view', valueEncoding: 'view' })
     return engine
   }
   return new LevelStorage(() =>
-    openDirectory(location, { fsync: false, createIfMissing: true, createEngine }),
+    openDirectory(location, {
+      fsync: false,
+      createIfMissing: true,
+      snapshotFiles: false,
+      createEngine,
+    }),
   )
 }
 

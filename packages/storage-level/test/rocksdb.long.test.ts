@@ -10,6 +10,7 @@ import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 import type { RocksDatabase } from '../src/rocksdb-binding.ts'
 import { RocksDbEngine } from '../src/rocksdb-engine.ts'
 import { copyLiveDirectory, testConformance, testGroupConformance } from './conformance.ts'
+import { testFileConformance } from './file-conformance.ts'
 import { hasRocksDb, loadBinding, rocksStorage } from './rocksdb.ts'
 
 let root = ''
@@ -58,6 +59,10 @@ async function flipBit(path: string): Promise<void> {
   bytes[path.endsWith('.blob') ? 1_000 : 12]! ^= 4
   await writeFile(path, bytes)
 }
+
+describe.runIf(hasRocksDb)('snapshot files beside RocksDB', () => {
+  testFileConformance({ isShared: false, rocksdb: hasRocksDb ? loadBinding() : null })
+})
 
 describe.runIf(hasRocksDb)('a group on RocksDB', () => {
   const rocksdb = hasRocksDb ? loadBinding() : {}

@@ -83,6 +83,7 @@ function checkData(host: Host, groups: readonly Group[]): string | null {
   )
   if (extra !== undefined) return `${id} still has ${extra}`
   if (host.storedGroups > names.length) return `${id} still has records of a deleted replica`
+  if (host.groupsWithFiles > names.length) return `${id} still has files of a deleted replica`
   const { paused, failed } = running.status()
   return paused === names.length && failed.length === 0 ? null : `the status of ${id} is outdated`
 }

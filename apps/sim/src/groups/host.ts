@@ -13,6 +13,7 @@ import { SimulatedHost } from '../harness/host.ts'
 import type { Process } from '../harness/process.ts'
 import { SequenceMachine } from '../harness/sequence-machine.ts'
 import { openEngine, type Table } from '../level/engine.ts'
+import { SimulatedFiles } from '../level/files.ts'
 import type { World } from '../operator/world.ts'
 
 export interface Replica {
@@ -24,7 +25,12 @@ export interface Replica {
 /** The shared storage, and the files of each group's state machine. */
 export interface Directory {
   readonly table: Table
+  readonly files: SimulatedFiles
   readonly databases: Map<string, Database<Version>>
+}
+
+export function emptyDirectory(): Directory {
+  return { table: new Map(), files: new SimulatedFiles(), databases: new Map() }
 }
 
 interface History {
@@ -50,7 +56,7 @@ const DATA_KEY = /^64.{16}/
 export class Host extends SimulatedHost<GroupHost<Replica>, World> {
   readonly id: string
   peers: readonly Peer[] = []
-  directory: Directory = { table: new Map(), databases: new Map() }
+  directory: Directory = emptyDirectory()
   /** The running replicas. Unlike `get`, reading them cannot start a group. */
   replicas: Map<string, Replica> = new Map()
   /** The groups that fail to start, to apply commands and to delete their state. */
@@ -69,6 +75,11 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
   /** The number of groups that have records in the shared storage. */
   get storedGroups(): number {
     return new Set([...this.directory.table.keys()].flatMap((key) => DATA_KEY.exec(key) ?? [])).size
+  }
+
+  /** The number of groups that have snapshot files. */
+  get groupsWithFiles(): number {
+    return new Set(this.directory.files.names.map((name) => name.split('-')[1])).size
   }
 
   resume(): void {
@@ -98,11 +109,12 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
 
   /** Returns the directory as a power failure could leave it. */
   copyDirectory(): Directory {
-    const { table, databases } = this.directory
+    const { table, files, databases } = this.directory
     const copies = [...databases].map(
       ([name, database]) => [name, database.afterPowerFailure(this.world.random)] as const,
     )
-    return { table: new Map(table), databases: new Map(copies) }
+    const left = files.afterPowerFailure({ keepsEntries: table.size % 2 === 0 })
+    return { table: new Map(table), files: left, databases: new Map(copies) }
   }
 
   /** Resolves with null if the call rejects with a RaftError, or if the process is down or exits. */
@@ -137,7 +149,10 @@ export class Host extends SimulatedHost<GroupHost<Replica>, World> {
     return startGroupHost({
       id,
       transport: process.transport(id),
-      disk: sharedStorageOn(openEngine(this.directory.table, device)),
+      disk: sharedStorageOn(
+        openEngine(this.directory.table, device),
+        this.directory.files.open(device),
+      ),
       peers: this.peers,
       environment: process.environment,
       maxInflightBytes: random.pick([300, 5_000, 1 << 20]),

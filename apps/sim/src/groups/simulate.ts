@@ -3,7 +3,7 @@ import type { Report } from '../report.ts'
 import { awaitConvergence } from './convergence.ts'
 import { Deployment } from './deployment.ts'
 import { Group } from './group.ts'
-import type { Host } from './host.ts'
+import { emptyDirectory, type Host } from './host.ts'
 import { injectOutage } from './outages.ts'
 
 /** The intervals of a host are fixed, and assume an election timeout of about this length. */
@@ -101,7 +101,7 @@ async function loseDirectory(deployment: Deployment): Promise<void> {
   const lost = world.random.pick(deployment.hosts.filter((host) => groupsOn(host).length > 0))
   const groups = groupsOn(lost)
   const isCopy = world.random.chance(0.7)
-  const directory = isCopy ? lost.copyDirectory() : { table: new Map(), databases: new Map() }
+  const directory = isCopy ? lost.copyDirectory() : emptyDirectory()
   await groups[0]?.use((invariants) => invariants.checkProgress([lost]))
   await world.clock.sleep(WITNESS_MS)
   await faults.during(async () => {

@@ -1,10 +1,17 @@
 /** Works only in a bundle that was built with plugin.ts. Elsewhere, it would open a real database. */
 import { resolve } from 'node:path'
-import { type Entry, type Storage, type StoredSnapshot, wrapStorage } from '@coracle/raft-core'
+import {
+  assert,
+  type Entry,
+  type Storage,
+  type StoredSnapshot,
+  wrapStorage,
+} from '@coracle/raft-core'
 import type { StorageWorld, TestedDisk } from '@coracle/simulator'
 import { levelStorage, sharedLevelStorage } from '@coracle/storage-level'
 import { openEngine, type Table } from './engine.ts'
-import { engines } from './platform.ts'
+import { SimulatedFiles } from './files.ts'
+import { directories } from './platform.ts'
 
 /** A disk for the Raft simulator on which `levelStorage` runs with its default options. */
 export function levelDisk(world: StorageWorld): TestedDisk {
@@ -26,7 +33,9 @@ function diskOf(world: StorageWorld, open: (location: string) => Storage): Teste
   // The path appears in errors, and therefore in fingerprints.
   const location = resolve('/simulated', world.id)
   const table: Table = new Map()
+  let files = new SimulatedFiles()
   let crashes = 0
+  let starts = world.id.charCodeAt(world.id.length - 1)
   return {
     open() {
       const openedAt = crashes
@@ -34,11 +43,27 @@ function diskOf(world: StorageWorld, open: (location: string) => Storage): Teste
         await (crashes === openedAt ? wait?.() : new Promise(() => {}))
       }
       const device = { delay: unlessCrashed(world.delay), sync: unlessCrashed(world.sync) }
-      engines.set(location, openEngine(table, device))
-      return withSlowSnapshotReader(withOverlappingAppends(open(location)))
+      // Every third start keeps its snapshots in the database.
+      const fileSystem = starts++ % 3 === 0 ? files.open(device, 256 << 10) : files.open(device)
+      directories.set(location, { engine: openEngine(table, device), files: fileSystem })
+      return withSlowSnapshotReader(withOverlappingAppends(withOrphanCheck(open(location), files)))
     },
-    crash: () => (crashes += 1),
+    crash() {
+      crashes += 1
+      files = files.afterPowerFailure({ keepsEntries: crashes % 2 === 0 })
+    },
   }
+}
+
+function withOrphanCheck(storage: Storage, files: SimulatedFiles): Storage {
+  return wrapStorage(storage, {
+    async load() {
+      const stored = await storage.load()
+      const expected = (stored.snapshot?.position.index ?? 0) > 0 ? 1 : 0
+      assert(files.names.length <= expected, 'a start leaves no orphaned snapshot file')
+      return stored
+    },
+  })
 }
 
 /**

@@ -7,7 +7,7 @@ type Range = Parameters<Engine['keys']>[0]
 export type Table = Map<string, Uint8Array>
 
 /** The disk under an engine. Its promises must never settle after the process has crashed. */
-interface Device {
+export interface Device {
   /** Waits for a read, or for the completion of a write to be reported. */
   readonly delay: () => Promise<void>
   /** Waits for an fsync, which may fail. */

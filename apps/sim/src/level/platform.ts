@@ -1,14 +1,19 @@
 /**
- * Replaces `classic-level`, `node:fs` and `FinalizationRegistry` for storage-level in the simulator's
- * bundles (see plugin.ts). Every directory appears empty, because the engine holds all data.
+ * Replaces `classic-level`, the file system and `FinalizationRegistry` for storage-level in the
+ * simulator's bundles (see plugin.ts). To `node:fs`, every directory appears empty.
  */
 import type { Engine } from './engine.ts'
+import type { FileSystem } from './files.ts'
 
-/** The engine that the next start opens, by directory. */
-export const engines: Map<string, Engine> = new Map()
+/** What the next start opens, by directory. */
+export const directories: Map<string, { engine: Engine; files: FileSystem }> = new Map()
 
 export function ClassicLevel(location: string): Engine {
-  return engines.get(location) ?? unsupported()
+  return directories.get(location)?.engine ?? unsupported()
+}
+
+export function fileSystemAt(location: string): FileSystem {
+  return directories.get(location)?.files ?? unsupported()
 }
 
 /** Garbage collection is not deterministic, so no callback ever runs. */
@@ -39,6 +44,6 @@ function unsupported(): never {
   throw new Error('a simulation must not open a real database')
 }
 
-export { missing as readFile, missing as stat, missing as statfs }
+export { missing as readFile, missing as stat }
 export { callBack as open, callBack as fsync, callBack as close }
 export { unsupported as rename, unsupported as writeFile }

@@ -10,7 +10,10 @@ export function simulatedLevelDb(app: string): Plugin {
     setup(build) {
       build.onLoad({ filter: /storage-level[\\/]src[\\/]/ }, async ({ path }) => {
         const source = await readFile(path, 'utf8')
-        const redirected = source.replaceAll(/'(classic-level|node:fs[^']*)'/g, () => platform)
+        const redirected = source.replaceAll(
+          /'(classic-level|node:fs[^']*|\.\/file-system\.ts)'/g,
+          () => platform,
+        )
         const contents = `${redirected}\nimport { FinalizationRegistry } from ${platform}`
         return { contents, loader: 'ts' }
       })

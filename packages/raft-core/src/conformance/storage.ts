@@ -4,6 +4,7 @@ import { checkReplication, REPLICATION_TEST } from './replication.ts'
 import type { Bench, BenchTest } from './storage-bench.ts'
 import { compactionTests } from './storage-compaction.ts'
 import { crashTests } from './storage-crashes.ts'
+import { fullDiskTests, SMALL_DISK_BYTES } from './storage-full-disk.ts'
 import { logTests } from './storage-log.ts'
 import { historyTests } from './storage-model.ts'
 import { snapshotTests } from './storage-snapshots.ts'
@@ -21,6 +22,11 @@ export interface StorageConformance<Disk> {
    * if `multipleDisks` is set.
    */
   readonly createDisk: () => Promise<Disk>
+  /**
+   * Like `createDisk`, but the disk has a capacity of `bytes`, which is 128 MiB. Enables the full disk
+   * tests. The storage must reject an append that does not fit, instead of waiting for space.
+   */
+  readonly createSmallDisk?: (bytes: number) => Promise<Disk>
   /**
    * Opens a storage on the disk. Any storage previously opened on that disk has already been
    * disposed or has crashed.
@@ -60,16 +66,7 @@ export interface StorageConformance<Disk> {
  * })
  */
 export function storageConformance<Disk>(suite: StorageConformance<Disk>): void {
-  const test: BenchTest = (title, body) => {
-    suite.test(title, async () => {
-      const disk = await suite.createDisk()
-      try {
-        await body(benchOn(suite, disk))
-      } finally {
-        await suite.removeDisk?.(disk)
-      }
-    })
-  }
+  const test = testOn(suite, () => suite.createDisk())
   logTests(test)
   compactionTests(test)
   snapshotTests(test, {
@@ -78,6 +75,9 @@ export function storageConformance<Disk>(suite: StorageConformance<Disk>): void 
   })
   historyTests(test)
   if (suite.crash !== undefined) crashTests(test)
+  const createSmallDisk = suite.createSmallDisk?.bind(suite, SMALL_DISK_BYTES)
+  if (createSmallDisk !== undefined)
+    fullDiskTests(testOn(suite, createSmallDisk), { canCrash: suite.crash !== undefined })
   suite.test(REPLICATION_TEST, async () => {
     const disks = new Map<string, Disk>()
     try {
@@ -90,6 +90,19 @@ export function storageConformance<Disk>(suite: StorageConformance<Disk>): void 
       for (const disk of disks.values()) await suite.removeDisk?.(disk)
     }
   })
+}
+
+function testOn<Disk>(suite: StorageConformance<Disk>, createDisk: () => Promise<Disk>): BenchTest {
+  return (title, body) => {
+    suite.test(title, async () => {
+      const disk = await createDisk()
+      try {
+        await body(benchOn(suite, disk))
+      } finally {
+        await suite.removeDisk?.(disk)
+      }
+    })
+  }
 }
 
 function benchOn<Disk>(suite: StorageConformance<Disk>, disk: Disk): Bench {

@@ -1,7 +1,7 @@
-/** Recognizes a full disk, and keeps a disposable snapshot from filling it. */
+/** Recognizes a full disk, and keeps a snapshot from filling it. */
 import { StorageError } from './storage-error.ts'
 
-/** The free space that a large disposable snapshot leaves for the log and the storage engine. */
+/** The free space that a large snapshot leaves for the log and the storage engine. */
 const RESERVE_BYTES = 64 << 20
 
 /** The result of `statfs`. */
@@ -12,23 +12,39 @@ interface FileSystem {
 }
 
 /**
- * Throws an error with the cause `ENOSPC` if a disposable snapshot, of which `writtenBytes` are
- * written, must not grow any further. A small snapshot needs a smaller reserve, so that it still fits
- * on a small disk. Some file systems report no size, and are not checked.
+ * Throws an error with the cause `ENOSPC` if a snapshot, of which `writtenBytes` are written, must not
+ * grow any further. A small snapshot needs a smaller reserve, so that it still fits on a small disk. So
+ * does a snapshot that is not disposable, because the log cannot be compacted without it.
  *
  * @internal
  */
 export function checkSpaceForSnapshot(
   location: string,
-  { blocks, bavail, bsize }: FileSystem,
+  fileSystem: FileSystem,
   writtenBytes: number,
+  isDisposable: boolean = true,
 ): void {
-  if (blocks === 0 || bavail * bsize >= Math.min(RESERVE_BYTES, 2 * writtenBytes)) return
+  const reserve = Math.min(RESERVE_BYTES, isDisposable ? 2 * writtenBytes : writtenBytes / 4)
+  if (freeBytes(fileSystem) >= reserve) return
   const cause = Object.assign(new Error('ENOSPC: the remaining space is reserved for the log'), {
     code: 'ENOSPC',
   })
   const message = `has no space for the snapshot after ${writtenBytes} bytes`
   throw new StorageError('IO_FAILED', message, { location, cause })
+}
+
+/**
+ * Whether the free space is less than the reserve for the log.
+ *
+ * @internal
+ */
+export function isDiskLow(fileSystem: FileSystem): boolean {
+  return freeBytes(fileSystem) < RESERVE_BYTES
+}
+
+/** Some file systems report no size, and are not checked. */
+function freeBytes({ blocks, bavail, bsize }: FileSystem): number {
+  return blocks === 0 ? Infinity : bavail * bsize
 }
 
 /**

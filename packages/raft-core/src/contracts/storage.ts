@@ -21,8 +21,8 @@ import type {
  * Objects passed between the node and the storage must not be modified.
  *
  * A failed `append`, `compact` or `writeSnapshot` is fatal to the node and is not retried, because
- * the on-disk state is unknown after a failed write or fsync. The exception is a disposable snapshot
- * that does not fit on the disk.
+ * the on-disk state is unknown after a failed write or fsync. The exception is a snapshot that does
+ * not fit on the disk.
  */
 export interface Storage extends AsyncDisposable {
   /**
@@ -72,10 +72,12 @@ export interface Storage extends AsyncDisposable {
    * offset rejects with a RangeError and has no effect. The partial data is discarded when a new
    * snapshot write starts, when `dropUnfinished` is called, or when the storage is reopened.
    *
-   * If `isDisposable` is true, the node can compact the log without the snapshot. A storage should then
-   * reject before the disk is full, and not wait for space. If a snapshot of the node's own state fails
-   * with the code `ENOSPC` or `EDQUOT`, on the error or one of its causes, the node calls
-   * `dropUnfinished` and keeps running.
+   * If the snapshot does not fit, a storage should reject before the log runs out of space, with the code
+   * `ENOSPC` or `EDQUOT` on the error or one of its causes. The node then calls `dropUnfinished`, which
+   * should free the space, keeps running, and retries later.
+   *
+   * If `isDisposable` is true, the node can compact the log and restart without the snapshot. A storage
+   * may then leave more space for the log, and may lose the snapshot when it is reopened on a full disk.
    */
   writeSnapshot(
     meta: SnapshotMeta,

@@ -14,6 +14,7 @@ import {
   type KeyRange,
   PROCESS_KEY,
 } from '../keys.ts'
+import { openSnapshots } from '../snapshots.ts'
 import { WriteSequence } from '../write-sequence.ts'
 import { GroupCommit } from './group-commit.ts'
 import { GroupKeyspace, prefixed } from './group-keyspace.ts'
@@ -71,6 +72,7 @@ export class SharedDirectory implements GroupCatalog {
       if (groups.length !== count)
         throw database.corruption(`it lists ${groups.length} groups instead of ${count}`)
       const directory = new SharedDirectory(database, writes, groups)
+      for (const group of groups) await directory.#tidyFiles(group)
       directory.#purge().catch((error: unknown) => database.fail(error))
       return directory
     } catch (error) {
@@ -106,7 +108,7 @@ export class SharedDirectory implements GroupCatalog {
       })
     group.isOpen = true
     await group.saved
-    return this.#keyspace(name, dataKeys(group.number).gte, () => (group.isOpen = false))
+    return this.#keyspace(group, () => (group.isOpen = false))
   }
 
   /** One write deletes the group. Its records are removed afterwards, or after a crash at the next start. */
@@ -228,6 +230,8 @@ export class SharedDirectory implements GroupCatalog {
     if (groups.length === 0) return
     // A group must be durably deleted before it loses any record.
     await Promise.all(groups.map(({ saved }) => saved))
+    for (const { number } of groups)
+      await this.#database.files.ofGroup(number).removeAllExcept(null)
     const large: KeyRange[] = []
     const small: KeyRange[] = []
     for (const range of groups.map(({ number }) => dataKeys(number))) {
@@ -236,7 +240,7 @@ export class SharedDirectory implements GroupCatalog {
     }
     if (this.#isClosed) return
     // Each pass has its own keyspace, which remembers an error of the collector.
-    const root = this.#keyspace('', new Uint8Array(), () => {})
+    const root = this.#keyspace(null, () => {})
     const collector = (this.#collector = new GarbageCollector(root))
     for (const range of small) collector.add(range)
     await collector.reclaim(large)
@@ -250,7 +254,29 @@ export class SharedDirectory implements GroupCatalog {
     await Promise.all(purged.map(({ saved }) => saved))
   }
 
-  #keyspace(name: string, prefix: Uint8Array, onClose: () => void): Keyspace {
+  /**
+   * Deletes a group's orphaned snapshot files, or moves its snapshot into the database if files are
+   * disabled. That cannot wait until the group is opened, which may never happen.
+   */
+  async #tidyFiles(group: Group): Promise<void> {
+    const files = this.#database.files.ofGroup(group.number)
+    if (files.isEmpty) return
+    if (group.state !== 'live') return await files.removeAllExcept(null)
+    const database = this.#keyspace(group, () => {})
+    const collector = new GarbageCollector(database)
+    try {
+      await openSnapshots({ database, writes: await WriteSequence.open(database), collector })
+    } catch (error) {
+      // The group's own `load` reports corruption, which must not stop the other groups.
+      if (!(error instanceof StorageError && error.code === 'CORRUPT')) throw error
+    } finally {
+      await collector.stop()
+    }
+  }
+
+  /** Returns the keyspace of a group, or of the entire directory. */
+  #keyspace(group: Group | null, onClose: () => void): Keyspace {
+    const { files } = this.#database
     const write: GroupCommit['write'] = (bytes, fill) =>
       this.#isClosed
         ? Promise.reject(new RaftError('STOPPED', 'the shared storage was disposed'))
@@ -258,8 +284,9 @@ export class SharedDirectory implements GroupCatalog {
     return new GroupKeyspace({
       database: this.#database,
       commits: { write },
-      name,
-      prefix,
+      name: group?.name ?? '',
+      prefix: group === null ? new Uint8Array() : dataKeys(group.number).gte,
+      files: group === null ? files : files.ofGroup(group.number),
       onClose,
     })
   }

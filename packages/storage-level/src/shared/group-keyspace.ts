@@ -2,6 +2,7 @@ import { RaftError, StorageError } from '@coracle/raft-core'
 import type { Reader } from '@coracle/raft-core/codec'
 import type { Batch, Fill, Keyspace } from '../database.ts'
 import type { KeyRange } from '../keys.ts'
+import type { SnapshotFiles } from '../snapshot-files.ts'
 import type { GroupCommit } from './group-commit.ts'
 
 interface Dependencies {
@@ -9,12 +10,14 @@ interface Dependencies {
   readonly commits: Pick<GroupCommit, 'write'>
   readonly name: string
   readonly prefix: Uint8Array
+  readonly files: SnapshotFiles
   readonly onClose: () => void
 }
 
 /** One group's part of a shared database. Checksums cover the prefix, so records cannot change groups. */
 export class GroupKeyspace implements Keyspace {
   readonly location: string
+  readonly files: SnapshotFiles
   readonly #parts: Dependencies
   readonly #writing = new Set<Promise<void>>()
   #failure: Error | null = null
@@ -22,6 +25,7 @@ export class GroupKeyspace implements Keyspace {
   constructor(parts: Dependencies) {
     this.#parts = parts
     this.location = parts.database.location
+    this.files = parts.files
   }
 
   read<T>(key: Uint8Array, decode: (reader: Reader) => T): Promise<T | undefined> {
@@ -69,10 +73,6 @@ export class GroupKeyspace implements Keyspace {
     if (error instanceof StorageError) this.#failure ??= error
   }
 
-  checkSpace(writtenBytes: number): Promise<void> {
-    return this.#parts.database.checkSpace(writtenBytes)
-  }
-
   rewrite(keys?: KeyRange): Promise<void> {
     return this.#parts.database.rewrite(keys && this.#range(keys))
   }
@@ -80,6 +80,7 @@ export class GroupKeyspace implements Keyspace {
   /** The next run of the group must see every write of this one. */
   async close(): Promise<void> {
     this.#failure = new RaftError('STOPPED', 'the storage was disposed')
+    this.files.close()
     await Promise.allSettled(this.#writing)
     this.#parts.onClose()
   }

@@ -3,8 +3,10 @@ import { checkGroupName, type GroupCatalog } from '@coracle/raft-core/internal'
 import { checkObject, checkOptional, warnUnknownOptions } from '@coracle/raft-core/checks'
 import { Database, type Keyspace } from '../database.ts'
 import type { Engine } from '../engine.ts'
+import type { FileSystem } from '../file-system.ts'
 import { BOUNDS_KEYS } from '../keys.ts'
 import { LevelStorage } from '../level-storage.ts'
+import { SnapshotFiles } from '../snapshot-files.ts'
 import { WriteSequence } from '../write-sequence.ts'
 import { SharedDirectory } from './directory.ts'
 
@@ -26,8 +28,8 @@ export interface SharedLevelStorage extends AsyncDisposable, Closable {
   /** Lists the groups in the order of their creation, without the deleted ones. */
   list(): Promise<readonly string[]>
   /**
-   * Deletes a group permanently and atomically. The space of a group of 4 MiB or more is freed before the
-   * promise resolves, and that of a smaller one by later compactions. Rejects with `LOCKED` if it is in use.
+   * Deletes a group permanently and atomically. Its snapshot file and records of 4 MiB or more are freed
+   * before the promise resolves, and smaller records by later compactions. Rejects with `LOCKED` if it is in use.
    *
    * Only a group host can use the name again, even if the group did not exist. The exception is an
    * interrupted import or copy, which can be deleted and repeated.
@@ -96,13 +98,21 @@ export function sharedStorage(openDatabase: () => Promise<Keyspace>): SharedLeve
 }
 
 /**
- * Runs the shared storage on an engine without a directory, for the simulator.
+ * Runs the shared storage on an engine without a directory, for the simulator. Without `fileSystem`, all
+ * snapshots are in the database.
  *
  * @internal
  */
-export function sharedStorageOn(engine: Engine): SharedLevelStorage {
+export function sharedStorageOn(engine: Engine, fileSystem?: FileSystem): SharedLevelStorage {
   return sharedStorage(async () => {
-    const database = new Database('memory', engine, { sync: true })
+    const location = 'memory'
+    const files =
+      fileSystem &&
+      SnapshotFiles.of(
+        { location, fileSystem, fsync: true, isEnabled: true },
+        await fileSystem.list(),
+      )
+    const database = new Database(location, engine, { sync: true, files })
     const isNew = (await database.keys(BOUNDS_KEYS, { limit: 1 })).length === 0
     if (isNew) await database.write((batch) => WriteSequence.create(batch))
     return database

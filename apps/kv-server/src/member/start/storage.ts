@@ -27,7 +27,8 @@ export async function openStorage(
   if (kind === 'file') return fileStorage({ ...options, ...ofFiles })
   // Loaded lazily, because most members do not use LevelDB.
   const { levelStorage } = await import('@coracle/storage-level')
-  return levelStorage(options)
+  // A rollback to 0.8 must work. The server stores a snapshot here only between a restore and its start.
+  return levelStorage({ ...options, snapshotFiles: false })
 }
 
 /**

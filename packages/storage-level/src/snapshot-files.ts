@@ -1,0 +1,208 @@
+/**
+ * The files of large snapshots, which are named `snapshot-[GROUP-]GENERATION.data`. The database decides
+ * which of them are in use, but it cannot be opened on a full disk. A file that no restart needs therefore
+ * ends in `.tmp` instead: its snapshot is incomplete, replaced or disposable.
+ */
+import { crc32 } from 'node:zlib'
+import { RaftError } from '@coracle/raft-core'
+import {
+  checkSpaceForSnapshot,
+  corruptionError,
+  readSnapshotFile,
+  snapshotFileSize,
+  SnapshotFileWriter,
+} from '@coracle/raft-core/internal'
+import { ioFailed } from './errors.ts'
+import type { FileSystem } from './file-system.ts'
+
+export const SNAPSHOT_FILE: RegExp = /^snapshot-(?:(\d+)-)?(\d+)\.(data|tmp)$/
+
+/** Receives the data of a snapshot. */
+export interface SnapshotOutput {
+  add(data: Uint8Array): Promise<void>
+  /** Resolves when the data is durable. */
+  finish(): Promise<void>
+  discard(): Promise<void>
+}
+
+/**
+ * The generations that may have a file, by group, so that opening a group does not list the directory. A
+ * separate directory has only the group null.
+ */
+type Index = Map<number | null, Set<number>>
+
+interface SnapshotFilesOptions {
+  readonly location: string
+  readonly fileSystem: FileSystem
+  readonly fsync: boolean
+  /** If false, no file is created, and existing ones are moved into the database. */
+  readonly isEnabled: boolean
+}
+
+/** Deletes the files that no restart needs, and returns whether there were any. */
+export async function removeTemporaryFiles(fileSystem: FileSystem): Promise<boolean> {
+  const names = (await fileSystem.list()).filter((name) => SNAPSHOT_FILE.exec(name)?.[3] === 'tmp')
+  for (const name of names) await fileSystem.remove(name)
+  return names.length > 0
+}
+
+/** The snapshot files of one storage. Checksums cover the name, so files cannot be exchanged. */
+export class SnapshotFiles {
+  readonly #options: SnapshotFilesOptions
+  readonly #index: Index
+  readonly #group: number | null
+  readonly #parent: SnapshotFiles | null
+  #isClosed = false
+
+  private constructor(
+    options: SnapshotFilesOptions,
+    index: Index,
+    owner: { readonly group: number; readonly parent: SnapshotFiles } | null,
+  ) {
+    this.#options = options
+    this.#index = index
+    this.#group = owner?.group ?? null
+    this.#parent = owner?.parent ?? null
+  }
+
+  /** `names` is the content of the locked directory. */
+  static of(options: SnapshotFilesOptions, names: readonly string[]): SnapshotFiles {
+    const index: Index = new Map()
+    for (const name of names) {
+      const [, group, generation] = SNAPSHOT_FILE.exec(name) ?? []
+      if (generation !== undefined)
+        addTo(index, group === undefined ? null : Number(group), Number(generation))
+    }
+    return new SnapshotFiles(options, index, null)
+  }
+
+  /** The files of a group in this directory. */
+  ofGroup(group: number): SnapshotFiles {
+    return new SnapshotFiles(this.#options, this.#index, { group, parent: this })
+  }
+
+  get isEmpty(): boolean {
+    return (this.#index.get(this.#group)?.size ?? 0) === 0
+  }
+
+  /** The size above which a snapshot gets a file. */
+  get maxInlineBytes(): number {
+    return this.#options.isEnabled ? this.#options.fileSystem.maxInlineBytes : Infinity
+  }
+
+  async create(generation: number, isDisposable: boolean): Promise<SnapshotOutput> {
+    const { fileSystem, fsync } = this.#options
+    const { base, data, temporary } = this.#names(generation)
+    addTo(this.#index, this.#group, generation)
+    const file = await this.#attempt(() => fileSystem.create(temporary))
+    const write = async (bytes: Uint8Array, position: number): Promise<void> => {
+      await this.checkSpace(position + bytes.byteLength, isDisposable)
+      await file.append(bytes)
+    }
+    const sync = async (): Promise<void> => (fsync ? await file.sync() : undefined)
+    const writer = new SnapshotFileWriter({ write, sync }, crc32(base))
+    const finish = async (): Promise<void> => {
+      await writer.finish()
+      await file.close()
+      if (!isDisposable) await this.#attempt(() => fileSystem.rename(temporary, data))
+      if (fsync) await fileSystem.sync()
+    }
+    const discard = async (): Promise<void> => {
+      await writer.settled()
+      await file.close()
+      await this.remove(generation)
+    }
+    return {
+      add: (chunk) => this.#attempt(() => writer.add(chunk)),
+      finish: () => this.#attempt(finish),
+      discard,
+    }
+  }
+
+  /**
+   * Rejects if a snapshot must not grow to `bytes`. It cannot simply be written until the disk is full,
+   * because the database accepts no write after a failed one.
+   */
+  async checkSpace(bytes: number, isDisposable: boolean): Promise<void> {
+    const { location, fileSystem } = this.#options
+    const space = await fileSystem.space()
+    if (space !== null) checkSpaceForSnapshot(location, space, bytes, isDisposable)
+  }
+
+  /** Rejects if the file is missing or has the wrong size. Returns false for a lost disposable one. */
+  async verify(generation: number, bytes: number, isDisposable: boolean): Promise<boolean> {
+    const { location, fileSystem } = this.#options
+    const name = this.#names(generation)[isDisposable ? 'temporary' : 'data']
+    const size = await this.#attempt(() => fileSystem.size(name))
+    if (size === snapshotFileSize(bytes)) return true
+    if (isDisposable) return false
+    const what = size === null ? 'is missing' : `has ${size} bytes, not the expected size`
+    throw corruptionError(location, `${name} ${what}`)
+  }
+
+  async *read(generation: number, bytes: number): AsyncGenerator<Uint8Array> {
+    const { location, fileSystem } = this.#options
+    const { base, data, temporary } = this.#names(generation)
+    const file = await this.#attempt(
+      async () => (await fileSystem.open(data)) ?? (await fileSystem.open(temporary)),
+    )
+    if (file === null) throw corruptionError(location, `${data} is missing`)
+    try {
+      yield* readSnapshotFile(
+        {
+          read: (at, length) => this.#attempt(() => file.read(at, length)),
+          corruption: (at) => corruptionError(location, `byte ${at} of ${data} cannot be read`),
+        },
+        bytes,
+        crc32(base),
+      )
+    } finally {
+      await file.close()
+    }
+  }
+
+  /** Marks the file of a replaced snapshot as temporary. It stays readable. */
+  retire(generation: number): Promise<void> {
+    const { data, temporary } = this.#names(generation)
+    return this.#attempt(() => this.#options.fileSystem.rename(data, temporary))
+  }
+
+  async remove(generation: number): Promise<void> {
+    const { data, temporary } = this.#names(generation)
+    for (const name of [data, temporary])
+      if (this.#isOpen) await this.#attempt(() => this.#options.fileSystem.remove(name))
+    if (this.#isOpen) this.#index.get(this.#group)?.delete(generation)
+  }
+
+  async removeAllExcept(kept: number | null): Promise<void> {
+    for (const generation of this.#index.get(this.#group) ?? [])
+      if (generation !== kept) await this.remove(generation)
+  }
+
+  /** No file is changed afterwards, because another process may then own the directory. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  get #isOpen(): boolean {
+    return !this.#isClosed && (this.#parent === null || this.#parent.#isOpen)
+  }
+
+  #names(generation: number): Record<'base' | 'data' | 'temporary', string> {
+    const base = `snapshot-${this.#group === null ? '' : `${this.#group}-`}${generation}`
+    return { base, data: `${base}.data`, temporary: `${base}.tmp` }
+  }
+
+  async #attempt<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (!this.#isOpen) throw new RaftError('STOPPED', 'the storage was disposed')
+    try {
+      return await work()
+    } catch (cause) {
+      throw ioFailed(this.#options.location, cause)
+    }
+  }
+}
+
+function addTo(index: Index, group: number | null, generation: number): void {
+  index.set(group, (index.get(group) ?? new Set<number>()).add(generation))
+}

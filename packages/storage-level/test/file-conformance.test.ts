@@ -1,0 +1,3 @@
+import { testFileConformance } from './file-conformance.ts'
+
+testFileConformance({ isShared: false })
