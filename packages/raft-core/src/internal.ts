@@ -41,14 +41,10 @@ export {
 } from './contracts/data-directory.ts'
 export { checkSpaceForSnapshot, isDiskFull, isDiskLow } from './contracts/disk-space.ts'
 export type { CatalogEntry, GroupCatalog } from './contracts/group-catalog.ts'
-export {
-  readSnapshotFile,
-  snapshotFileSize,
-  SnapshotFileWriter,
-} from './contracts/snapshot-file.ts'
+export { readSnapshotFile, snapshotFileSize, SnapshotFileWriter } from './storage/snapshot-file.ts'
 export {
   type SnapshotDraft,
   SnapshotManager,
   type SnapshotMedium,
-} from './contracts/snapshot-manager.ts'
+} from './storage/snapshot-manager.ts'
 export { checkGroupName } from './groups/records.ts'

@@ -25,13 +25,13 @@ export interface FileSystem {
   space(): Promise<{ blocks: number; bavail: number; bsize: number } | null>
 }
 
-export interface OutputFile {
+interface OutputFile {
   append(bytes: Uint8Array): Promise<void>
   sync(): Promise<void>
   close(): Promise<void>
 }
 
-export interface InputFile {
+interface InputFile {
   /** Reads `length` bytes, or fewer at the end of the file. */
   read(position: number, length: number): Promise<Uint8Array>
   close(): Promise<void>

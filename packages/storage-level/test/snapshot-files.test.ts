@@ -119,7 +119,7 @@ test('a replaced file is deleted when its abandoned reader is garbage-collected'
   await storage.readSnapshot().then((snapshot) => snapshot!.chunks[Symbol.asyncIterator]().next())
   await write(storage, LARGE)
   await eventually(async () => {
-    await collectGarbage()
+    collectGarbage()
     expect(await snapshotFiles()).toEqual(['snapshot-2.data'])
   })
 })

@@ -44,9 +44,13 @@ export class SimulatedFiles {
         const file: File = { content: new Uint8Array(), synced: new Uint8Array() }
         await later(() => entries.set(name, file))
         return {
-          append: (bytes) =>
-            later(() => void (file.content = Buffer.concat([file.content, bytes]))),
-          sync: () => sync().then(() => void (file.synced = file.content)),
+          append: async (bytes) => {
+            await later(() => (file.content = Buffer.concat([file.content, bytes])))
+          },
+          sync: async () => {
+            await sync()
+            file.synced = file.content
+          },
           async close() {},
         }
       },
@@ -67,8 +71,13 @@ export class SimulatedFiles {
           entries.delete(from)
           entries.set(to, file)
         }),
-      remove: (name) => later(() => void entries.delete(name)),
-      sync: () => sync().then(() => void (this.#syncedEntries = new Map(entries))),
+      remove: async (name) => {
+        await later(() => entries.delete(name))
+      },
+      sync: async () => {
+        await sync()
+        this.#syncedEntries = new Map(entries)
+      },
       space: async () => null,
     }
   }

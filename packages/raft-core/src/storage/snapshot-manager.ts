@@ -1,7 +1,7 @@
 import { checkBytes } from '../checks.ts'
 import type { SnapshotMeta } from '../types.ts'
-import { isDiskFull } from './disk-space.ts'
-import type { Storage, StoredSnapshot } from './storage.ts'
+import { isDiskFull } from '../contracts/disk-space.ts'
+import type { Storage, StoredSnapshot } from '../contracts/storage.ts'
 
 /** Each storage adds the location of the data. */
 interface Committed {
@@ -145,9 +145,9 @@ export class SnapshotManager<Snapshot extends Committed> {
       if (!isHeld) return
       isHeld = false
       const others = (this.#readers.get(snapshot) ?? 1) - 1
-      if (others > 0) return void this.#readers.set(snapshot, others)
-      this.#readers.delete(snapshot)
-      if (this.#isClosed || snapshot === this.#newest) return
+      if (others > 0) this.#readers.set(snapshot, others)
+      else this.#readers.delete(snapshot)
+      if (others > 0 || this.#isClosed || snapshot === this.#newest) return
       const removal = this.#medium.remove(snapshot)
       this.#removals.add(removal)
       await removal.finally(() => this.#removals.delete(removal))
