@@ -26,6 +26,9 @@ import { syncDirectory } from './sync-directory.ts'
 const RESERVE_FILE = '.reserve'
 const RESERVE_BYTES = 64 << 10
 
+/** A snapshot that compaction needs leaves little space, because the log's next segment is preallocated. */
+const REQUIRED_SHARE = 1 / 16
+
 interface SnapshotParts {
   readonly location: string
   readonly manifest: Manifest
@@ -78,7 +81,8 @@ class SnapshotFiles implements SnapshotMedium<SnapshotInfo> {
       // This does not wait for space, because a partial snapshot would keep the log from getting any.
       async write(bytes, position) {
         const fileSystem = position > 0 && (await statfs(location).catch(() => null))
-        if (fileSystem) checkSpaceForSnapshot(location, fileSystem, position, isDisposable)
+        if (fileSystem)
+          checkSpaceForSnapshot(location, fileSystem, position, isDisposable ? 2 : REQUIRED_SHARE)
         await writeFully(handle, bytes, position)
       },
       sync: async () => (fsync ? await syncFile(handle) : undefined),

@@ -4,13 +4,13 @@ import { StorageError } from '@coracle/raft-core'
 import {
   corruptionError,
   foreignFileError,
-  isDiskLow,
   isFileOfVolume,
   lostDataError,
   newerFormatError,
 } from '@coracle/raft-core/internal'
 import { Database } from './database.ts'
 import type { Engine, EngineName } from './engine.ts'
+import { closeAfterError } from './errors.ts'
 import { type FileSystem, fileSystemAt } from './file-system.ts'
 import { findCorruption, ignoreMissing } from './journal.ts'
 import { FORMAT_KEY, FORMAT_VERSION, SHARED_FORMAT_VERSION } from './keys.ts'
@@ -59,7 +59,9 @@ export async function openDirectory(
   const { fsync, snapshotFiles: isEnabled = true, fileSystem = fileSystemAt(location) } = options
   const engine = await openEngine(location, options, fileSystem)
   try {
-    const names = await attempt(location, () => listFiles(fileSystem))
+    // The engine may start a compaction, which needs space too.
+    await attempt(location, () => removeTemporaryFiles(fileSystem))
+    const names = await attempt(location, () => fileSystem.list())
     const files = SnapshotFiles.of({ location, fileSystem, fsync, isEnabled }, names)
     const database = new Database(location, engine, { sync: fsync, files })
     // Sync after opening, or a power loss could resurrect log files that LevelDB just deleted.
@@ -67,14 +69,14 @@ export async function openDirectory(
     await checkFormat(database, before, options)
     return database
   } catch (error) {
-    await engine.close()
+    await closeAfterError(engine)
     throw error
   }
 }
 
 /**
  * Opening the database needs free space, which a temporary snapshot file may occupy. The engines have no
- * error code for a full disk, but any I/O error shows that no other process holds the lock.
+ * error code for a full disk, so any I/O error counts if the disk is nearly full.
  */
 async function openEngine(
   location: string,
@@ -94,13 +96,6 @@ async function openEngine(
       throw error
     return await open()
   }
-}
-
-/** On a nearly full disk, first deletes the temporary files, because the engine may start a compaction. */
-async function listFiles(fileSystem: FileSystem): Promise<readonly string[]> {
-  const space = await fileSystem.space()
-  if (space !== null && isDiskLow(space)) await removeTemporaryFiles(fileSystem)
-  return await fileSystem.list()
 }
 
 interface Inspection {

@@ -6,3 +6,8 @@ export function ioFailed(location: string, cause: unknown): Error {
   const message = `cannot be read or written: ${String(cause)}`
   return new StorageError('IO_FAILED', message, { location, cause })
 }
+
+/** RocksDB cannot close after a failed write. That error must not replace the one that explains it. */
+export async function closeAfterError(resource: { close(): Promise<void> }): Promise<void> {
+  await Promise.allSettled([resource.close()])
+}

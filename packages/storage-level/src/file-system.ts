@@ -1,6 +1,7 @@
 import { fsync } from 'node:fs'
 import { type FileHandle, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { ignoreMissing } from './journal.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -43,7 +44,7 @@ export function fileSystemAt(location: string): FileSystem {
     maxInlineBytes: 256 << 10,
     list: () => readdir(location),
     async create(name) {
-      const file = await open(path(name), 'w', 0o600)
+      const file = await withDescriptor(() => open(path(name), 'w', 0o600))
       return {
         append: (bytes) => file.writeFile(bytes),
         // Yarn Plug'n'Play does not implement `FileHandle.sync()`.
@@ -52,14 +53,27 @@ export function fileSystemAt(location: string): FileSystem {
       }
     },
     async open(name) {
-      const file = await open(path(name), 'r').catch(ignoreMissing)
+      const file = await withDescriptor(() => open(path(name), 'r')).catch(ignoreMissing)
       return file && { read: (...range) => readFully(file, ...range), close: () => file.close() }
     },
     size: async (name) => (await stat(path(name)).catch(ignoreMissing))?.size ?? null,
     rename: (from, to) => rename(path(from), path(to)),
     remove: (name) => rm(path(name), { force: true }),
-    sync: () => syncDirectory(location),
+    sync: () => withDescriptor(() => syncDirectory(location)),
     space: () => statfs(location).catch(() => null),
+  }
+}
+
+/** Retries for ten seconds if the process is out of file descriptors, because the error stops the node. */
+async function withDescriptor<Result>(work: () => Promise<Result>): Promise<Result> {
+  for (let retries = 100; ; retries--) {
+    try {
+      return await work()
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException
+      if (retries === 0 || (code !== 'EMFILE' && code !== 'ENFILE')) throw error
+      await setTimeout(100)
+    }
   }
 }
 

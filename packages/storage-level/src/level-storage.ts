@@ -26,6 +26,7 @@ import {
 } from '@coracle/raft-core/codec'
 import type { Keyspace } from './database.ts'
 import { putEntries, readEntries, truncation, type Truncation } from './entry-records.ts'
+import { closeAfterError } from './errors.ts'
 import { entryKeys, HARD_STATE_KEY, MEMBERSHIPS_KEY, OWNER_KEY, TERM_RUNS_KEY } from './keys.ts'
 import { type RecordBatch, WriteSequence } from './write-sequence.ts'
 import { openSnapshots, type Snapshots } from './snapshots.ts'
@@ -156,7 +157,7 @@ export class LevelStorage implements Storage {
     try {
       return await this.#loadFrom(database)
     } catch (error) {
-      await database.close()
+      await closeAfterError(database)
       throw error
     }
   }

@@ -4,10 +4,11 @@
  * ends in `.tmp` instead: its snapshot is incomplete, replaced or disposable.
  */
 import { crc32 } from 'node:zlib'
-import { RaftError } from '@coracle/raft-core'
+import { RaftError, StorageError } from '@coracle/raft-core'
 import {
   checkSpaceForSnapshot,
   corruptionError,
+  isDiskLow,
   readSnapshotFile,
   snapshotFileSize,
   SnapshotFileWriter,
@@ -39,8 +40,10 @@ interface SnapshotFilesOptions {
   readonly isEnabled: boolean
 }
 
-/** Deletes the files that no restart needs, and returns whether there were any. */
+/** If the disk is nearly full, deletes the files that no restart needs. Returns whether there were any. */
 export async function removeTemporaryFiles(fileSystem: FileSystem): Promise<boolean> {
+  const space = await fileSystem.space()
+  if (space === null || !isDiskLow(space)) return false
   const names = (await fileSystem.list()).filter((name) => SNAPSHOT_FILE.exec(name)?.[3] === 'tmp')
   for (const name of names) await fileSystem.remove(name)
   return names.length > 0
@@ -85,12 +88,21 @@ export class SnapshotFiles {
     return (this.#index.get(this.#group)?.size ?? 0) === 0
   }
 
-  /** The size above which a snapshot gets a file. */
-  get maxInlineBytes(): number {
-    return this.#options.isEnabled ? this.#options.fileSystem.maxInlineBytes : Infinity
+  get isEnabled(): boolean {
+    return this.#options.isEnabled
   }
 
-  async create(generation: number, isDisposable: boolean): Promise<SnapshotOutput> {
+  /** The size above which a snapshot gets a file. */
+  get maxInlineBytes(): number {
+    return this.isEnabled ? this.#options.fileSystem.maxInlineBytes : Infinity
+  }
+
+  /** `checkDatabase` rejects if the commit would fail, so that the file stays temporary in that case. */
+  async create(
+    generation: number,
+    isDisposable: boolean,
+    checkDatabase: () => Promise<void>,
+  ): Promise<SnapshotOutput> {
     const { fileSystem, fsync } = this.#options
     const { base, data, temporary } = this.#names(generation)
     addTo(this.#index, this.#group, generation)
@@ -104,7 +116,10 @@ export class SnapshotFiles {
     const finish = async (): Promise<void> => {
       await writer.finish()
       await file.close()
-      if (!isDisposable) await this.#attempt(() => fileSystem.rename(temporary, data))
+      if (!isDisposable) {
+        await checkDatabase()
+        await this.#attempt(() => fileSystem.rename(temporary, data))
+      }
       if (fsync) await fileSystem.sync()
     }
     const discard = async (): Promise<void> => {
@@ -126,7 +141,16 @@ export class SnapshotFiles {
   async checkSpace(bytes: number, isDisposable: boolean): Promise<void> {
     const { location, fileSystem } = this.#options
     const space = await fileSystem.space()
-    if (space !== null) checkSpaceForSnapshot(location, space, bytes, isDisposable)
+    if (space !== null) checkSpaceForSnapshot(location, space, bytes, isDisposable ? 2 : 1 / 4)
+  }
+
+  /** Rejects unless a snapshot of `bytes` can be moved into the database, whose compactions copy it. */
+  async checkSpaceForMove(bytes: number): Promise<void> {
+    const { location, fileSystem } = this.#options
+    const space = await fileSystem.space()
+    if (space === null || space.blocks === 0 || space.bavail * space.bsize >= 3 * bytes) return
+    const message = `needs ${3 * bytes} free bytes to move a snapshot into the database; free that space, or open it without snapshotFiles: false`
+    throw new StorageError('IO_FAILED', message, { location })
   }
 
   /** Rejects if the file is missing or has the wrong size. Returns false for a lost disposable one. */
@@ -140,12 +164,18 @@ export class SnapshotFiles {
     throw corruptionError(location, `${name} ${what}`)
   }
 
-  async *read(generation: number, bytes: number): AsyncGenerator<Uint8Array> {
+  async *read(
+    generation: number,
+    bytes: number,
+    isDisposable: boolean,
+  ): AsyncGenerator<Uint8Array> {
     const { location, fileSystem } = this.#options
     const { base, data, temporary } = this.#names(generation)
     const file = await this.#attempt(
       async () => (await fileSystem.open(data)) ?? (await fileSystem.open(temporary)),
     )
+    if (file === null && isDisposable)
+      throw new StorageError('IO_FAILED', `has lost ${temporary}; restart the node`, { location })
     if (file === null) throw corruptionError(location, `${data} is missing`)
     try {
       yield* readSnapshotFile(

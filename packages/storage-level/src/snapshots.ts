@@ -47,7 +47,9 @@ export async function openSnapshots(parts: Dependencies): Promise<Snapshots> {
   const [last] = await database.keys(CHUNK_KEYS, { limit: 1, reverse: true })
   const kept = newest?.generation ?? 0
   const used = Math.max(last === undefined ? 0 : numberIn(last), kept)
-  if (newest?.file && !(await files.verify(kept, newest.bytes, newest.file.isDisposable))) {
+  const { file = null, bytes = 0 } = newest ?? {}
+  const isUnwanted = file?.isDisposable === true && !files.isEnabled
+  if (file !== null && (isUnwanted || !(await files.verify(kept, bytes, file.isDisposable)))) {
     await writes.write((batch) => batch.deleteRecord(SNAPSHOT_KEY))
     newest = null
   }
@@ -55,8 +57,10 @@ export async function openSnapshots(parts: Dependencies): Promise<Snapshots> {
   collector.add(chunkKeys(0, kept))
   collector.add(chunkKeys(kept + 1, used + 1))
   const snapshots = new SnapshotManager(new LevelSnapshots(parts, used + 1), newest)
-  const unwanted = newest?.file && files.maxInlineBytes === Infinity ? snapshots.read() : null
-  if (unwanted !== null) await snapshots.write(unwanted.meta, unwanted.chunks)
+  if (newest?.file && !files.isEnabled) {
+    await files.checkSpaceForMove(bytes)
+    await snapshots.write(newest.meta, files.read(kept, bytes, false))
+  }
   return snapshots
 }
 
@@ -79,13 +83,14 @@ class LevelSnapshots implements SnapshotMedium<SnapshotRecord> {
     readonly isDisposable: boolean
   }): Promise<SnapshotDraft<SnapshotRecord>> {
     const { files } = this.#parts.database
+    const checkDatabase = (): Promise<void> => this.#parts.writes.write(() => {})
     const generation = this.#nextGeneration++
     const inline = new ChunkWriter({ ...this.#parts, generation, isDisposable })
     let output: SnapshotOutput = inline
     return {
       async add(chunk) {
         if (output === inline && inline.buffered.length + chunk.length > files.maxInlineBytes) {
-          output = await files.create(generation, isDisposable)
+          output = await files.create(generation, isDisposable, checkDatabase)
           await output.add(inline.buffered)
         }
         await output.add(chunk)
@@ -108,7 +113,9 @@ class LevelSnapshots implements SnapshotMedium<SnapshotRecord> {
   read(snapshot: SnapshotRecord): AsyncIterable<Uint8Array> {
     const { database } = this.#parts
     const { file, generation, bytes } = snapshot
-    return file === null ? readChunks(database, snapshot) : database.files.read(generation, bytes)
+    return file === null
+      ? readChunks(database, snapshot)
+      : database.files.read(generation, bytes, file.isDisposable)
   }
 
   async retire({ file, generation }: SnapshotRecord): Promise<void> {

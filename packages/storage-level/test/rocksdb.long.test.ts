@@ -60,7 +60,7 @@ async function flipBit(path: string): Promise<void> {
   await writeFile(path, bytes)
 }
 
-describe.runIf(hasRocksDb)('snapshot files beside RocksDB', () => {
+describe.runIf(hasRocksDb)('snapshot files with RocksDB', () => {
   testFileConformance({ isShared: false, rocksdb: hasRocksDb ? loadBinding() : null })
 })
 

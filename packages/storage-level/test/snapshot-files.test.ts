@@ -1,5 +1,16 @@
 import { randomBytes } from 'node:crypto'
-import { copyFile, mkdtemp, readdir, rename, rm, truncate, writeFile } from 'node:fs/promises'
+import type { StatsFs } from 'node:fs'
+import {
+  copyFile,
+  mkdtemp,
+  open,
+  readdir,
+  rename,
+  rm,
+  statfs,
+  truncate,
+  writeFile,
+} from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -8,13 +19,15 @@ import { bootstrapMembership, type Storage } from '@coracle/raft-core'
 import { readSnapshotMeta } from '@coracle/raft-core/codec'
 import { collectGarbage, eventually } from '@coracle/tooling-test-support'
 import { ClassicLevel } from 'classic-level'
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { openDirectory } from '../src/directory.ts'
 import { fileSystemAt } from '../src/file-system.ts'
 import { levelStorage, sharedLevelStorage } from '../src/index.ts'
 import { SNAPSHOT_KEY } from '../src/keys.ts'
 import { LevelStorage } from '../src/level-storage.ts'
 import { directoryOpener } from '../src/options.ts'
+
+vi.mock('node:fs/promises', { spy: true })
 
 const LARGE = randomBytes(600_000)
 const META = {
@@ -25,6 +38,7 @@ const META = {
 
 let location = ''
 beforeEach(async () => {
+  vi.mocked(statfs).mockReset()
   location = await mkdtemp(join(tmpdir(), 'storage-level-'))
   return () => rm(location, { recursive: true })
 })
@@ -103,8 +117,10 @@ test('a file and its name are durable before the snapshot is committed', async (
   await write(storage, LARGE)
   calls.length = 0
   await write(storage, LARGE)
-  expect(calls.slice(0, 5)).toEqual([
+  expect(calls.slice(0, 6)).toEqual([
     'sync file',
+    // An empty write shows that the database works.
+    'commit',
     'rename',
     'sync directory',
     'commit',
@@ -122,6 +138,29 @@ test('a replaced file is deleted when its abandoned reader is garbage-collected'
     collectGarbage()
     expect(await snapshotFiles()).toEqual(['snapshot-2.data'])
   })
+})
+
+test('a snapshot waits for a file descriptor, and can be read twice', async () => {
+  await using storage = levelStorage({ location })
+  await storage.load()
+  vi.mocked(open).mockRejectedValueOnce(Object.assign(new Error('too many'), { code: 'EMFILE' }))
+  await write(storage, LARGE)
+  const { chunks } = (await storage.readSnapshot())!
+  expect([(await buffer(chunks)).length, (await buffer(chunks)).length]).toEqual([600_000, 600_000])
+})
+
+test('a snapshot that is discarded by close is not committed', async () => {
+  const storage = levelStorage({ location })
+  await storage.load()
+  let closing: Promise<void> | undefined
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield Buffer.of(1)
+    closing = storage.close()
+  }
+  await expect(storage.writeSnapshot(META, chunks())).rejects.toThrow(/disposed|not open/)
+  await closing
+  await using reopened = levelStorage({ location })
+  expect((await reopened.load()).snapshot).toBeNull()
 })
 
 test('a start deletes orphaned files', async () => {
@@ -174,22 +213,34 @@ test('a process that finds the directory locked deletes no file', async () => {
 })
 
 describe('snapshotFiles: false', () => {
-  test.each([false, true])(
-    'moves a snapshot into the database, in the format of 0.8 (disposable: %s)',
-    async (isDisposable) => {
-      await store(levelStorage({ location }), LARGE, isDisposable)
-      await expect(readRecordAsBefore()).rejects.toMatchObject({ code: 'CORRUPT' })
-      {
-        await using storage = levelStorage({ location, snapshotFiles: false })
-        expect((await storage.load()).snapshot).toEqual(META)
-      }
-      expect(await snapshotFiles()).toEqual([])
-      expect(await readRecordAsBefore()).toEqual({ chunkCount: 3 })
-      await using storage = levelStorage({ location })
-      await storage.load()
-      await expectSnapshot(storage, LARGE)
-    },
-  )
+  test('moves a snapshot into the database, in the format of 0.8', async () => {
+    await store(levelStorage({ location }), LARGE)
+    await expect(readRecordAsBefore()).rejects.toMatchObject({ code: 'CORRUPT' })
+    {
+      await using storage = levelStorage({ location, snapshotFiles: false })
+      expect((await storage.load()).snapshot).toEqual(META)
+    }
+    expect(await snapshotFiles()).toEqual([])
+    expect(await readRecordAsBefore()).toEqual({ chunkCount: 3 })
+    await using storage = levelStorage({ location })
+    await storage.load()
+    await expectSnapshot(storage, LARGE)
+  })
+
+  test('deletes a disposable snapshot', async () => {
+    await store(levelStorage({ location }), LARGE, true)
+    await using storage = levelStorage({ location, snapshotFiles: false })
+    expect([(await storage.load()).snapshot, await snapshotFiles()]).toEqual([null, []])
+  })
+
+  test('rejects before it writes a snapshot that may not fit', async () => {
+    await store(levelStorage({ location }), LARGE)
+    const space = { blocks: 2 ** 30, bavail: 2 * LARGE.length, bsize: 1 } as StatsFs
+    vi.mocked(statfs).mockResolvedValue(space)
+    await using storage = levelStorage({ location, snapshotFiles: false })
+    await expect(storage.load()).rejects.toThrow('needs 1800000 free bytes')
+    expect(await snapshotFiles()).toEqual(['snapshot-1.data'])
+  })
 
   test('moves the snapshots of groups that are not opened', async () => {
     {
@@ -243,6 +294,12 @@ describe('a shared directory', () => {
     await expect(buffer((await b.readSnapshot())!.chunks)).rejects.toMatchObject({
       code: 'CORRUPT',
     })
+  })
+
+  test('rejects snapshotFiles: false if a corrupt group would keep its file', async () => {
+    await truncate(join(location, FILES[0]), 5)
+    await using disk = sharedLevelStorage({ location, snapshotFiles: false })
+    await expect(disk.list()).rejects.toMatchObject({ code: 'CORRUPT' })
   })
 
   test('changes no file after it is closed, although a group is still open', async () => {

@@ -5,7 +5,7 @@
 import type { Engine } from './engine.ts'
 import type { FileSystem } from './files.ts'
 
-/** What the next start opens, by directory. */
+/** The engine and the files that the next start opens, by directory. */
 export const directories: Map<string, { engine: Engine; files: FileSystem }> = new Map()
 
 export function ClassicLevel(location: string): Engine {

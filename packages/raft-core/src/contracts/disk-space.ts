@@ -13,8 +13,8 @@ interface FileSystem {
 
 /**
  * Throws an error with the cause `ENOSPC` if a snapshot, of which `writtenBytes` are written, must not
- * grow any further. A small snapshot needs a smaller reserve, so that it still fits on a small disk. So
- * does a snapshot that is not disposable, because the log cannot be compacted without it.
+ * grow any further. The reserve is `share` times that size, up to 64 MiB, so that a small snapshot still
+ * fits on a small disk. Lower `share` if the log cannot be compacted without the snapshot.
  *
  * @internal
  */
@@ -22,14 +22,14 @@ export function checkSpaceForSnapshot(
   location: string,
   fileSystem: FileSystem,
   writtenBytes: number,
-  isDisposable: boolean = true,
+  share: number = 2,
 ): void {
-  const reserve = Math.min(RESERVE_BYTES, isDisposable ? 2 * writtenBytes : writtenBytes / 4)
+  const reserve = Math.min(RESERVE_BYTES, Math.ceil(share * writtenBytes))
   if (freeBytes(fileSystem) >= reserve) return
   const cause = Object.assign(new Error('ENOSPC: the remaining space is reserved for the log'), {
     code: 'ENOSPC',
   })
-  const message = `has no space for the snapshot after ${writtenBytes} bytes`
+  const message = `has no space for the snapshot after ${writtenBytes} bytes, because ${reserve} bytes must stay free for the log`
   throw new StorageError('IO_FAILED', message, { location, cause })
 }
 

@@ -1,4 +1,5 @@
 import { checkBytes } from '../checks.ts'
+import { RaftError } from '../errors.ts'
 import type { SnapshotMeta } from '../types.ts'
 import { isDiskFull } from '../contracts/disk-space.ts'
 import type { Storage, StoredSnapshot } from '../contracts/storage.ts'
@@ -82,6 +83,8 @@ export class SnapshotManager<Snapshot extends Committed> {
     }
     const { draft, bytes } = unfinished
     const snapshot = await this.#discardingIfFull(draft.finish({ meta, bytes }))
+    // Closing has discarded the data.
+    if (this.#isClosed) throw new RaftError('STOPPED', 'the storage was disposed')
     // A commit that fails may still have taken effect, so the data must stay.
     this.#unfinished = null
     await this.#medium.commit(snapshot)
@@ -108,8 +111,9 @@ export class SnapshotManager<Snapshot extends Committed> {
         await release()
       }
     }
-    const chunks = closing(source, close)
-    this.#medium.closeIfAbandoned(chunks, close)
+    const unread = [closing(source, close)]
+    for (const reader of unread) this.#medium.closeIfAbandoned(reader, close)
+    const chunks = { [Symbol.asyncIterator]: () => unread.pop() ?? this.#readAgain(snapshot) }
     return { meta: snapshot.meta, bytes: snapshot.bytes, chunks }
   }
 
@@ -118,6 +122,12 @@ export class SnapshotManager<Snapshot extends Committed> {
     this.#isClosed = true
     await Promise.allSettled(this.#removals)
     await this.dropUnfinished()
+  }
+
+  #readAgain(snapshot: Snapshot): AsyncIterator<Uint8Array> {
+    const again = snapshot === this.#newest ? this.read() : null
+    if (again === null) throw new TypeError('a replaced snapshot can be read only once')
+    return again.chunks[Symbol.asyncIterator]()
   }
 
   async #discardingIfFull<Result>(work: Promise<Result>): Promise<Result> {

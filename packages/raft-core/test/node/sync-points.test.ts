@@ -97,23 +97,22 @@ test("the node's own snapshot is discarded, and never restored", async () => {
   }
 })
 
-test('a second copy replaces the first one before it is written', async () => {
+test('a second copy needs space for only one', async () => {
   await using world = await startCluster('a')
-  const { node, storage } = world.at('a')
-  watchOutcome(node.snapshot())
-  await write(world, ['x'])
-  expect(storage.disk.snapshot?.bytes.length).toBeGreaterThan(0)
-  const sizesBefore: unknown[] = []
+  const { node, storage, warnings } = world.at('a')
   const writeSnapshot = storage.writeSnapshot.bind(storage)
-  storage.writeSnapshot = (meta, chunks, options) => {
-    if (options?.isDisposable) sizesBefore.push(storage.disk.snapshot?.bytes.length)
-    return writeSnapshot(meta, chunks, options)
+  storage.writeSnapshot = async (meta, chunks, options) => {
+    if (options?.isDisposable && storage.disk.snapshot?.bytes.length)
+      throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
+    await writeSnapshot(meta, chunks, options)
   }
-  await write(world, ['y'])
-  watchOutcome(node.snapshot())
-  await world.settle()
-  expect(sizesBefore).toEqual([0])
-  expect(storage.disk.snapshot?.bytes).toEqual(text('["x","y"]'))
+  for (const value of ['x', 'y']) {
+    await write(world, [value])
+    const request = watchOutcome(node.snapshot())
+    await world.settle()
+    expect(request.state()).toBe('done')
+  }
+  expect([storage.disk.snapshot?.bytes, warnings]).toEqual([text('["x","y"]'), []])
 })
 
 test('startup keeps a restored snapshot until its sync point is durable', async () => {

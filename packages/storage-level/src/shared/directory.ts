@@ -2,6 +2,7 @@ import { RaftError, StorageError } from '@coracle/raft-core'
 import { type GroupCatalog, INCOMPLETE_COPY } from '@coracle/raft-core/internal'
 import { type Reader, readHardState } from '@coracle/raft-core/codec'
 import type { Batch, Keyspace } from '../database.ts'
+import { closeAfterError } from '../errors.ts'
 import { GarbageCollector } from '../garbage-collector.ts'
 import {
   ANNOTATION_KEYS,
@@ -72,11 +73,11 @@ export class SharedDirectory implements GroupCatalog {
       if (groups.length !== count)
         throw database.corruption(`it lists ${groups.length} groups instead of ${count}`)
       const directory = new SharedDirectory(database, writes, groups)
-      for (const group of groups) await directory.#tidyFiles(group)
+      for (const group of groups) await directory.#removeOrphanedFiles(group)
       directory.#purge().catch((error: unknown) => database.fail(error))
       return directory
     } catch (error) {
-      await database.close()
+      await closeAfterError(database)
       throw error
     }
   }
@@ -258,7 +259,7 @@ export class SharedDirectory implements GroupCatalog {
    * Deletes a group's orphaned snapshot files, or moves its snapshot into the database if files are
    * disabled. That cannot wait until the group is opened, which may never happen.
    */
-  async #tidyFiles(group: Group): Promise<void> {
+  async #removeOrphanedFiles(group: Group): Promise<void> {
     const files = this.#database.files.ofGroup(group.number)
     if (files.isEmpty) return
     if (group.state !== 'live') return await files.removeAllExcept(null)
@@ -267,8 +268,10 @@ export class SharedDirectory implements GroupCatalog {
     try {
       await openSnapshots({ database, writes: await WriteSequence.open(database), collector })
     } catch (error) {
-      // The group's own `load` reports corruption, which must not stop the other groups.
-      if (!(error instanceof StorageError && error.code === 'CORRUPT')) throw error
+      // The group's own `load` reports corruption, which must not stop the other groups. But a file that
+      // cannot be moved would make release 0.8 reject them all.
+      if (!(error instanceof StorageError && error.code === 'CORRUPT' && files.isEnabled))
+        throw error
     } finally {
       await collector.stop()
     }

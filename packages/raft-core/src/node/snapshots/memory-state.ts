@@ -170,9 +170,18 @@ export class MemoryState implements StateSnapshots {
     after: number,
   ): Promise<SnapshotInterval> {
     const size = { bytes: after }
+    await this.#unlessFull(this.#storage.writeSnapshot(meta, measured(chunks, size), { after }))
+    return size.bytes
+  }
+
+  /** Discards the stored snapshot. Throws a `CopyError` if even that needs more space. */
+  discard(): Promise<void> {
+    return this.#unlessFull(discardSnapshot(this.#storage))
+  }
+
+  async #unlessFull(writing: Promise<void>): Promise<void> {
     try {
-      await this.#storage.writeSnapshot(meta, measured(chunks, size), { after })
-      return size.bytes
+      await writing
     } catch (error) {
       if (!isDiskFull(error)) throw error
       await this.dropUnfinished()

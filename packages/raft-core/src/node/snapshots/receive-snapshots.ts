@@ -25,7 +25,7 @@ export interface StreamFailure {
 }
 
 /** Consecutive snapshots that did not fit on the disk. */
-interface Shortage {
+interface DiskFullBackoff {
   readonly count: number
   readonly reason: string
   /** The index of the latest one. */
@@ -52,7 +52,7 @@ export class SnapshotReceiver {
   readonly #ticker: Ticker
   readonly #signal: AbortSignal
   readonly #warn: Warn
-  #shortage: Shortage | null = null
+  #backoff: DiskFullBackoff | null = null
   /** The number of active and queued transfers. */
   #count = 0
   #last: Promise<unknown> = Promise.resolve()
@@ -91,7 +91,7 @@ export class SnapshotReceiver {
 
   /** Why the node cannot store the snapshot that it needs, or null. */
   get failure(): string | null {
-    return this.#shortage?.reason ?? null
+    return this.#backoff?.reason ?? null
   }
 
   /**
@@ -101,8 +101,8 @@ export class SnapshotReceiver {
   tick(): Promise<void> | null {
     this.#endStreamOfFormerLeader()
     // The node may also catch up from the log of another leader.
-    if (this.#shortage !== null && this.#shortage.index <= this.#raft.commitIndex)
-      this.#shortage = null
+    if (this.#backoff !== null && this.#backoff.index <= this.#raft.commitIndex)
+      this.#backoff = null
     const { unfinished, isWriting } = this.#store
     if (unfinished === null || isWriting || this.isReceiving) return null
     const isNeeded = unfinished.position.index > this.#raft.commitIndex
@@ -158,7 +158,7 @@ export class SnapshotReceiver {
     if (!isWanted) return null
     const failure = this.#postponement() ?? (await this.#write(message, open))
     if (failure !== null) return failure
-    this.#shortage = null
+    this.#backoff = null
     await this.#scheduler.submit(() => {
       if (this.#raft.installSnapshot(message))
         this.#restorer.restoreUpTo(message.meta.position.index)
@@ -197,7 +197,7 @@ export class SnapshotReceiver {
       await this.#store.write(meta, stream.chunks, offset)
       return null
     } catch (failure) {
-      if (failure instanceof CopyError) return this.#noteShortage(meta, failure.message)
+      if (failure instanceof CopyError) return this.#noteDiskFull(meta, failure.message)
       if (!stream.hasFailed()) throw failure
       if (counter.bytes > 0) this.#keep(meta, counter)
       else await this.#store.drop()
@@ -205,15 +205,15 @@ export class SnapshotReceiver {
     }
   }
 
-  #noteShortage({ position: { index } }: SnapshotMeta, reason: string): StreamFailure {
+  #noteDiskFull({ position: { index } }: SnapshotMeta, reason: string): StreamFailure {
     const { electionTicks, tickMs } = this.#options
-    const earlier = this.#shortage?.count ?? 0
+    const earlier = this.#backoff?.count ?? 0
     const delayTicks = retryTimeouts(earlier) * electionTicks
     const retryAtTick = this.#ticker.now + delayTicks
-    this.#shortage = { count: earlier + 1, reason, index, retryAtTick }
+    this.#backoff = { count: earlier + 1, reason, index, retryAtTick }
     this.#warn(
       `${reason}. The node has discarded the leader's snapshot, and keeps running, but cannot catch ` +
-        `up until the disk has space. The leader tries again in ${delayTicks * tickMs} ms`,
+        `up until the disk has space. It accepts the next transfer in ${delayTicks * tickMs} ms`,
     )
     return { failure: retryAfterError(reason, delayTicks * tickMs) }
   }
@@ -223,8 +223,8 @@ export class SnapshotReceiver {
    * delay, and releases before 0.9 ignore it.
    */
   #postponement(): StreamFailure | null {
-    if (this.#shortage === null) return null
-    const { reason, retryAtTick } = this.#shortage
+    if (this.#backoff === null) return null
+    const { reason, retryAtTick } = this.#backoff
     const delayMs = (retryAtTick - this.#ticker.now) * this.#options.tickMs
     return delayMs > 0 ? { failure: retryAfterError(reason, delayMs) } : null
   }

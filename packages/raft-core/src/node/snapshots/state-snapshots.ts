@@ -82,6 +82,9 @@ export type SnapshotInterval = number
 
 /** A copy of the state has failed, and was discarded. Nothing has changed, so the node can continue. */
 export class CopyError extends Error {
+  /** True if space has been freed since, so that another attempt may succeed. */
+  canRetryNow = false
+
   constructor(cause: unknown, what = 'the state machine failed to produce a snapshot') {
     super(`${what} (${String(cause)})`, { cause })
   }

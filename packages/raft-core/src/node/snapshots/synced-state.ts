@@ -1,3 +1,4 @@
+import { isDiskFull } from '../../contracts/disk-space.ts'
 import type { StoredSnapshot } from '../../contracts/storage.ts'
 import { assert } from '../../errors.ts'
 import type { LogIndex, SnapshotMeta } from '../../types.ts'
@@ -123,14 +124,20 @@ class SyncedState implements StateSnapshots {
     await this.#saveSyncPoint(meta)
     let taking: Promise<SnapshotInterval>
     try {
-      if (this.hasData) await this.#discard()
       for (let work = copies.prepare(); work !== undefined; work = copies.prepare()) await work
       if (!copies.canTake()) throw new CopyError(new Error('canSnapshot returned false'))
       taking = copies.take(meta)
     } finally {
       this.#resume()
     }
-    return await this.#store(meta, taking, { isOwnCopy: true })
+    try {
+      return await this.#store(meta, taking, { isOwnCopy: true })
+    } catch (error) {
+      // The previous copy is kept if possible, because its reader may not have opened it yet.
+      if (!(error instanceof CopyError && isDiskFull(error) && this.hasData)) throw error
+      await this.#discard()
+      throw Object.assign(error, { canRetryNow: true })
+    }
   }
 
   async write(
@@ -176,9 +183,9 @@ class SyncedState implements StateSnapshots {
   }
 
   /** Frees the space of a snapshot that a sync point covers, so that the next one needs no more. */
-  #discard(): Promise<void> {
+  async #discard(): Promise<void> {
     this.#stored = null
-    return discardSnapshot(this.#parts.storage)
+    await this.#parts.copies.discard()
   }
 
   /** Pauses commands until `#resume` is called. */
