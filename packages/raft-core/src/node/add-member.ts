@@ -110,6 +110,8 @@ async function changeAfterCatchUp(
   if (!isMember(raft, peer.id)) await change([{ type: 'add-learner', peer }])
   for (;;) {
     await scheduler.waitFor(poll, signal)
+    // The leader keeps replicating to a removed learner for a while, so it may have caught up.
+    if (!isMember(raft, peer.id)) refuse(`${peer.id} was removed while it was catching up`)
     const changes = plan(raft.membership)
     if (changes.length === 0) return raft.membership
     try {

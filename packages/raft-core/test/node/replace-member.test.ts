@@ -74,6 +74,20 @@ describe('replaceMember', () => {
     expect(outcome.error()).toMatchObject({ code: 'OUTCOME_UNKNOWN', leader: 'a' })
   })
 
+  test('keeps the old member if the new one is removed while it catches up', async () => {
+    await using world = await missingC()
+    world.isolate('c', 'd')
+    const { node } = world.at('a')
+    const outcome = watchOutcome(node.replaceMember({ old: 'c', replacement: d }))
+    await world.tick(3)
+    watchOutcome(node.changeMembership([{ type: 'remove', id: 'd' }]))
+    await world.settle()
+    world.isolate('c')
+    await world.tick(30)
+    expect(node.status().membership.voters).toEqual(ids)
+    expect(outcome.state()).not.toBe('waiting')
+  })
+
   test('resumes an interrupted replacement', async () => {
     await using world = await missingC()
     world.isolate('c', 'd')
