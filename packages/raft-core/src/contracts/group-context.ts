@@ -44,6 +44,8 @@ export interface GroupMember {
   stopTimers(): void
   startTimers(): void
   readSnapshot(): Promise<StoredSnapshot | null>
+  /** Stops the node immediately, so that its `stopped` and its watches report `cause`. */
+  stop(cause: Error): void
 }
 
 export interface ActivityListener {

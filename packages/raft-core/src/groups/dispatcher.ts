@@ -89,7 +89,7 @@ export class Dispatcher implements TransportHandlers {
     const [record] = decodeRecords(offer.groups ?? new Uint8Array())
     const message = record && decodeMessage(record.body, this.#endsOf(record, offer.from))
     const group = record && this.#receiverOf(record)
-    if (group === undefined || message?.type !== 'install-snapshot')
+    if (group === undefined || message?.type !== 'install-snapshot' || !group.admits(message))
       throw new RaftError('UNAVAILABLE', 'the snapshot does not belong to a running group')
     await group.receiveSnapshot(message, open)
   }
@@ -156,8 +156,9 @@ export class Dispatcher implements TransportHandlers {
     if (kind === Kind.message) {
       const message = decodeOwned(body, ends)
       if (message === null || message.type === 'install-snapshot') return
-      if (handlers === null) return this.#reportStopped(record, process, message)
-      receiver?.pausing?.noteMessage(message)
+      if (handlers === null || !receiver?.admits(message))
+        return this.#reportStopped(record, process, message)
+      receiver.pausing?.noteMessage(message)
       handlers.onMessage(message)
     } else if (kind === Kind.absent) {
       handlers?.onUnreachable(from)

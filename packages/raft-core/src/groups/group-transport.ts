@@ -47,6 +47,8 @@ export class GroupTransport implements Transport, Closable {
   /** The node that uses this transport, if any. */
   member: GroupMember | null = null
   pausing: Pausing | null = null
+  /** Lets the host reject the messages of another group with the same name and node ids. */
+  admits: (message: Message) => boolean = () => true
   readonly #name: string
   readonly #shared: SharedState
   readonly #routes = new Map<NodeId, Route>()

@@ -34,8 +34,11 @@ export class PeerMonitor {
 
   /** Whether the peer has exited, or has not replied for `timeoutMs`. */
   isLost(timeoutMs: number = MIN_SILENT_MS): boolean {
-    const isLost = this.#silentBeats * HEARTBEAT_MS > Math.max(MIN_SILENT_MS, timeoutMs)
-    return isLost || this.isDown
+    return this.isSilent(timeoutMs) || this.isDown
+  }
+
+  isSilent(timeoutMs: number): boolean {
+    return this.#silentBeats * HEARTBEAT_MS > Math.max(MIN_SILENT_MS, timeoutMs)
   }
 
   // The following methods return true if the paused groups must check this link again.

@@ -1,10 +1,10 @@
 /** Validates the arguments of a host's methods. */
-import { checkObject } from '../checks.ts'
+import { checkArray, checkObject, wrongType } from '../checks.ts'
 import { processOf } from '../groups/replica-id.ts'
 import { idFrom, peersFrom } from '../node/arguments.ts'
 import type { NodeId, Peer } from '../types.ts'
 import { describeUnknownOption } from '../warnings.ts'
-import type { Move } from './contract.ts'
+import type { GroupSelection, Move } from './contract.ts'
 
 /** Leaves space for a generation within the 255 bytes of a node id. */
 const MAX_ID_BYTES = 240
@@ -30,13 +30,38 @@ export function checkNames(options: object, known: readonly string[]): void {
 /** A misspelt or undefined `to` must not turn a move into a removal. */
 export function moveFrom(move: Move): Move {
   checkObject('move', move)
-  checkNames(move, ['from', 'to'])
+  checkNames(move, ['from', 'to', 'members'])
+  if ('members' in move) {
+    if (Object.keys(move).length > 1) throw new RangeError('members excludes from and to')
+    return { members: membersFrom(move.members) }
+  }
   for (const [key, process] of Object.entries(move)) idFrom(key, process)
-  if (Object.keys(move).length === 0) throw new RangeError('a move needs from, to or both')
+  if (Object.keys(move).length === 0)
+    throw new RangeError('a move needs from, to or both, or members')
   if (move.from !== move.to) return { ...move }
   throw new RangeError(
     'from and to must differ. To rebuild a replica, remove it, and then add it again',
   )
+}
+
+export function membersFrom(members: readonly NodeId[] | undefined): readonly NodeId[] {
+  checkArray('members', members)
+  const ids = Array.from(members ?? [], (member, at) => idFrom(`members[${at}]`, member))
+  if (ids.length > 0 && new Set(ids).size === ids.length) return ids
+  throw new RangeError('members must list at least one process, and each only once')
+}
+
+/** `get` and `delete` had one parameter, so a program may pass them to `map`, which adds an index. */
+export function optionsFrom(options: GroupSelection | undefined): GroupSelection {
+  return options === undefined || typeof options === 'number' ? {} : options
+}
+
+/** An `identity` that is undefined, as after a failed lookup, must not select any group of the name. */
+export function identityFrom(options: GroupSelection): string | undefined {
+  if (!('identity' in options)) return undefined
+  if (options.identity === '') throw new TypeError('identity must not be empty')
+  if (typeof options.identity === 'string') return options.identity
+  throw wrongType('identity', 'an identity from describe', options.identity)
 }
 
 export function findProcess(peers: readonly Peer[], id: NodeId): Peer {

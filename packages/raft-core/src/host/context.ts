@@ -17,6 +17,9 @@ export interface HostContext<Group extends HostedGroup> {
   /** Aborted when the host stops. */
   readonly signal: AbortSignal
   readonly warn: Warn
+  readonly allowRollback: boolean
+  /** The processes that have not connected since a start with `allowRollback`. */
+  readonly awaitedPeers: () => readonly NodeId[]
   self(): Peer
   peers(): readonly Peer[]
   /** Runs background work for a group. A failure becomes a warning. */

@@ -41,16 +41,35 @@ export interface GroupHostOptions<Group extends HostedGroup> extends Pick<
   /** Receives warnings, each of which names its group, if any. Default: `process.emitWarning`. */
   readonly onWarning?: ((message: string) => void) | undefined
   /**
-   * Starts the host although its directory is an old copy, which can lose acknowledged writes. Set it for
-   * one start, and only if the directories of all processes were restored from copies. Default false.
+   * Declares that the directory is an old copy. Its replicas do not serve until the hosts have rebuilt
+   * each group from its most recent copy, and writes that no copy has are lost. Remove the option once
+   * `status().rollback.awaitedPeers` is empty. Default false.
    */
   readonly allowRollback?: boolean | undefined
 }
 
-/** The ids of two processes. Omit `from` to add a replica, or `to` to remove one. */
+/** Process ids: either `members`, or `from` and `to`. Omit `from` to add a replica, or `to` to remove one. */
 export interface Move {
   readonly from?: NodeId
   readonly to?: NodeId
+  /** The voters that the group must have. Every other replica is removed in the same change. */
+  readonly members?: readonly NodeId[]
+}
+
+export interface GroupSelection extends Waiting {
+  /** The `identity` from `describe`. The call then affects no other group of this name. */
+  readonly identity?: string
+}
+
+export interface GroupDescription {
+  /** An opaque string that distinguishes the groups of a name. A restore or recovery changes it. */
+  readonly identity: string
+  /** The processes that have a voter. During a move, these can be both the old and the new ones. */
+  readonly members: readonly NodeId[]
+  /** The processes whose replica does not vote, such as one that is catching up. */
+  readonly learners: readonly NodeId[]
+  /** The leader's process, or null if no leader is known. */
+  readonly leader: NodeId | null
 }
 
 export interface RestoreGroupOptions extends Waiting {
@@ -58,7 +77,7 @@ export interface RestoreGroupOptions extends Waiting {
   readonly firstCommands?: FirstCommands | undefined
 }
 
-export interface RecoverGroupOptions extends Pick<RecoveryOptions, 'firstCommands'> {
+export interface RecoverGroupOptions extends Pick<RecoveryOptions, 'firstCommands'>, Waiting {
   /**
    * Opens a state machine that has files of its own. The host calls it after it has stopped the replica,
    * and calls `close` before it starts the replica again.
@@ -88,12 +107,20 @@ export interface GroupHostStatus {
     readonly sending: number
     readonly writing: number
   }
+  /** Present while `allowRollback` is set, or groups are being rebuilt after it. */
+  readonly rollback?: {
+    /** The processes that have not connected yet. Once there are none, remove `allowRollback`. */
+    readonly awaitedPeers: readonly NodeId[]
+    /** The groups whose rebuild this process has yet to complete. */
+    readonly groups: readonly string[]
+  }
 }
 
 /**
  * Runs the groups of one process. A group name has 1 to 255 bytes of UTF-8. Invalid arguments cause a
  * TypeError or RangeError. Other errors are a `RaftError` that names the group, and are `STOPPED` after
- * the host has stopped.
+ * the host has stopped. A call may have taken effect after `OUTCOME_UNKNOWN`, `STOPPED` or an aborted
+ * signal, and has not after any other code. A process counts as lost only once it is removed from `peers`.
  */
 export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, Closable {
   /** The id of this process. */
@@ -106,16 +133,16 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
    *
    * Rejects with `MEMBERSHIP_CHANGE_REFUSED`, and creates nothing, if the group exists with other members.
    * Once a group has moved, its members accept any list. Rejects with `UNAVAILABLE` if the group may have
-   * moved to an unresponsive process, and with `OUTCOME_UNKNOWN` if a concurrent call chose other members.
+   * moved to an unresponsive process, or if a concurrent call has chosen other members.
    */
-  create(name: string, members: readonly NodeId[]): Promise<Group>
+  create(name: string, members: readonly NodeId[], options?: Waiting): Promise<Group>
 
   /**
    * Returns a group, and starts it immediately if it is waiting to start. Resolves with undefined if this
    * process has no replica. Rejects with `UNAVAILABLE` while the group has failed. Call this method for
    * each request, because a restarted group is a new object.
    */
-  get(name: string): Promise<Group | undefined>
+  get(name: string, options?: Waiting): Promise<Group | undefined>
 
   /** Lists the groups that have a replica on this process. */
   list(): readonly string[]
@@ -123,23 +150,23 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
   /**
    * Replaces a group's replica on one process with a new replica on another, which catches up first. The
    * old replica then deletes its data. Can be called on any process, and is safe to retry. Catching up has
-   * no timeout, and continues if the signal aborts. To cancel a move, remove the new replica.
+   * no timeout, and continues if the signal aborts. A move with `members` cancels any earlier move,
+   * so pass the original members to undo one.
    *
-   * Rejects with `MEMBERSHIP_CHANGE_REFUSED` if the move is invalid. After `OUTCOME_UNKNOWN`, retry it.
+   * Rejects with `MEMBERSHIP_CHANGE_REFUSED` if the move is invalid or was cancelled. After `OUTCOME_UNKNOWN`, retry it.
    */
-  move(name: string, move: Move, options?: Waiting): Promise<void>
+  move(name: string, move: Move, options?: GroupSelection): Promise<void>
 
   /**
    * Deletes a group on all processes, and resolves once a majority of its voters have deleted their data.
    * The others do so when they return. Can be called on any process, and does nothing if there is no such
-   * group. After `OUTCOME_UNKNOWN`, the group may keep running elsewhere until this process reaches it.
-   * Rejects with `UNAVAILABLE` if it finds no replica, but an unresponsive process may have one.
+   * group. After `OUTCOME_UNKNOWN`, the deletion completes when this process reaches the others.
    *
-   * If two groups have the name, deletes only one, preferring that of this process, and rejects with
-   * `MEMBERSHIP_CHANGE_REFUSED`. To delete the second group, call it on one of that group's members.
-   * The same applies to a group that was created without knowledge of this process's latest deletion.
+   * Rejects with `UNAVAILABLE` if a majority of the voters do not respond, or if it finds no replica and
+   * any process does not respond. Pass `identity` to make a retry safe. Without it, the call deletes the
+   * group on this process, or else the only one, and rejects with `MEMBERSHIP_CHANGE_REFUSED` if in doubt.
    */
-  delete(name: string): Promise<void>
+  delete(name: string, options?: GroupSelection): Promise<void>
 
   /**
    * Streams a backup of a group that has a replica on this process. It includes every write that was
@@ -149,8 +176,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
 
   /**
    * Creates a group from a backup, with this process as its only member. Add the others with `move`.
-   * Rejects with `WRONG_STORAGE` if the group exists, so delete it first, and with a RangeError if the
-   * backup is corrupt. After a failure, nothing is restored. `backup` is always closed.
+   * Rejects with `WRONG_STORAGE` if the group exists, so delete it first, with `UNAVAILABLE` unless all
+   * processes in `peers` respond, and with a RangeError if the backup is corrupt. `backup` is always closed.
    */
   restore(
     name: string,
@@ -160,8 +187,8 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
 
   /**
    * Makes this process the only member of a group that has permanently lost a majority. **Writes that only
-   * the lost members had are lost.** Rejects with `RECOVERY_REFUSED`, and changes nothing, if a majority
-   * responds, or another process has a more recent log. A state machine with files needs `openState`.
+   * the lost members had are lost.** Rejects with `RECOVERY_REFUSED`, and changes nothing, unless all
+   * processes in `peers` respond, the group has no majority, and no process has a more recent log. A state machine with files needs `openState`.
    */
   recover(name: string, options?: RecoverGroupOptions): Promise<Group>
 
@@ -179,4 +206,16 @@ export interface GroupHost<Group extends HostedGroup> extends AsyncDisposable, C
 
   /** Stops all groups, and closes the transport. */
   close(): Promise<void>
+}
+
+/** The result of `startGroupHost`. */
+export interface StartedGroupHost<Group extends HostedGroup> extends GroupHost<Group> {
+  /**
+   * Returns a group's identity, members and leader, or undefined if no process has it. Can be called on any
+   * process. A member that knows its leader answers by itself, so the result may be slightly outdated.
+   *
+   * Rejects with `UNAVAILABLE` if it finds no replica and any process does not respond, and with
+   * `MEMBERSHIP_CHANGE_REFUSED` on a non-member if two groups have the name.
+   */
+  describe(name: string, options?: Waiting): Promise<GroupDescription | undefined>
 }

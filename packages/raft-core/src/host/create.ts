@@ -1,11 +1,17 @@
 /** Creates a group, after asking every process what it knows about the name. */
-import { RaftError } from '../errors.ts'
+import { RaftError, type RaftErrorCode } from '../errors.ts'
 import { formatReplicaId, processOf } from '../groups/replica-id.ts'
 import { bootstrapMembership, type Peer } from '../types.ts'
+import { inGroup } from '../warnings.ts'
 import type { HostedGroup } from './contract.ts'
-import { mayExistElsewhere, nextGeneration, usesName } from './name-reuse.ts'
+import { afterEffect } from './effects.ts'
+import { initialIdentity } from './identity.ts'
+import { findCreationRepair, mayExistElsewhere, nextGeneration, usesName } from './name-reuse.ts'
 import { type Operation, runningGroup } from './operation.ts'
-import { hasMembers, identityOf, type ReplicaState, type Survey } from './reports.ts'
+import { checkClaims, type Poll, silenceError, silentIn } from './poll.ts'
+import { asRemoved, type GroupRecord } from './records.ts'
+import { hasMembers, liveView, type ReplicaState } from './reports.ts'
+import { membersOf, viewOf } from './view.ts'
 
 export async function createGroup<Group extends HostedGroup>(
   operation: Operation<Group>,
@@ -13,77 +19,115 @@ export async function createGroup<Group extends HostedGroup>(
 ): Promise<Group> {
   const { context, replicas, name } = operation
   await replicas.get(name)?.get()
-  if (await bootstrap(operation, members)) {
+  const finish = async (): Promise<Group> => {
+    const group = await runningGroup(operation)
+    checkMembers(members, replicas.reportOn(name).replica)
+    return group
+  }
+  const invite = async (): Promise<Group> => {
     await replicas.get(name)?.get()
     const others = members.filter(({ id }) => id !== context.id)
-    const reports = await Promise.all(others.map(({ id }) => replicas.exchange(name, id)))
-    for (const report of reports) checkMembers(members, report?.replica, true)
+    const reports = others.map(({ id }) => replicas.exchange(name, id, { isBrief: true }))
+    for (const report of await Promise.all(reports)) checkMembers(members, report?.replica)
+    return await finish()
   }
-  const group = await runningGroup(operation)
-  checkMembers(members, replicas.reportOn(name).replica, false)
-  return group
+  const claim = initialIdentity(members.map(({ id }) => id))
+  using _ = replicas.claim(name, claim)
+  const isCreated = await bootstrap(operation, members, claim)
+  return await (isCreated
+    ? afterEffect('this process has created its replica', invite())
+    : finish())
 }
 
 /** Starts the first replica. Returns false if this process is a member of an existing group. */
 async function bootstrap<Group extends HostedGroup>(
-  { context, replicas, name }: Operation<Group>,
+  { context, replicas, name, signal }: Operation<Group>,
   members: readonly Peer[],
+  claim: string,
 ): Promise<boolean> {
-  // The survey creates the replica if the group exists, and this process is a member. It also deletes a
+  // The poll creates the replica if the group exists, and this process is a member. It also deletes a
   // replica whose deletion this process has missed.
-  const survey = await replicas.survey(name)
+  const others = await replicas.poll(name, { isBrief: true })
   return await replicas.change(name, async (replica) => {
-    const reports = new Map(survey).set(context.id, replicas.reportOn(name))
+    signal.throwIfAborted()
+    const poll = new Map(others).set(context.id, replicas.reportOn(name))
     const { isLive, state, record } = replica
-    const exists = [...reports.values()].some((report) => hasMembers(report?.replica))
+    const exists = [...poll.values()].some((report) => hasMembers(report?.replica))
     if (isLive && (exists || state === null || record.identity?.cluster)) return false
-    checkUnused(reports, 'MEMBERSHIP_CHANGE_REFUSED')
-    const generation = isLive ? record.generation : nextGeneration(reports)
-    const membership = bootstrapMembership(
-      members.map(({ id, address }) => ({ id: formatReplicaId(id, generation), address })),
-    )
-    replicas.checkGenerations(membership.voters)
-    const self = formatReplicaId(context.id, generation)
-    const identity = identityOf(self, membership, { cluster: null, term: 0 })
-    // A process without a host does not say whether it already runs the group.
-    const predatesHost = members.some(({ id }) => replicas.isWithoutHost(id))
-    await (isLive
-      ? replica.stop()
-      : replica.create({ generation, state: 'live', identity, predatesHost }, survey.values()))
-    replica.start({ membership })
+    // A replica that is not running cannot add this process yet.
+    const isMember = [...poll.values()].some((report) => {
+      const view = report?.replica === null ? liveView(report) : undefined
+      return view !== undefined && membersOf(view).map(processOf).includes(context.id)
+    })
+    checkUnused(poll, isMember ? 'UNAVAILABLE' : 'MEMBERSHIP_CHANGE_REFUSED')
+    // A copy that has not started yet may have the group, with the identity that this call would choose.
+    const isAwaited = silentIn(poll).some((id) => context.awaitedPeers().includes(id))
+    if (isAwaited || mayExistElsewhere(poll)) throw silenceError('UNAVAILABLE', silentIn(poll))
+    checkClaims(poll, context.id, claim, 'UNAVAILABLE')
+    const fields = {
+      ...initialRecord(context.id, members, isLive ? record.generation : nextGeneration(poll)),
+      // A process without a host does not say whether it already runs the group.
+      predatesHost: members.some(({ id }) => replicas.isWithoutHost(id)),
+    }
+    replicas.checkGenerations(fields.identity?.voters ?? [])
+    if (isLive) await replica.stop().then(() => replica.save({ ...record, ...fields }))
+    else await replica.create(fields, others.values())
+    replica.start()
     return true
   })
 }
 
-/** After a membership change, the initial members may be unknown, so any `members` are accepted. */
-function checkMembers(
+/** The record has the initial members, because the first start may fail before it has written them. */
+function initialRecord(
+  process: string,
   members: readonly Peer[],
-  state: ReplicaState | null | undefined,
-  isCreated: boolean,
-): void {
+  generation: number,
+): Omit<GroupRecord, 'deleted'> {
+  const rename = (id: string): string => formatReplicaId(processOf(id), generation)
+  const membership = bootstrapMembership(members.map((peer) => ({ ...peer, id: rename(peer.id) })))
+  const group = { id: initialIdentity(membership.voters), cluster: null }
+  const identity = viewOf(rename(process), membership, { term: 0, index: 0 }, group)
+  return { generation, state: 'live', identity, founders: membership.peers }
+}
+
+/** Repeats or abandons a creation whose members can never form a majority. */
+export function repairCreation<Group extends HostedGroup>(
+  { context, replicas, name }: Operation<Group>,
+  poll: Poll,
+): Promise<void> {
+  const warn = (why: string): void =>
+    context.warn(inGroup(name, `an earlier create on this process had no effect, because ${why}`))
+  return replicas.change(name, async (replica) => {
+    const { state, record } = replica
+    const repair = state && findCreationRepair(replica.id, state, poll)
+    if (state === null || repair === null) return
+    if (repair.type === 'abandon') {
+      await replica.discard(asRemoved(record))
+      return warn(`another group of this name exists on ${repair.existsOn}`)
+    }
+    const fields = initialRecord(context.id, state.peers, repair.generation)
+    replicas.checkGenerations(fields.identity?.voters ?? [])
+    await replica.discard(asRemoved(record))
+    if (replica.hasStorage) return warn('its replica could not be replaced. Call create again')
+    await replica.create(fields, poll.values())
+    replica.start()
+  })
+}
+
+/** After a membership change, the initial members may be unknown, so any `members` are accepted. */
+function checkMembers(members: readonly Peer[], state: ReplicaState | null | undefined): void {
   if (!hasMembers(state) || !state.isInitial) return
   const existing = state.peers.map(({ id }) => processOf(id))
   if (existing.length === members.length && members.every(({ id }) => existing.includes(id))) return
-  const conflict = `it already exists with the members ${existing.join(', ')}`
-  throw isCreated
-    ? new RaftError(
-        'OUTCOME_UNKNOWN',
-        `${conflict}, because of a concurrent call. Delete it, and create it only once`,
-      )
-    : new RaftError('MEMBERSHIP_CHANGE_REFUSED', `${conflict}; nothing was created`)
+  throw new RaftError(
+    'MEMBERSHIP_CHANGE_REFUSED',
+    `it already exists with the members ${existing.join(', ')}`,
+  )
 }
 
-/** Throws unless the name is free. */
-export function checkUnused(
-  reports: Survey,
-  code: 'MEMBERSHIP_CHANGE_REFUSED' | 'WRONG_STORAGE',
-): void {
-  for (const [process, report] of reports)
+/** Throws if any process has reported a replica. */
+export function checkUnused(poll: Poll, code: RaftErrorCode): void {
+  for (const [process, report] of poll)
     if (usesName(report))
       throw new RaftError(code, `it already exists on ${process}; nothing was created`)
-  if (mayExistElsewhere(reports))
-    throw new RaftError(
-      'UNAVAILABLE',
-      'it may have moved to a process that does not respond; nothing was created. Retry later, or remove lost processes from peers',
-    )
 }

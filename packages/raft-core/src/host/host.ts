@@ -1,29 +1,36 @@
 import { guardCallback, warnOfFailure } from '../callbacks.ts'
-import {
-  checkArray,
-  checkFunction,
-  checkMethods,
-  checkObject,
-  checkOptional,
-  wrongType,
-} from '../checks.ts'
+import { checkFunction, checkMethods, checkObject, checkOptional, wrongType } from '../checks.ts'
 import type { CatalogEntry, GroupDisk } from '../contracts/group-catalog.ts'
+import { StorageError } from '../contracts/storage-error.ts'
 import { RaftError } from '../errors.ts'
 import { checkGroupName } from '../groups/records.ts'
 import { processOf } from '../groups/replica-id.ts'
 import { share } from '../groups/shared-transport.ts'
-import { checkWaiting, idFrom } from '../node/arguments.ts'
+import { checkWaiting } from '../node/arguments.ts'
 import { closeIterator, prefetchFirst } from '../node/snapshots/snapshot-stream.ts'
+import type { Waiting } from '../node/requests.ts'
 import type { NodeId } from '../types.ts'
+import { AbortScope, unlessAborted } from '../waiting.ts'
 import { emitWarning, inGroup, namesGroup, warnUnknownOptions } from '../warnings.ts'
-import { checkNames, findProcess, moveFrom, processesFrom } from './arguments.ts'
+import {
+  checkNames,
+  findProcess,
+  identityFrom,
+  membersFrom,
+  moveFrom,
+  optionsFrom,
+  processesFrom,
+} from './arguments.ts'
 import type { HostContext } from './context.ts'
-import type { GroupHost, GroupHostOptions, HostedGroup } from './contract.ts'
-import { backUpGroup, recoverGroup, restoreGroup } from './disasters.ts'
+import type { GroupHostOptions, HostedGroup, StartedGroupHost } from './contract.ts'
+import { backUpGroup, restoreGroup } from './backup.ts'
 import { createGroup } from './create.ts'
 import { deleteGroup } from './delete.ts'
+import { describeGroup } from './describe.ts'
+import { Maintenance } from './maintenance.ts'
 import type { Operation } from './operation.ts'
 import { Moves } from './moves.ts'
+import { recoverGroup } from './recover.ts'
 import { Replicas } from './replicas.ts'
 import { Requests } from './requests.ts'
 import { checkProcess, RollbackCheck } from './rollback-check.ts'
@@ -63,7 +70,7 @@ const OPTIONS = [
  */
 export async function startGroupHost<Group extends HostedGroup>(
   options: GroupHostOptions<Group>,
-): Promise<GroupHost<Group>> {
+): Promise<StartedGroupHost<Group>> {
   checkObject('options', options)
   checkMethods('transport', options.transport, ['start', 'setPeers', 'send', 'sendSnapshot'])
   checkFunction('start', options.start)
@@ -110,6 +117,8 @@ export async function startGroupHost<Group extends HostedGroup>(
     allowRollback,
   })
   const onError = (name: string, error: unknown): void => {
+    // The next save stops the host if the whole directory has failed.
+    rollbacks.isChanged = true
     if (!signal.aborted)
       warn(inGroup(name, `a background task failed, and will be retried: ${String(error)}`))
   }
@@ -122,6 +131,8 @@ export async function startGroupHost<Group extends HostedGroup>(
     catalog,
     signal,
     warn,
+    allowRollback,
+    awaitedPeers: () => peers.flatMap((peer) => (rollbacks.isSettled(peer.id) ? [] : peer.id)),
     self: () => self,
     peers: () => peers,
     spawn(name, work) {
@@ -141,15 +152,18 @@ export async function startGroupHost<Group extends HostedGroup>(
     {
       exchange: (name, report) => replicas.accept(name, report).then(() => replicas.reportOn(name)),
       move: (name, request) => moves.serve(name, request),
+      setMembers: (name, request) => moves.serve(name, request),
     },
     onError,
   )
   const replicas = new Replicas(context, requests, stored.groups)
   const moves = new Moves(context, replicas, requests)
+  const maintenance = new Maintenance(context, replicas, moves)
 
+  let isStarted = false
   let saving: Promise<unknown> | null = null
   const stopChecks = environment.every(CHECK_MS, () => {
-    replicas.check()
+    if (isStarted) maintenance.check()
     if (rollbacks.isChanged) saving ??= rollbacks.save().then(() => (saving = null), stop)
   })
 
@@ -197,10 +211,12 @@ export async function startGroupHost<Group extends HostedGroup>(
     if (rollbacks.rollback !== undefined) throw rollbackError(id, rollbacks.rollback)
     if (allowRollback)
       warn(
-        'allowRollback is set, so a lost directory goes unnoticed: remove it before the next start',
+        'allowRollback is set, so this start rebuilds every replica: remove it once status().rollback.awaitedPeers is empty',
       )
     await rollbacks.save()
+    await replicas.prepare()
     await network.start()
+    isStarted = true
   } catch (error) {
     await close()
     throw error
@@ -211,43 +227,49 @@ export async function startGroupHost<Group extends HostedGroup>(
   /** Checks a call, and names the group in its error. */
   async function run<Value>(
     name: string,
+    waiting: Waiting,
     work: (operation: Operation<Group>) => Promise<Value>,
   ): Promise<Value> {
     checkGroupName(name)
+    checkWaiting(waiting)
+    using scope = waiting.signal ? new AbortScope(signal, waiting.signal) : null
+    const operation = { context, replicas, name, signal: scope?.signal ?? signal }
     try {
-      signal.throwIfAborted()
-      return await work({ context, replicas, name })
+      operation.signal.throwIfAborted()
+      return await unlessAborted(work(operation), waiting.signal)
     } catch (error) {
-      throw withGroup(name, error)
+      throw error === waiting.signal?.reason ? error : withGroup(name, error)
     }
   }
 
   return {
     id,
-    create: (name, members) =>
-      run(name, (operation) => {
-        checkArray('members', members)
-        for (const [at, member] of members.entries()) idFrom(`members[${at}]`, member)
-        if (!members.includes(id) || new Set(members).size < members.length)
+    create: (name, members, waiting = {}) =>
+      run(name, waiting, (operation) => {
+        if (!membersFrom(members).includes(id))
           throw new RangeError(`members must list distinct processes, including this one (${id})`)
         return createGroup(
           operation,
           members.map((member) => findProcess([self, ...peers], member)),
         )
       }),
-    get: (name) => run(name, async () => await replicas.get(name)?.get()),
+    get: (name, waiting) =>
+      run(name, optionsFrom(waiting), async () => await replicas.get(name)?.get()),
     list: () => [...replicas.values()].flatMap((replica) => (replica.isLive ? replica.name : [])),
-    move: (name, move, waiting = {}) =>
-      run(name, () => {
-        checkWaiting(waiting)
-        return moves.request(name, moveFrom(move), waiting)
+    move: (name, move, how = {}) =>
+      run(name, how, (operation) => moves.request(operation, moveFrom(move), identityFrom(how))),
+    delete: (name, how) =>
+      run(name, optionsFrom(how), (operation) => {
+        checkNames(optionsFrom(how), ['identity', 'signal'])
+        return deleteGroup(operation, identityFrom(optionsFrom(how)))
       }),
-    delete: (name) => run(name, deleteGroup),
+    describe: (name, waiting = {}) => run(name, waiting, describeGroup),
     async *backup(name, waiting = {}) {
       checkGroupName(name)
       checkWaiting(waiting)
+      using scope = new AbortScope(signal, waiting.signal)
       try {
-        yield* backUpGroup({ context, replicas, name }, waiting)
+        yield* backUpGroup({ context, replicas, name, signal: scope.signal })
       } catch (error) {
         throw withGroup(name, error)
       }
@@ -257,17 +279,15 @@ export async function startGroupHost<Group extends HostedGroup>(
         throw wrongType('backup', 'an async iterable', backup)
       // A stream that fails before it is read, such as that of a missing file, would crash the process.
       const chunks = prefetchFirst(backup)
-      return await run(name, (operation) => {
-        checkWaiting(how)
+      return await run(name, how, (operation) => {
         checkNames(how, ['firstCommands', 'signal'])
         checkOptional(how, { firstCommands: 'function' })
         return restoreGroup(operation, chunks, how)
       }).finally(() => closeIterator(chunks))
     },
     recover: (name, how = {}) =>
-      run(name, (operation) => {
-        checkObject('options', how)
-        checkNames(how, ['firstCommands', 'openState'])
+      run(name, how, (operation) => {
+        checkNames(how, ['firstCommands', 'openState', 'signal'])
         checkOptional(how, { firstCommands: 'function', openState: 'function' })
         return recoverGroup(operation, how)
       }),
@@ -276,7 +296,8 @@ export async function startGroupHost<Group extends HostedGroup>(
       self = peers.find((peer) => peer.id === id) ?? self
       if (!signal.aborted) network.setPeers(peers)
     },
-    status: () => statusOf(replicas.values(), shared, budgets),
+    status: () =>
+      statusOf(replicas.values(), shared, budgets, allowRollback ? context.awaitedPeers() : null),
     stopped,
     close,
     [Symbol.asyncDispose]: close,
@@ -307,6 +328,9 @@ function rollbackError(id: NodeId, evidence: string): RaftError {
 }
 
 function withGroup(name: string, error: unknown): unknown {
+  // A write that has failed may still be on the disk.
+  if (error instanceof StorageError && error.code === 'IO_FAILED')
+    return new RaftError('OUTCOME_UNKNOWN', inGroup(name, error.message), { cause: error })
   if (!(error instanceof RaftError) || namesGroup(name, error.message)) return error
   return new RaftError(error.code, inGroup(name, error.message), {
     leader: error.leader,

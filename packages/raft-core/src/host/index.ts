@@ -5,14 +5,17 @@
  */
 export { startGroupHost } from './host.ts'
 export type {
+  GroupDescription,
   GroupHostOptions,
   GroupHost,
   GroupHostStatus,
   GroupOptions,
+  GroupSelection,
   HostedGroup,
   Move,
   RecoverGroupOptions,
   RestoreGroupOptions,
+  StartedGroupHost,
 } from './contract.ts'
 export type { GroupDisk } from '../contracts/group-catalog.ts'
 export { checkGroupName } from '../groups/records.ts'

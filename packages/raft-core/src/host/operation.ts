@@ -8,6 +8,8 @@ export interface Operation<Group extends HostedGroup> {
   readonly context: HostContext<Group>
   readonly replicas: Replicas<Group>
   readonly name: string
+  /** Aborted when the caller gives up, or the host stops. No change begins afterwards. */
+  readonly signal: AbortSignal
 }
 
 /** Rejects with `UNAVAILABLE` if this process has no running replica. */

@@ -1,30 +1,29 @@
 import type { GroupMember } from '../contracts/group-context.ts'
+import type { Storage } from '../contracts/storage.ts'
 import { runAfter } from '../environment.ts'
 import { LostLogError, RaftError } from '../errors.ts'
 import { GroupTransport } from '../groups/group-transport.ts'
-import { formatReplicaId } from '../groups/replica-id.ts'
+import { formatReplicaId, processOf } from '../groups/replica-id.ts'
+import type { Message } from '../messages.ts'
+import { RECOVERY_TERM_STEP } from '../node/recover-cluster.ts'
 import { CLUSTER_ID_INDEX } from '../protocol/cluster-id.ts'
-import type { NodeId } from '../types.ts'
+import { bootstrapMembership, type NodeId, type Peer, ORIGIN } from '../types.ts'
 import { AbortScope } from '../waiting.ts'
 import { inGroup, namesGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
-import type { GroupOptions, HostedGroup } from './contract.ts'
+import type { GroupOptions, HostedGroup, Move } from './contract.ts'
 import { leaderPriorityOf } from './leader-priority.ts'
-import {
-  asRemoved,
-  type GroupRecord,
-  type Identity,
-  identityOf,
-  type ReplicaState,
-  mergeDeleted,
-  type Report,
-} from './reports.ts'
+import { effectError } from './effects.ts'
+import { ancestorsAfter, drawIdentity, initialIdentity } from './identity.ts'
+import { asCreated, asRemoved, type GroupRecord } from './records.ts'
+import type { ReplicaState, Report } from './reports.ts'
+import { readStoredView } from './stored-view.ts'
+import { type View, viewOf } from './view.ts'
 
 const MIN_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
-
-/** How a new replica finds its group. A replica with data needs neither option. */
-export type FirstStart = Pick<GroupOptions, 'membership' | 'contacts'>
+const ROLLED_BACK =
+  'this replica is an old copy. The host rebuilds the group once all processes in peers respond'
 
 interface Run<Group> {
   readonly transport: GroupTransport
@@ -43,10 +42,14 @@ export class Replica<Group extends HostedGroup> {
   group: Group | null = null
   /** The latest failure, until the replica has started again. */
   failure: RaftError | null = null
+  /** Set when a report suggests that the next poll should not wait. */
+  hasNews = false
   readonly #context: HostContext<Group>
   #run: Run<Group> | null = null
-  /** What the latest run knew. */
-  #identity: Identity | undefined
+  /** What the latest run or `readLog` knew. */
+  #view: View | undefined
+  /** The result of `readLog`, until the replica starts again. */
+  #log: Report['log']
   /** The index of the membership that the record reflects, in this run. */
   #savedIndex = 0
   #retryMs = MIN_RETRY_MS
@@ -82,31 +85,44 @@ export class Replica<Group extends HostedGroup> {
     return this.group && (this.#run?.transport.member ?? null)
   }
 
+  /** Whether the replica has failed or is rolled back, and is not starting. */
+  get isStopped(): boolean {
+    return this.#run === null && (this.failure !== null || this.record.isRolledBack === true)
+  }
+
   /** The node's view of its group, unless the record knows more. */
-  get identity(): Identity | undefined {
-    const stored = this.#identity ?? this.record.identity
+  get view(): View | undefined {
+    const stored = this.#view ?? this.record.identity
     const raft = this.#run?.transport.member?.raft
     if (raft === undefined || raft.membership.peers.length === 0) return stored
     const cluster =
       raft.commitIndex >= CLUSTER_ID_INDEX ? raft.clusterId : (stored?.cluster ?? null)
-    return identityOf(this.id, raft.membership, { cluster, term: raft.termAt(raft.lastIndex) })
+    const last = { term: raft.termAt(raft.lastIndex), index: raft.lastIndex }
+    return viewOf(this.id, raft.membership, last, { ...stored, cluster })
   }
 
-  /** Whether the stored identity lacks the cluster id or a membership change. */
+  /** Whether the stored view lacks the cluster id or a membership change. */
   get hasOutdatedRecord(): boolean {
     const raft = this.member?.raft
     if (raft === undefined || raft.commitIndex < CLUSTER_ID_INDEX || !this.isLive) return false
     return this.#savedIndex !== raft.membershipIndex
   }
 
-  async saveIdentity(): Promise<void> {
+  async saveView(): Promise<void> {
     if (!this.hasOutdatedRecord) return
-    const { identity, record } = this
+    const { view, record } = this
     const index = this.member?.raft.membershipIndex ?? 0
-    const withoutTerm = (each: Identity | undefined): string => JSON.stringify({ ...each, term: 0 })
-    if (withoutTerm(identity) !== withoutTerm(record.identity))
-      await this.save({ ...record, identity })
+    const encode = (each: View | undefined): string =>
+      JSON.stringify({ ...each, term: 0, index: 0 })
+    if (encode(view) !== encode(record.identity) || record.founders !== undefined)
+      await this.save({ ...record, identity: view, founders: undefined })
     this.#savedIndex = index
+  }
+
+  get report(): Report {
+    const { record, state, isLive, isStopped } = this
+    if (!isLive || state !== null) return { ...record, replica: state }
+    return { ...record, identity: this.view, replica: null, log: isStopped ? this.#log : undefined }
   }
 
   get state(): ReplicaState | null {
@@ -114,12 +130,13 @@ export class Replica<Group extends HostedGroup> {
     const { raft } = this.member
     const { membership, membershipIndex, commitIndex, leader, lastIndex: index } = raft
     return {
-      identity: this.identity ?? identityOf(this.id, membership, { cluster: null, term: 0 }),
+      identity: this.view ?? viewOf(this.id, membership, ORIGIN, { cluster: null }),
       peers: membership.peers,
       removed: membershipIndex <= commitIndex ? membership.removed.map(({ id }) => id) : [],
       isInitial: membershipIndex <= 1,
       leader,
       last: { term: raft.termAt(index), index },
+      commitTerm: raft.termAt(commitIndex),
     }
   }
 
@@ -140,7 +157,7 @@ export class Replica<Group extends HostedGroup> {
     reports: Iterable<Report | null> = [],
   ): Promise<void> {
     await this.#deleteData()
-    const record = { ...fields, deleted: mergeDeleted(this.record, reports) }
+    const record = asCreated(this.record, fields, reports)
     await this.#context.catalog.createGroup(this.name, JSON.stringify(record))
     this.record = record
     this.hasStorage = true
@@ -149,22 +166,79 @@ export class Replica<Group extends HostedGroup> {
   async save(record: GroupRecord): Promise<void> {
     await this.#context.catalog.saveGroup(this.name, JSON.stringify(record))
     this.record = record
-    this.#identity = undefined
+    this.#view = this.#log = undefined
+  }
+
+  /** Updates `view` from the storage of a replica that is neither running nor starting. */
+  async readLog(): Promise<void> {
+    if (!this.isLive || this.#run !== null || this.#log !== undefined) return
+    const { view, log } = await readStoredView(this.#openStorage(), this.id, this.view)
+    this.#view = view
+    this.#log = log
+  }
+
+  /** Stops the replica, so that `view` is final. */
+  async stopForDeletion(): Promise<void> {
+    await this.stop(new RaftError('REMOVED', inGroup(this.name, 'the replica was deleted')))
+    await this.readLog()
+  }
+
+  /**
+   * Stops the replica, lets `work` append the recovered membership, and starts the replica with a new
+   * identity. `move` is then recorded for the new group.
+   */
+  async recover(work: (storage: Storage) => Promise<unknown>, move?: Move): Promise<void> {
+    await this.stop(new RaftError('STOPPED', inGroup(this.name, 'the group is being recovered')))
+    const { view, record } = this
+    const term = (view?.term ?? 0) + RECOVERY_TERM_STEP
+    const id = drawIdentity(this.#context.shared.environment, this.id, term)
+    try {
+      await this.save({ ...record, identity: view, recovery: { id, term, move } })
+      await using storage = this.#openStorage()
+      await work(storage)
+    } catch (error) {
+      throw (await this.settleRecovery()) ? effectError('it was recovered', error) : error
+    } finally {
+      await this.settleRecovery()
+      this.start()
+    }
+  }
+
+  /** Decides from the log whether a recovery has taken effect, which a crash may have interrupted. */
+  async settleRecovery(): Promise<boolean> {
+    const { recovery, ...record } = this.record
+    if (recovery === undefined) return false
+    await this.readLog()
+    const { view } = this
+    if (this.#log === undefined) {
+      const error = new RaftError('OUTCOME_UNKNOWN', 'its log cannot be read after a recovery')
+      this.#fail(error, error.message)
+      throw error
+    }
+    if (view === undefined || view.term < recovery.term)
+      return await this.save(record).then(() => false)
+    const identity = { ...view, id: recovery.id, ancestors: ancestorsAfter(view) }
+    const rebuild = recovery.move && { identity: recovery.id, move: recovery.move }
+    await this.save({ ...record, identity, rebuild, founders: undefined, isRolledBack: undefined })
+    return true
   }
 
   /** Stops the replica permanently, and deletes its data. A failed deletion is retried in the background. */
   async discard(record: GroupRecord): Promise<void> {
-    await this.stop()
+    await this.stop(new RaftError('REMOVED', inGroup(this.name, 'the replica was deleted')))
     await this.save(record)
     this.#savedIndex = 0
     await this.#deleteData().catch(() => {})
   }
 
-  async stop(): Promise<void> {
+  /** With a `cause`, the replica's requests and watches fail, instead of ending as after a normal close. */
+  async stop(cause?: RaftError): Promise<void> {
     this.#context.shared.pacer.cancel(this.name)
+    const { member } = this
     this.#run?.stopping.abort(
       new RaftError('STOPPED', inGroup(this.name, 'the replica was stopped')),
     )
+    if (cause !== undefined) member?.stop(cause)
     await this.#run?.ended
     this.#cancelRetry?.()
     this.#cancelRetry = null
@@ -177,18 +251,24 @@ export class Replica<Group extends HostedGroup> {
   }
 
   /** Starts the node, unless it is running or starting. `get` has the outcome. */
-  start(first: FirstStart = {}): void {
-    if (this.#run !== null) return
+  start(contacts?: readonly Peer[]): void {
+    const { founders, isRolledBack, recovery } = this.record
+    if (this.#run !== null || isRolledBack === true || recovery !== undefined) return
     const { shared, signal } = this.#context
     shared.pacer.cancel(this.name)
     this.#cancelRetry?.()
     this.#cancelRetry = null
     const transport = new GroupTransport(this.name, shared, this.record.generation)
+    transport.admits = (message) => this.#admits(message, transport.member)
+    this.#log = undefined
     const stopping = new AbortScope(signal)
-    const storage = this.#context.disk.group(this.name, { createIfMissing: false })
+    const storage = this.#openStorage()
+    const first = founders
+      ? { membership: bootstrapMembership(founders) }
+      : contacts && { contacts }
     const starting = this.#startNode({ ...first, transport, storage, signal: stopping.signal })
     const ended = this.#watch(starting, stopping.signal, async () => {
-      this.#identity = this.identity
+      this.#view = this.view
       await transport.close()
       await storage[Symbol.asyncDispose]()
     }).finally(() => stopping.abort())
@@ -205,9 +285,9 @@ export class Replica<Group extends HostedGroup> {
   resume(): void {
     if (this.#run !== null || this.#cancelRetry !== null) return
     const resuming = this.change(async () => {
-      if (this.isLive && this.#cancelRetry === null) this.start()
-      else if (!this.isLive && this.hasStorage)
-        await this.discard({ ...this.record, state: 'gone' })
+      if (this.isLive && this.#cancelRetry === null)
+        await this.settleRecovery().then(() => this.start())
+      else if (!this.isLive && this.hasStorage) await this.discard(asRemoved(this.record))
     })
     this.#context.spawn(this.name, resuming)
   }
@@ -219,6 +299,7 @@ export class Replica<Group extends HostedGroup> {
     const run = await this.change(async () => {
       if (!this.isLive) return undefined
       if (this.#run === null && this.failure !== null) throw this.failure
+      if (this.record.isRolledBack === true) throw new RaftError('UNAVAILABLE', ROLLED_BACK)
       this.start()
       return this.#run
     })
@@ -231,8 +312,31 @@ export class Replica<Group extends HostedGroup> {
     }
   }
 
+  #openStorage(): Storage {
+    return this.#context.disk.group(this.name, { createIfMissing: false })
+  }
+
+  /**
+   * A node without committed entries follows any leader that names it. Its log would then belong to
+   * another group than its record.
+   */
+  #admits(message: Message, member: GroupMember | null): boolean {
+    const own = this.record.identity
+    const raft = member?.raft
+    if (own?.id === undefined || raft === undefined || raft.commitIndex >= CLUSTER_ID_INDEX)
+      return true
+    // A process without a host cannot report its identity.
+    if (this.#context.shared.links.get(processOf(message.from))?.monitor.kind !== 'host')
+      return true
+    const cluster = 'clusterId' in message ? message.clusterId : undefined
+    const voters = 'initialVoters' in message ? message.initialVoters : undefined
+    if (cluster !== undefined && (cluster === own.cluster || cluster === raft.clusterId))
+      return true
+    return voters === undefined ? cluster === undefined : initialIdentity(voters) === own.id
+  }
+
   async #startNode(
-    own: Pick<GroupOptions, 'transport' | 'storage' | 'signal'> & FirstStart,
+    own: Pick<GroupOptions, 'transport' | 'storage' | 'signal' | 'membership' | 'contacts'>,
   ): Promise<Group> {
     const { id, nodeOptions, options, warn } = this.#context
     const { address } = this.#context.self()
@@ -291,15 +395,21 @@ export class Replica<Group extends HostedGroup> {
   }
 
   #handleRemoval(): void {
-    const { name, id, identity } = this
+    const { name, id, view } = this
     const discarding = this.change(async () => {
-      if (this.isLive && this.id === id) await this.discard(asRemoved(this.record, identity))
+      if (this.isLive && this.id === id) await this.discard(asRemoved(this.record, view))
     })
     this.#context.spawn(name, discarding)
   }
 
   #handleStop(cause: Error | null): void {
-    const { name } = this
+    const { name, id } = this
+    if (cause instanceof LostLogError && this.#context.allowRollback) {
+      const marking = this.change(async () => {
+        if (this.isLive && this.id === id) await this.save({ ...this.record, isRolledBack: true })
+      })
+      return this.#context.spawn(name, marking)
+    }
     if (cause instanceof LostLogError)
       this.#context.onRollback(inGroup(name, 'its leader has seen entries that it lacks'))
     if (cause === null) this.#retry()

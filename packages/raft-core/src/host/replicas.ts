@@ -2,33 +2,28 @@ import type { CatalogEntry } from '../contracts/group-catalog.ts'
 import { RaftError } from '../errors.ts'
 import type { Contact } from '../groups/dispatcher.ts'
 import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
-import { bootstrapMembership, type NodeId } from '../types.ts'
+import type { NodeId } from '../types.ts'
 import { AbortScope, sleep } from '../waiting.ts'
 import { inGroup } from '../warnings.ts'
 import type { HostContext } from './context.ts'
 import type { HostedGroup } from './contract.ts'
-import { findCreationRepair, hasEnded } from './name-reuse.ts'
+import { isSameGroup, isSuperseded } from './identity.ts'
+import { findUnconfirmed, latestView, type Poll } from './poll.ts'
+import { type GroupRecord, hasPendingWork, NO_RECORD, recordOf } from './records.ts'
 import { Replica } from './replica.ts'
 import {
-  asRemoved,
-  findEnd,
   findInvitation,
-  findUnconfirmed,
-  type GroupRecord,
-  identityOf,
+  findNews,
+  hasEnded,
   isBlank,
-  NO_RECORD,
+  liveView,
   type Report,
-  type Survey,
+  reportedPeers,
 } from './reports.ts'
-import type { Requests } from './requests.ts'
+import type { Patience, Requests } from './requests.ts'
 
 /** How long a report waits for its replica to start, which shows the replica's members. */
-const START_WAIT_MS = 1_000
-/** A replica asks the other processes about its group after this many checks without a leader. */
-const FIRST_INQUIRY = 3
-const MAX_INQUIRY_INTERVAL = 64
-const MAX_INQUIRIES_PER_CHECK = 100
+const START_WAIT_MS = 500
 
 /** The replicas of a process. Keeps them consistent with what the other processes report. */
 export class Replicas<Group extends HostedGroup> {
@@ -39,8 +34,8 @@ export class Replicas<Group extends HostedGroup> {
   readonly #ended = new Map<string, GroupRecord>()
   /** The names for which the host has warned that it cannot join. */
   readonly #warned = new Set<string>()
-  /** For each replica that must ask around, the number of checks so far, and that of its next inquiry. */
-  readonly #inquiries = new Map<Replica<Group>, { checks: number; due: number }>()
+  /** The calls in progress that would start a group, by name. */
+  readonly #claims = new Map<string, readonly string[]>()
 
   constructor(context: HostContext<Group>, requests: Requests, entries: readonly CatalogEntry[]) {
     this.#context = context
@@ -48,7 +43,7 @@ export class Replicas<Group extends HostedGroup> {
     for (const entry of entries) {
       const { name, hasStorage } = entry
       const record = recordOf(entry)
-      if (hasStorage || record.isDeleting)
+      if (hasStorage || hasPendingWork(record))
         this.#replicas.set(name, new Replica(context, name, record, hasStorage))
       else this.#ended.set(name, record)
     }
@@ -73,16 +68,15 @@ export class Replicas<Group extends HostedGroup> {
     try {
       return await replica.change(() => work(replica))
     } finally {
-      this.#forgetIfEnded(replica)
+      this.forgetIfEnded(replica)
     }
   }
 
-  #forgetIfEnded(replica: Replica<Group>): void {
+  forgetIfEnded(replica: Replica<Group>): void {
     const { name, record, hasStorage, isChanging } = replica
-    if (hasStorage || isChanging || record.isDeleting || this.#replicas.get(name) !== replica)
+    if (hasStorage || isChanging || hasPendingWork(record) || this.#replicas.get(name) !== replica)
       return
     this.#replicas.delete(name)
-    this.#inquiries.delete(replica)
     if (record !== NO_RECORD) this.#ended.set(name, record)
   }
 
@@ -91,7 +85,8 @@ export class Replicas<Group extends HostedGroup> {
   }
 
   reportOn(name: string): Report {
-    return { ...this.#recordOf(name), replica: this.#replicas.get(name)?.state ?? null }
+    const report = this.#replicas.get(name)?.report ?? { ...this.#recordOf(name), replica: null }
+    return { ...report, claims: this.#claims.get(name) }
   }
 
   isWithoutHost(process: NodeId): boolean {
@@ -109,63 +104,140 @@ export class Replicas<Group extends HostedGroup> {
     )
   }
 
+  /** Shows a call in this process's reports until it is disposed (see `checkClaims`). */
+  claim(name: string, claim: string): Disposable {
+    this.#claims.set(name, [...(this.#claims.get(name) ?? []), claim])
+    return {
+      [Symbol.dispose]: () => {
+        const claims = this.#claims.get(name) ?? []
+        if (claims.length > 1) this.#claims.set(name, claims.toSpliced(claims.indexOf(claim), 1))
+        else this.#claims.delete(name)
+      },
+    }
+  }
+
+  /** Completes interrupted recoveries, and marks every replica if the directory may be an old copy. */
+  async prepare(): Promise<void> {
+    const prepare = async (replica: Replica<Group>): Promise<void> => {
+      // The replica reports the failure and retries, but that would clear a later mark.
+      await replica.settleRecovery().catch((error: unknown) => {
+        if (this.#context.allowRollback) throw error
+      })
+      if (this.#context.allowRollback && replica.isLive && replica.record.isRolledBack !== true)
+        await replica.save({ ...replica.record, isRolledBack: true })
+    }
+    await Promise.all(Array.from(this.#replicas.values(), prepare))
+  }
+
   /** Exchanges reports with a process. Resolves with its report, or null if it does not reply. */
-  async exchange(name: string, process: NodeId): Promise<Report | null> {
-    const report = await this.#requests.call(process, 'exchange', name, this.reportOn(name))
+  async exchange(name: string, process: NodeId, patience?: Patience): Promise<Report | null> {
+    const own = this.reportOn(name)
+    const report = await this.#requests.call(process, 'exchange', [name, own], patience)
     if (report !== null) await this.accept(name, report)
     return report
   }
 
   /** Exchanges reports with all other processes. The result also has this process's report. */
-  async survey(name: string): Promise<Survey> {
+  async poll(name: string, patience?: Patience): Promise<Poll> {
     const others = this.#context.peers().filter(({ id }) => id !== this.#context.id)
-    const reports = others.map(async ({ id }) => [id, await this.exchange(name, id)] as const)
+    const reports = others.map(
+      async ({ id }) => [id, await this.exchange(name, id, patience)] as const,
+    )
     return new Map(await Promise.all(reports)).set(this.#context.id, this.reportOn(name))
+  }
+
+  /** Like `poll`, but also records the deletions that a majority has confirmed. */
+  async announce(name: string, patience?: Patience): Promise<Poll> {
+    if (this.#replicas.get(name)?.isStopped) await this.change(name, (replica) => replica.readLog())
+    const poll = await this.poll(name, patience)
+    await this.change(name, async (replica) => {
+      const { record } = replica
+      const deleted = record.deleted.map((tombstone) =>
+        tombstone.isPending === true && findUnconfirmed(tombstone, poll) === null
+          ? { ...latestView(tombstone, poll), isPending: undefined }
+          : tombstone,
+      )
+      if (deleted.some((tombstone, at) => tombstone !== record.deleted[at]))
+        await replica.save({ ...record, deleted })
+      await replica.readLog()
+    })
+    return poll
   }
 
   /** Deletes or creates the replica if another process's report requires that. */
   async accept(name: string, report: Report): Promise<void> {
-    const { id } = this.#context
     // A restore takes long, and the sender must learn in the meantime that the name is in use.
     if (this.#recordOf(name).state === 'importing') return
     await this.#awaitStart(name)
-    await this.change(name, async (replica) => {
-      const end = findEnd(id, replica, report)
-      if (end !== null) await replica.discard(end)
-      const { record, isLive } = replica
+    const isCreated = await this.change(name, async (replica) => {
+      await this.#applyNews(replica, report)
       // The sender cannot join, so this replica's creation may need a repair.
-      const inquiry = this.#inquiries.get(replica)
-      if (inquiry && isBlank(replica.state) && hasEnded(report, record.generation))
-        inquiry.due = Math.min(inquiry.due, inquiry.checks + FIRST_INQUIRY)
-      const generation = findInvitation(id, record, report)
-      if (generation < 0 || report.replica === null) return
-      if (isLive && generation <= record.generation) return
-      // A blank sender may still start again with a later generation: see `findCreationRepair`.
-      if (!isLive && generation <= record.generation && isBlank(report.replica)) return
-      if (isLive || generation <= record.generation) return this.#warnOfObstacle(replica)
-      const { peers, isInitial, identity } = report.replica
-      await replica.create(
-        {
-          generation,
-          state: 'live',
-          identity,
-          predatesHost: report.predatesHost,
-        },
-        [report],
-      )
-      const isBootstrapping = isInitial && identity.cluster === null
-      replica.start(
-        isBootstrapping ? { membership: bootstrapMembership(peers) } : { contacts: peers },
-      )
+      replica.hasNews ||= isBlank(replica.state) && hasEnded(report, replica.record.generation)
+      return await this.#joinIfInvited(replica, report)
     })
-    await this.#awaitStart(name)
+    if (isCreated) await this.#awaitStart(name)
+  }
+
+  async #applyNews(replica: Replica<Group>, report: Report): Promise<void> {
+    const find = (): GroupRecord | null =>
+      findNews(this.#context.id, replica.record, replica.report, report)
+    // Each tombstone is news at most once, and so is the rest of the report.
+    for (let left = report.deleted.length + 1; left > 0; left--) {
+      await replica.readLog()
+      const news = find()
+      if (news === null) return
+      if (news.state !== 'gone') await replica.save(news)
+      else {
+        // The record must have the replica's final view.
+        await replica.stopForDeletion()
+        const final = find()
+        await replica.discard(final?.state === 'gone' ? final : news)
+      }
+    }
+    await replica.readLog()
+  }
+
+  async #joinIfInvited(replica: Replica<Group>, report: Report): Promise<boolean> {
+    const { id, allowRollback, awaitedPeers } = this.#context
+    const { record, isLive, view } = replica
+    const generation = findInvitation(id, record, report)
+    const identity = liveView(report)
+    if (generation < 0 || identity === undefined) return false
+    if (isLive && generation <= record.generation && (!view || isSameGroup(view, identity)))
+      return false
+    if (record.isRolledBack || (isLive && view && isSuperseded(identity, view))) return false
+    if (isLive || generation <= record.generation) {
+      // A sender without entries may still start again with a later generation: see `findCreationRepair`.
+      if (identity.cluster !== null || generation > record.generation) this.#warnOfObstacle(replica)
+      return false
+    }
+    const peers = reportedPeers(report)
+    const isFounder = identity.cluster === null && (report.replica?.isInitial ?? true)
+    const isBeingCreated =
+      isFounder &&
+      report.claims !== undefined &&
+      !identity.voters.some((voter) => awaitedPeers().includes(processOf(voter)))
+    // A new member starts as a learner, so an old copy may have forgotten a voter's replica.
+    const wasVoter = !isBeingCreated && identity.voters.includes(formatReplicaId(id, generation))
+    const fields = {
+      generation,
+      state: 'live',
+      identity,
+      founders: isFounder ? peers : undefined,
+      joinedTerm: identity.term,
+      isRolledBack: (allowRollback && wasVoter) || undefined,
+      predatesHost: report.predatesHost,
+    } as const
+    await replica.create(fields, [report])
+    replica.start(peers)
+    return true
   }
 
   #warnOfObstacle({ name, isLive }: Replica<Group>): void {
     if (this.#warned.has(name)) return
     this.#warned.add(name)
     const obstacle = isLive
-      ? 'it has a replica of an earlier group of this name. If that group is obsolete, delete it here'
+      ? 'it has a replica of another group of this name. If that group is obsolete, delete it here'
       : 'an earlier group of this name has used the same node id here. Call move with this process as to'
     this.#context.warn(
       inGroup(name, `this process is a member, but cannot join, because ${obstacle}`),
@@ -181,16 +253,19 @@ export class Replicas<Group extends HostedGroup> {
     await Promise.race([starting, sleep(shared.environment, START_WAIT_MS, waiting.signal)])
   }
 
-  /** Handles a Raft message for a replica that is not running. */
+  /** Handles a Raft message for a replica that is not running, or has not admitted it. */
   noteContact({ name, from, generation, mayCreate, hadEntries }: Contact): void {
-    const { shared, spawn, onRollback } = this.#context
+    const { shared, spawn, onRollback, allowRollback } = this.#context
     const replica = this.#replicas.get(name)
     const record = this.#recordOf(name)
     if (replica?.isLive && generation === record.generation) {
-      if (replica.failure === null) shared.pacer.add(name, () => replica.resume(), true)
-    } else if (hadEntries && generation > record.generation && !replica?.isChanging)
+      if (replica.member !== null) spawn(name, this.exchange(name, from))
+      else if (!replica.isStopped) shared.pacer.add(name, () => replica.resume(), true)
+      return
+    }
+    if (replica?.isChanging) return
+    if (hadEntries && generation > record.generation && !allowRollback)
       onRollback(inGroup(name, 'its leader has replicated entries to it, but it has no replica'))
-    else if (replica?.isChanging) return
     else if (!this.#requests.isWithoutHost(from)) spawn(name, this.exchange(name, from))
     // Without a host, the sender cannot check this directory, so its message must rule out earlier votes.
     else if (mayCreate && generation === 0) spawn(name, this.#join(name))
@@ -203,87 +278,4 @@ export class Replicas<Group extends HostedGroup> {
       replica.start()
     })
   }
-
-  /**
-   * Called at regular intervals. A replica without a leader asks every process whether it was removed or
-   * its group was deleted, because its former members may all have left. An unconfirmed deletion is
-   * announced in the same way.
-   */
-  check(): void {
-    const { spawn } = this.#context
-    let inquiries = 0
-    for (const replica of this.#replicas.values()) {
-      const { name, isLive, failure, member, record } = replica
-      if (replica.hasOutdatedRecord && !replica.isChanging)
-        spawn(
-          name,
-          replica.change(() => replica.saveIdentity()),
-        )
-      if (!(isLive ? failure !== null || member?.raft.leader === null : record.isDeleting)) {
-        this.#inquiries.delete(replica)
-        this.#forgetIfEnded(replica)
-        continue
-      }
-      const wait = this.#inquiries.get(replica) ?? { checks: 0, due: FIRST_INQUIRY }
-      this.#inquiries.set(replica, wait)
-      if (++wait.checks < wait.due || inquiries++ >= MAX_INQUIRIES_PER_CHECK) continue
-      wait.due = wait.checks + Math.min(wait.checks, MAX_INQUIRY_INTERVAL)
-      spawn(name, this.#inquire(name))
-    }
-  }
-
-  async #inquire(name: string): Promise<void> {
-    const survey = await this.announce(name)
-    await this.change(name, (replica) => this.#repairCreation(replica, survey))
-  }
-
-  async #repairCreation(replica: Replica<Group>, survey: Survey): Promise<void> {
-    const { name, state, record } = replica
-    const repair = state && findCreationRepair(replica.id, state, survey)
-    if (state === null || repair === null) return
-    const warn = (why: string): void =>
-      this.#context.warn(
-        inGroup(name, `an earlier create on this process had no effect, because ${why}`),
-      )
-    if (repair.type === 'abandon') {
-      await replica.discard(asRemoved(record))
-      return warn(`another group of this name exists on ${repair.existsOn}`)
-    }
-    const { generation } = repair
-    const rename = (id: NodeId): NodeId => formatReplicaId(processOf(id), generation)
-    const membership = bootstrapMembership(
-      state.peers.map((peer) => ({ ...peer, id: rename(peer.id) })),
-    )
-    this.checkGenerations(membership.voters)
-    await replica.discard(asRemoved(record))
-    if (replica.hasStorage) return warn('its replica could not be replaced. Call create again')
-    const identity = identityOf(rename(replica.id), membership, { cluster: null, term: 0 })
-    await replica.create({ generation, state: 'live', identity }, survey.values())
-    replica.start({ membership })
-  }
-
-  /** Like `survey`, but also records that a majority has confirmed a deletion. */
-  async announce(name: string): Promise<Survey> {
-    const survey = await this.survey(name)
-    await this.change(name, async (replica) => {
-      const { record } = replica
-      const group = record.isDeleting ? record.deleted.at(-1) : undefined
-      if (group && findUnconfirmed(group, survey) === null)
-        await replica.save({ ...record, isDeleting: false })
-    })
-    return survey
-  }
-}
-
-/** A group that was created or deleted without a host has no record, and generation 0. */
-function recordOf({ record, hasStorage }: CatalogEntry): GroupRecord {
-  const stored = JSON.parse(record ?? '{}') as Partial<GroupRecord>
-  const known: GroupRecord = {
-    generation: 0,
-    state: 'live',
-    deleted: [],
-    predatesHost: record === null,
-    ...stored,
-  }
-  return hasStorage ? known : { ...known, state: 'gone' }
 }

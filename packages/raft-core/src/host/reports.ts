@@ -3,42 +3,15 @@
  * deleted, only because of such a report or a call of the application. Raft messages only prompt hosts
  * to exchange reports, so a delayed message can neither destroy a replica nor bring one back.
  */
-import { formatReplicaId, parseReplicaId, processOf } from '../groups/replica-id.ts'
-import { RECOVERY_TERM_STEP } from '../node/recover-cluster.ts'
-import type { ClusterId, Membership, NodeId, Peer, Position, Term } from '../types.ts'
-
-/** Distinguishes the groups that have had the same name. */
-export interface Identity {
-  /** Null until the replica knows that the cluster id is committed. */
-  readonly cluster: ClusterId | null
-  /** The current and the removed members. */
-  readonly replicas: readonly NodeId[]
-  readonly voters: readonly NodeId[]
-  /** The term of the last log entry. */
-  readonly term: Term
-}
-
-/** What a process remembers about a name, even after it has deleted its replica. */
-export interface GroupRecord {
-  /** The generation of the latest replica, or -1 if there was none. No earlier one can return. */
-  readonly generation: number
-  /** `importing` while a backup is restored. The data of such a replica is incomplete. */
-  readonly state: 'live' | 'importing' | 'gone'
-  /** The group of a live replica, for when it cannot start. Unknown until a host has run the replica. */
-  readonly identity?: Identity | undefined
-  /** True if the group was created without a host, so that its members may have no marks of each other. */
-  readonly predatesHost?: boolean | undefined
-  /** True until a majority has confirmed the latest deletion, which was requested on this process. */
-  readonly isDeleting?: boolean | undefined
-  /** The group from which the latest replica was removed, and which may still exist elsewhere. */
-  readonly left?: Identity | undefined
-  /** The latest groups of this name that were deleted. */
-  readonly deleted: readonly Identity[]
-}
+import { formatReplicaId } from '../groups/replica-id.ts'
+import type { NodeId, Peer, Position, Term } from '../types.ts'
+import { isSameGroup, isSuperseded } from './identity.ts'
+import { asDeleted, asRemoved, type GroupRecord, isDeletedIn, withTombstone } from './records.ts'
+import { generationAmong, isAhead, type View } from './view.ts'
 
 /** The state of a replica's node. */
 export interface ReplicaState {
-  readonly identity: Identity
+  readonly identity: View
   /** Empty if the replica has not received its first entry. */
   readonly peers: readonly Peer[]
   /** Only the committed removals. */
@@ -47,15 +20,18 @@ export interface ReplicaState {
   readonly isInitial: boolean
   readonly leader: NodeId | null
   readonly last: Position
+  /** The term of the last committed entry. */
+  readonly commitTerm?: Term | undefined
 }
 
 export interface Report extends GroupRecord {
   /** Null unless the replica is running. */
   readonly replica: ReplicaState | null
+  /** Set if the replica has failed or is rolled back. `identity` then describes a readable log. */
+  readonly log?: 'readable' | 'corrupt' | undefined
+  /** The calls in progress on that process that would start a group. */
+  readonly claims?: readonly string[] | undefined
 }
-
-/** The reports of the processes in `peers`. Null if a process has not replied. */
-export type Survey = ReadonlyMap<NodeId, Report | null>
 
 export function hasMembers(state: ReplicaState | null | undefined): state is ReplicaState {
   return (state?.peers.length ?? 0) > 0
@@ -66,124 +42,91 @@ export function isBlank(state: ReplicaState | null): boolean {
   return state !== null && state.last.index <= 1
 }
 
-export const NO_RECORD: GroupRecord = { generation: -1, state: 'gone', deleted: [] }
-const MAX_DELETED = 8
-
-/**
- * Whether what is known about `other` also concerns `own`. A recovery keeps the cluster id, but starts a
- * new group as far as its old members are concerned.
- */
-export function isSameGroup(own: Identity, other: Identity): boolean {
-  if (own.term - other.term >= RECOVERY_TERM_STEP / 2) return false
-  // Without a cluster id, `own` is an early view, and a group's list of members only grows.
-  if (own.cluster === null) return contains(other, own)
-  return other.cluster === null
-    ? contains(own, other) && contains(other, own)
-    : own.cluster === other.cluster
+/** Returns the group of the reported replica, whether or not it is running. */
+export function liveView(report: Report | null | undefined): View | undefined {
+  if (report?.state !== 'live') return undefined
+  const { replica, identity } = report
+  // Release 0.8 sends the index only here.
+  return replica === null ? identity : { index: replica.last.index, ...replica.identity }
 }
 
-function contains(a: Identity, b: Identity): boolean {
-  return b.replicas.every((id) => a.replicas.includes(id))
+export function allViews(report: Report | null): readonly View[] {
+  return [liveView(report), report?.left, ...(report?.deleted ?? [])].flatMap((view) => view ?? [])
 }
 
-export function identityOf(
-  self: NodeId,
-  { peers, removed, voters }: Membership,
-  { cluster, term }: Pick<Identity, 'cluster' | 'term'>,
-): Identity {
-  const replicas = [...new Set([self, ...[...peers, ...removed].map(({ id }) => id)])]
-  return { cluster, replicas, voters, term }
-}
-
-/** Returns the highest generation that `process` has among `ids`, or -1. */
-export function generationAmong(ids: readonly NodeId[], process?: NodeId): number {
-  const replicas = ids.map(parseReplicaId).filter((id) => (process ?? id.process) === id.process)
-  return Math.max(-1, ...replicas.map(({ generation }) => generation))
-}
-
-export function withDeleted(record: GroupRecord, identity: Identity, process: NodeId): GroupRecord {
-  const generation = Math.max(record.generation, generationAmong(identity.replicas, process))
-  const others = record.deleted.filter((other) => !isSameGroup(other, identity))
-  return { generation, state: 'gone', deleted: [...others, identity].slice(-MAX_DELETED) }
+/** Whether the reporting process can never run a replica of this generation again. */
+export function hasEnded(report: Report | null | undefined, generation: number): boolean {
+  if (!report) return false
+  return report.state === 'gone' ? report.generation >= generation : report.generation > generation
 }
 
 /**
- * A new replica inherits the deletions that its sources know. Otherwise, it could invite a process that
- * has missed one of them, without being able to tell it that its old replica is obsolete.
+ * Returns the record with which `process` must replace its own after it has received `report`, or null if
+ * there is nothing new. `own` is its own report. The replica ends if the result's state is `gone`.
  */
-export function mergeDeleted(
-  record: GroupRecord,
-  reports: Iterable<Report | null>,
-): readonly Identity[] {
-  const deleted = [...record.deleted]
-  for (const identity of [...reports].flatMap((report) => report?.deleted ?? []))
-    if (!deleted.some((known) => isSameGroup(identity, known))) deleted.push(identity)
-  return deleted.slice(-MAX_DELETED)
-}
-
-/**
- * Whether the reported group may have existed at the same time as the `deleted` group. A group that was
- * created after the deletion normally inherits its record.
- */
-export function mayDuplicate(report: Report, deleted: Identity | undefined): boolean {
-  if (deleted === undefined) return false
-  const mayHaveForgotten =
-    report.deleted.length >= MAX_DELETED && report.generation > generationAmong(deleted.replicas)
-  return !mayHaveForgotten && !report.deleted.some((known) => isSameGroup(deleted, known))
-}
-
-/** Returns the voters of a deleted group whose confirmation is missing, unless they are a minority. */
-export function findUnconfirmed(group: Identity, reports: Survey): readonly NodeId[] | null {
-  const missing = awaitedVoters(group, reports)
-  return 2 * missing.length < group.voters.length ? null : missing
-}
-
-/** A process that is no longer in `peers` will not return, and is not awaited. */
-export function awaitedVoters(group: Identity, reports: Survey): readonly NodeId[] {
-  const hasDeleted = (report: Report | null | undefined): boolean =>
-    report?.deleted.some((identity) => isSameGroup(group, identity)) ?? false
-  const voters = group.voters.map(processOf)
-  return voters.filter((process) => reports.has(process) && !hasDeleted(reports.get(process)))
-}
-
-interface OwnReplica {
-  readonly record: GroupRecord
-  /** Describes a live replica, if possible. */
-  readonly identity: Identity | undefined
-  readonly state: ReplicaState | null
-}
-
-/**
- * Returns the record with which `process` must replace its own, because its replica was removed or the
- * group was deleted. Returns null if there is nothing new.
- */
-export function findEnd(
+export function findNews(
   process: NodeId,
-  { record, identity: own, state }: OwnReplica,
+  record: GroupRecord,
+  own: Report,
   report: Report,
 ): GroupRecord | null {
-  const { deleted, replica } = report
+  const view = liveView(own)
   const isLive = record.state !== 'gone'
   // A blank replica yields to a later generation, of which `create` may not have been able to learn.
-  const isReplaceable = !isLive || isBlank(state)
-  const known = isLive ? own : record.left
-  // A member that has never started also records the deletion, so that it cannot be invited later.
-  const deletion = deleted.find(
-    (identity) =>
-      (known !== undefined && isSameGroup(known, identity)) ||
-      (isReplaceable && generationAmong(identity.replicas, process) > record.generation),
-  )
-  if (deletion !== undefined) return withDeleted(record, deletion, process)
-  if (!isLive || replica === null) return null
+  const isReplaceable = !isLive || isBlank(own.replica)
+  for (const tombstone of report.deleted) {
+    const known = [view, record.left].find((each) => each && isSameGroup(each, tombstone))
+    // The tombstone keeps the later view, from which the sender learns of a membership change.
+    const latest = known && isAhead(known, tombstone) ? { ...tombstone, ...known } : tombstone
+    const named = generationAmong(tombstone.replicas, process)
+    // A member that has never started also records the deletion, so that it cannot be added later.
+    if (
+      (view && view === known) ||
+      (!isLive && known) ||
+      (isReplaceable && named > record.generation)
+    )
+      return asDeleted(record, latest, process)
+    const isAwaited = tombstone.isPending === true && named >= 0 && !isDeletedIn(record, tombstone)
+    if (known || isAwaited) return withTombstone(record, latest)
+  }
+  if (!isLive) return null
+  const successor = view && successorsIn(report, record).find((other) => isSuperseded(view, other))
+  if (successor) return asRemoved(record, isDeletedIn(report, successor) ? undefined : successor)
   if (isReplaceable && findInvitation(process, record, report) > record.generation)
     return asRemoved(record)
-  if (own !== undefined && !isSameGroup(own, replica.identity)) return null
-  const isRemoved = replica.removed.includes(formatReplicaId(process, record.generation))
-  return isRemoved ? asRemoved(record, replica.identity) : null
+  const { replica } = report
+  if (replica === null || (view !== undefined && !isSameGroup(view, replica.identity))) return null
+  const self = formatReplicaId(process, record.generation)
+  // A committed entry of a later term shows that the entry which added this replica was overwritten.
+  const addedTerm = Math.max(view?.term ?? Infinity, record.joinedTerm ?? 0)
+  const isOrphan =
+    !replica.identity.replicas.includes(self) && (replica.commitTerm ?? 0) > addedTerm
+  if (isOrphan || replica.removed.includes(self)) return asRemoved(record, replica.identity)
+  return view === undefined ? null : findDetails(record, view, replica.identity)
 }
 
-export function asRemoved({ generation, deleted }: GroupRecord, left?: Identity): GroupRecord {
-  return { generation, state: 'gone', left, deleted }
+/**
+ * After a rollback, no copy may have the data of a recovered group, or its state may be unusable. An old
+ * copy therefore yields only once that group has a leader, or was deleted.
+ */
+function successorsIn(report: Report, { isRolledBack }: GroupRecord): readonly View[] {
+  if (isRolledBack !== true) return allViews(report)
+  const { replica, deleted } = report
+  return replica === null || replica.leader === null ? deleted : [replica.identity, ...deleted]
+}
+
+/** Completes a view from another replica of the same group. Release 0.8 does not store the `id`. */
+function findDetails(record: GroupRecord, own: View, other: View): GroupRecord | null {
+  if (other.cluster === null) return null
+  const learnsId = own.id === undefined && other.id !== undefined && isSameGroup(other, own)
+  if (own.cluster !== null && !learnsId) return null
+  const { id, ancestors } = learnsId ? other : own
+  return { ...record, identity: { ...own, id, ancestors, cluster: other.cluster } }
+}
+
+/** Returns the members that the reported replica knows. */
+export function reportedPeers({ replica, founders = [], isRolledBack }: Report): readonly Peer[] {
+  return isRolledBack === true ? [] : (replica?.peers ?? founders)
 }
 
 /**
@@ -191,18 +134,20 @@ export function asRemoved({ generation, deleted }: GroupRecord, left?: Identity)
  * the report must not create a replica.
  */
 export function findInvitation(process: NodeId, record: GroupRecord, report: Report): number {
-  const { replica, predatesHost } = report
-  if (replica === null) return -1
-  const { identity, peers, leader } = replica
+  const view = liveView(report)
+  if (view === undefined || isDeletedIn(record, view)) return -1
   const generation = generationAmong(
-    peers.map(({ id }) => id),
+    reportedPeers(report).map(({ id }) => id),
     process,
   )
-  if (record.deleted.some((other) => isSameGroup(identity, other))) return -1
-  const hasLeft = record.left !== undefined && isSameGroup(identity, record.left)
-  if (hasLeft && generation <= record.generation) return -1
+  const { left } = record
+  if (
+    left &&
+    (isSuperseded(view, left) || (isSameGroup(view, left) && generation <= record.generation))
+  )
+    return -1
   // Without marks, this process may have voted before, and lost its directory. It must then not help
   // to elect a leader that lacks its entries.
-  const mayHaveVoted = predatesHost === true && generation === 0 && identity.cluster !== null
-  return mayHaveVoted && leader === null ? -1 : generation
+  const mayHaveVoted = report.predatesHost === true && generation === 0 && view.cluster !== null
+  return mayHaveVoted && (report.replica?.leader ?? null) === null ? -1 : generation
 }

@@ -6,10 +6,13 @@ import { encodeRecord, Kind } from '../groups/records.ts'
 import type { NodeId } from '../types.ts'
 import type { Move } from './contract.ts'
 import type { Report } from './reports.ts'
+import type { View } from './view.ts'
 
 export interface MoveRequest extends Move {
   /** The caller repeats a request with the same id until it has the outcome. */
   readonly id: number
+  /** The group to move. Release 0.8 neither sends nor checks it. */
+  readonly group?: View
 }
 
 export type MoveReply =
@@ -22,6 +25,8 @@ export interface Calls {
   /** The receiver acts on the sender's report, and replies with its own. */
   exchange(name: string, report: Report): Promise<Report | null>
   move(name: string, request: MoveRequest): Promise<MoveReply>
+  /** A move with `members`, which release 0.8 would take for an empty one. */
+  setMembers(name: string, request: MoveRequest): Promise<MoveReply>
 }
 
 type Call = keyof Calls
@@ -30,10 +35,18 @@ type Body =
   | { readonly id: number; readonly result: unknown }
 
 const TIMEOUT_MS = 2_000
-/** A call is also given up as soon as its process counts as lost. */
-const CHECK_MS = 250
+/** A call is sent again after this time, doubling, because a transport drops messages while it connects. */
+const RESEND_MS = 50
+const MAX_RESEND_MS = 400
+/** How long a brief call waits for a process that has missed all heartbeats for `TIMEOUT_MS`. */
+const BRIEF_MS = 250
 /** Further incoming calls are dropped, and their callers retry. */
 const MAX_SERVED = 10_000
+
+export interface Patience {
+  /** Gives up early on a process that has been silent for a while. Default false. */
+  readonly isBrief?: boolean
+}
 
 /** Sends calls to other hosts as JSON, and serves theirs. */
 export class Requests {
@@ -41,7 +54,8 @@ export class Requests {
   readonly #calls: Calls
   readonly #onError: (name: string, error: unknown) => void
   readonly #pending = new Map<number, (result: unknown) => void>()
-  #served = 0
+  /** The calls in progress, whose repetitions are ignored. */
+  readonly #served = new Set<string>()
   #lastId: number
 
   constructor(shared: SharedState, calls: Calls, onError: (name: string, error: unknown) => void) {
@@ -56,28 +70,28 @@ export class Requests {
   call<Name extends Call>(
     to: NodeId,
     call: Name,
-    ...[name, argument]: Parameters<Calls[Name]>
+    [name, argument]: Parameters<Calls[Name]>,
+    { isBrief = false }: Patience = {},
   ): Promise<Awaited<ReturnType<Calls[Name]>> | null> {
     const id = ++this.#lastId
-    // A process that counts as lost may just have returned, so it gets one interval to reply.
-    if (this.isWithoutHost(to) || !this.#send(to, name, { id, call, argument: argument as never }))
-      return Promise.resolve(null)
+    const body = { id, call, argument: argument as never }
     return new Promise((resolve) => {
-      let stopTimer: () => void
+      let stopTimer = (): void => {}
       const finish = (result: unknown): void => {
         stopTimer()
         this.#pending.delete(id)
         resolve(result as never)
       }
-      const check = (waitedMs: number): void => {
-        const isLost = this.#shared.links.get(to)?.monitor.isLost() ?? true
-        if (waitedMs >= TIMEOUT_MS || (waitedMs > 0 && (isLost || this.isWithoutHost(to))))
-          finish(null)
-        else
-          stopTimer = runAfter(this.#shared.environment, CHECK_MS, () => check(waitedMs + CHECK_MS))
+      const attempt = (waitedMs: number): void => {
+        const isSilent = isBrief && this.#shared.links.get(to)?.monitor.isSilent(TIMEOUT_MS)
+        const leftMs = (isSilent ? BRIEF_MS : TIMEOUT_MS) - waitedMs
+        if (leftMs <= 0 || this.isWithoutHost(to) || !this.#send(to, name, body))
+          return finish(null)
+        const delayMs = Math.min(waitedMs + RESEND_MS, MAX_RESEND_MS, leftMs)
+        stopTimer = runAfter(this.#shared.environment, delayMs, () => attempt(waitedMs + delayMs))
       }
       this.#pending.set(id, finish)
-      check(0)
+      attempt(0)
     })
   }
 
@@ -93,12 +107,13 @@ export class Requests {
     const body = parse(bytes)
     if ('result' in body) return this.#pending.get(body.id)?.(body.result)
     const isKnown = typeof body.call === 'string' && Object.hasOwn(this.#calls, body.call)
-    if (!isKnown || this.#served >= MAX_SERVED) return
-    this.#served += 1
+    const key = JSON.stringify([from, body.id])
+    if (!isKnown || this.#served.has(key) || this.#served.size >= MAX_SERVED) return
+    this.#served.add(key)
     this.#calls[body.call](name, body.argument)
       .then((result) => this.#send(from, name, { id: body.id, result }))
       .catch((error: unknown) => this.#onError(name, error))
-      .finally(() => (this.#served -= 1))
+      .finally(() => this.#served.delete(key))
   }
 
   close(): void {

@@ -19,6 +19,8 @@ interface ProcessRecord {
   /** The latest runs, oldest first, each with the number of writes at its start. */
   readonly runs: readonly Mark[]
   readonly peers: readonly (readonly [NodeId, Mark])[]
+  /** The marks beyond this directory that `allowRollback` has accepted. A peer may send one again. */
+  readonly accepted?: readonly (readonly [NodeId, Mark])[]
   /** The evidence of a rollback. It is stored, because the witness may be down at the next start. */
   readonly rollback?: string | undefined
 }
@@ -37,6 +39,9 @@ export class RollbackCheck {
   readonly #marks: Map<NodeId, Mark>
   /** The run of this process that each peer has named last, and that was found in the directory. */
   readonly #checked = new Map<NodeId, number>()
+  readonly #accepted: Map<NodeId, Mark>
+  /** The peers whose marks were checked in this run before the latest save. */
+  #settled = new Set<NodeId>()
   readonly #isAllowed: boolean
   readonly #id: NodeId
   /** A directory without groups has nothing to lose, and may just be a wrong location. It has no mark. */
@@ -50,7 +55,7 @@ export class RollbackCheck {
   ) {
     const { id, random, allowRollback } = options
     const stored = JSON.parse(record ?? '{}') as Partial<ProcessRecord>
-    const { runs = [], peers = [], rollback } = stored
+    const { runs = [], peers = [], accepted = [], rollback } = stored
     checkProcess(id, stored.id)
     const [hasGroups, writesAtStart] = [groups.length > 0, catalog.writes]
     this.#isUsed = () => hasGroups || catalog.writes > writesAtStart
@@ -60,6 +65,7 @@ export class RollbackCheck {
     this.#run = 1 + Math.floor(random * 2 ** 52) + catalog.writes
     this.#runs = [...runs, [this.#run, catalog.writes] as const].slice(-MAX_RUNS)
     this.#marks = new Map(peers)
+    this.#accepted = new Map(accepted)
     this.#isAllowed = allowRollback
     this.rollback = allowRollback ? undefined : rollback
   }
@@ -78,8 +84,11 @@ export class RollbackCheck {
     const theirs: Mark = [reader.u64(), reader.u64()]
     const ours: Mark = [reader.u64(), reader.u64()]
     const checkedRun = reader.u64()
-    if (!this.#reaches(ours))
+    if (!this.#reaches(ours) && String(this.#accepted.get(peer)) !== String(ours)) {
+      if (this.#isAllowed) this.#accepted.set(peer, ours)
       this.noteRollback(`${JSON.stringify(peer)} has seen writes that it lacks`)
+    }
+    this.isChanged ||= this.#isAllowed && !this.#settled.has(peer)
     if (this.rollback !== undefined) return
     this.#checked.set(peer, ours[0])
     // A peer's new run replaces the mark only after the peer has checked that mark.
@@ -102,9 +111,17 @@ export class RollbackCheck {
       id: this.#id,
       runs: this.#runs,
       peers: [...this.#marks],
+      accepted: [...this.#accepted],
       rollback: this.rollback,
     }
+    const checked = new Set(this.#checked.keys())
     await this.#catalog.saveProcess(JSON.stringify(record satisfies ProcessRecord))
+    this.#settled = checked
+  }
+
+  /** Whether a start without `allowRollback` would accept this peer's mark. */
+  isSettled(peer: NodeId): boolean {
+    return !this.#isAllowed || peer === this.#id || this.#settled.has(peer)
   }
 
   #reaches([run, writes]: Mark): boolean {

@@ -59,6 +59,13 @@ export interface RecoveryOptions {
    * commands, and the recovery can be repeated.
    */
   readonly firstCommands?: FirstCommands | undefined
+  /**
+   * Accepts a survivor whose own log has not added it yet, or has begun to remove it. The group host
+   * knows that no member has a more recent log.
+   *
+   * @internal
+   */
+  readonly acceptsNonMember?: boolean
 }
 
 /** The result of `recoverCluster`. */
@@ -161,10 +168,12 @@ function restoreProtocol(stored: Stored, id: NodeId): Raft {
   })
 }
 
-function check(survivor: Raft, { id, members, commitUncertain = false }: RecoveryOptions): void {
+function check(survivor: Raft, options: RecoveryOptions): void {
+  const { id, members, commitUncertain = false, acceptsNonMember = false } = options
   const { peers, removed } = survivor.membership
   if (peers.length === 0) refuse('the storage never belonged to a member of a cluster')
-  if (!peers.some((peer) => peer.id === id)) refuse(`${id} is not a member of the cluster`)
+  if (!acceptsNonMember && !peers.some((peer) => peer.id === id))
+    refuse(`${id} is not a member of the cluster`)
   if (!members.some((peer) => peer.id === id)) refuse(`members must contain ${id}`)
   const used = new Set([...peers, ...removed].map((peer) => peer.id))
   used.delete(id)
@@ -181,7 +190,8 @@ function check(survivor: Raft, { id, members, commitUncertain = false }: Recover
 
 function recoveredMembership(previous: Membership, members: readonly Peer[]): Membership {
   const founded = bootstrapMembership(members)
-  return { ...founded, removed: removedFrom(previous, new Set(founded.voters)) }
+  const voters = new Set(founded.voters)
+  return { ...founded, removed: removedFrom(previous, voters).filter(({ id }) => !voters.has(id)) }
 }
 
 function refuse(why: string): never {

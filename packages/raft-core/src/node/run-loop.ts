@@ -156,6 +156,7 @@ export class RunLoop<Result> {
         stopTimers: () => this.#setPaused(true),
         startTimers: () => this.#setPaused(false),
         readSnapshot: () => snapshots.read(),
+        stop: (cause) => this.lifetime.end({ cause }),
       }) ?? null
   }
 

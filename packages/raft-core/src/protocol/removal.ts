@@ -84,9 +84,10 @@ export function handleRemoved(raft: RaftState, message: Removed): void {
  * keeps running until it has transferred leadership (see `continueChange`).
  */
 export function detectRemoval(raft: RaftState): void {
-  const { oldest, oldestIndex } = raft.memberships
-  if (!names(oldest.peers, raft.id) && names(oldest.removed, raft.id))
-    markRemoved(raft, oldestIndex)
+  const { memberships, id } = raft
+  // A recovery can bring a removed node back, so no later membership may list it either.
+  if (names(memberships.oldest.removed, id) && memberships.addressOf(id) === null)
+    markRemoved(raft, memberships.oldestIndex)
 }
 
 function markRemoved(raft: RaftState, index: LogIndex): void {

@@ -232,6 +232,7 @@ describe('recover', () => {
     hosts.network.partition('b')
     await until(() => ['a', 'b'].every((id) => hosts.at(id).status().leaderless.length === 1))
     hosts.network.heal()
+    hosts.keepPeers('abf')
     await expect(hosts.at('b').recover('room')).rejects.toThrow(/a has a more recent log/)
     await hosts.at('a').recover('room', { firstCommands: async () => [text('bump')] })
     for (const to of 'bf') await hosts.at('a').move('room', { to })
@@ -247,9 +248,11 @@ describe('recover', () => {
     await hosts.stop('bcd')
     await hosts.start('a')
     await pass(3000)
+    hosts.keepPeers('a')
     await hosts.at('a').recover('room')
     await hosts.write('a', 'room', 'second')
     await hosts.start('b')
+    hosts.keepPeers('ab')
     await pass(15_000)
     expect(await hosts.read('a', 'room')).toEqual(['first', 'second'])
   })
@@ -265,6 +268,7 @@ describe('recover', () => {
         return { ...room, close: () => room.node.close().finally(() => steps.push('stop')) }
       },
     })
+    hosts.keepPeers('a')
     await hosts.at('a').recover('room', {
       async openState() {
         steps.push('open')

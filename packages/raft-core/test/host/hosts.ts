@@ -1,7 +1,11 @@
 /** Runs group hosts on in-memory directories, in virtual time. */
 import { onTestFinished } from 'vitest'
 import type { GroupDisk } from '../../src/contracts/group-catalog.ts'
-import { type GroupHost, type GroupHostOptions, startGroupHost } from '../../src/host/index.ts'
+import {
+  type GroupHostOptions,
+  type StartedGroupHost,
+  startGroupHost,
+} from '../../src/host/index.ts'
 import { type StartedNode, startNode } from '../../src/index.ts'
 import { Network, virtualTime } from '../groups/network.ts'
 import { Disk } from '../support/disk.ts'
@@ -81,7 +85,7 @@ export class Hosts {
   readonly network: Network = new Network()
   readonly directories: Map<string, Directory> = new Map()
   readonly warnings: string[] = []
-  readonly #hosts = new Map<string, GroupHost<Room>>()
+  readonly #hosts = new Map<string, StartedGroupHost<Room>>()
   readonly #ids: readonly string[]
 
   /** Starts a process for each letter. */
@@ -97,7 +101,7 @@ export class Hosts {
     onTestFinished(() => this.stop(ids.join('')))
   }
 
-  at(id: string): GroupHost<Room> {
+  at(id: string): StartedGroupHost<Room> {
     return this.#hosts.get(id)!
   }
 
@@ -105,7 +109,7 @@ export class Hosts {
     return this.directories.get(id) ?? this.directories.set(id, new Directory()).get(id)!
   }
 
-  async start(id: string, options: Options = {}): Promise<GroupHost<Room>> {
+  async start(id: string, options: Options = {}): Promise<StartedGroupHost<Room>> {
     const host = await startGroupHost({
       id,
       transport: this.network.transport(id),
@@ -122,6 +126,18 @@ export class Hosts {
 
   async stop(ids: string): Promise<void> {
     await Promise.all(ids.split('').map(async (id) => await this.#hosts.get(id)?.close()))
+  }
+
+  /** Makes these processes the only peers of each other, as an operator does after losing the others. */
+  keepPeers(ids: string): void {
+    for (const id of ids)
+      this.at(id).setPeers(Array.from(ids, (each) => ({ id: each, address: each })))
+  }
+
+  /** Partitions a process as soon as it has a tombstone, so that its deletion cannot be confirmed. */
+  interruptDeletion(id: string, name: string): void {
+    const isDeleting = () => this.directory(id).groups.get(name)?.record?.includes('isPending')
+    this.network.loses = ({ from, to }) => (from === id || to === id) && isDeleting() === true
   }
 
   async write(id: string, name: string, value: string): Promise<void> {

@@ -62,16 +62,15 @@ describe('create', () => {
     expect(await hosts.read('c', 'room')).toEqual(['right'])
   })
 
-  test('deleting one of two groups of a name keeps the other, and does not invite a retry', async () => {
+  test('deleting one of two groups of a name keeps the other, and warns of it', async () => {
     const hosts = await withRoom('abcd')
     hosts.network.partition('d')
     await hosts.at('d').create('room', ['d'])
     await hosts.write('d', 'room', 'duplicate')
     hosts.network.heal()
     await pass(2_000)
-    await expect(hosts.at('d').delete('room')).rejects.toMatchObject({
-      code: 'MEMBERSHIP_CHANGE_REFUSED',
-    })
+    await hosts.at('d').delete('room')
+    expect(hosts.warnings).toEqual([expect.stringMatching(/not deleted: \w+ \(on a, b, c\)/)])
     expect(hosts.storing('room')).toBe('abc')
   })
 
@@ -350,11 +349,14 @@ describe('delete', () => {
     expect(hosts.storing('room')).toBe('')
   })
 
-  test('has an unknown outcome without a majority, and completes later', async () => {
+  test('has an unknown outcome if it loses its majority, and completes later', async () => {
     const hosts = await withRoom('abc')
-    hosts.network.partition('a')
-    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
-    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    const { identity } = (await hosts.at('a').describe('room'))!
+    hosts.interruptDeletion('a', 'room')
+    for (const options of [{}, { identity }])
+      await expect(hosts.at('a').delete('room', options)).rejects.toMatchObject({
+        code: 'OUTCOME_UNKNOWN',
+      })
     await pass(10_000)
     hosts.network.heal()
     await until(() => hosts.storing('room') === '')
@@ -387,14 +389,14 @@ describe('delete', () => {
 
     test('keeps the other group when it is retried on any former member', async () => {
       const hosts = await withDuplicate()
-      hosts.network.partition('b')
+      hosts.interruptDeletion('b', 'room')
       await expect(hosts.at('b').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
       hosts.network.heal()
       await until(() => hosts.storing('room') === 'a')
       for (const id of 'bbc')
         await expect(hosts.at(id).delete('room')).rejects.toMatchObject({
           code: 'MEMBERSHIP_CHANGE_REFUSED',
-          message: expect.stringContaining('call delete on a'),
+          message: expect.stringContaining('(on a)'),
         })
       expect(await hosts.read('a', 'room')).toEqual(['first'])
       await hosts.at('a').delete('room')
@@ -403,7 +405,7 @@ describe('delete', () => {
 
     test('reports that a majority has not confirmed it', async () => {
       const hosts = await withDuplicate()
-      await hosts.stop('c')
+      hosts.interruptDeletion('b', 'room')
       await expect(hosts.at('b').delete('room')).rejects.toThrow('c did not confirm')
     })
   })
@@ -411,10 +413,10 @@ describe('delete', () => {
   test('does not take unresponsive processes for a missing group', async () => {
     const hosts = await withRoom('abcd')
     hosts.network.partition('d')
-    await expect(hosts.at('d').delete('room')).rejects.toThrow('it may exist on a')
+    await expect(hosts.at('d').delete('room')).rejects.toThrow('a and b and c did not respond')
   })
 
-  test('does not report the deletion of an earlier group as its own', async () => {
+  test('finds a later group of the name after a brief partition', async () => {
     const hosts = await withRoom('abcd')
     await hosts.at('d').delete('room')
     await hosts.at('a').create('room', ABC)
@@ -423,8 +425,7 @@ describe('delete', () => {
     const deleting = hosts.at('d').delete('room')
     await pass(100)
     hosts.network.heal()
-    await expect(deleting).rejects.toThrow('a runs another group of this name')
-    await hosts.at('d').delete('room')
+    await deleting
     expect(hosts.storing('room')).toBe('')
   })
 
@@ -434,7 +435,7 @@ describe('delete', () => {
     await hosts.stop('c')
     hosts.network.partition('c')
     await hosts.start('c', FAILING)
-    await expect(hosts.at('c').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+    await expect(hosts.at('c').delete('room')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
     await hosts.stop('c')
     hosts.network.heal()
     await hosts.at('a').delete('room')
@@ -466,7 +467,7 @@ describe('delete', () => {
     const hosts = await withRoom('abcd')
     await hosts.at('a').move('room', { from: 'a', to: 'd' })
     await pass(3000)
-    hosts.network.partition('a')
+    hosts.interruptDeletion('a', 'room')
     await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
     hosts.network.heal()
     await until(() => hosts.storing('room') === '')
@@ -480,7 +481,7 @@ describe('delete', () => {
     await hosts.start('c', {
       start: (options, name) => pass(5000).then(() => startRoom(options, name)),
     })
-    expect(await hosts.at('c').get('room')).toBeUndefined()
+    expect((await hosts.at('c').get('room'))?.node.id).toBe('c~1')
   })
 
   test('does not call a failing deleteState again before its delay has passed', async () => {
@@ -503,11 +504,14 @@ describe('delete', () => {
     expect(seen).toEqual([undefined])
   })
 
-  test('can be retried while a member is down', async () => {
+  test('can be retried with its identity while a member is down', async () => {
     const hosts = await withRoom('abc')
+    const { identity } = (await hosts.at('a').describe('room'))!
     await hosts.stop('c')
     await hosts.at('a').delete('room')
-    await expect(hosts.at('a').delete('room')).resolves.toBeUndefined()
+    await expect(hosts.at('b').delete('room', { identity })).resolves.toBeUndefined()
+    // Without it, c might have a later group.
+    await expect(hosts.at('a').delete('room')).rejects.toMatchObject({ code: 'UNAVAILABLE' })
   })
 
   test('retries deleteState, also after a restart', async () => {

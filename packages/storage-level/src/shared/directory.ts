@@ -182,6 +182,8 @@ export class SharedDirectory implements GroupCatalog {
     const known = this.#groups.get(name)
     if (known !== undefined && known.state in PURGED) await this.#purge()
     if (this.#isClosed) throw new RaftError('STOPPED', 'the shared storage was disposed')
+    // A group whose creation has failed is live only in memory.
+    if (known?.state === 'live') await known.saved
     if (known?.state === 'live')
       throw new RaftError(
         'WRONG_STORAGE',

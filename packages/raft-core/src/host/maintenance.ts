@@ -1,0 +1,84 @@
+/**
+ * The background work of a host. A replica without a leader polls all processes, because its group may have
+ * been deleted, or its former members may all have left. A pending deletion is announced in the same way.
+ */
+import type { HostContext } from './context.ts'
+import type { HostedGroup } from './contract.ts'
+import { repairCreation } from './create.ts'
+import type { Moves } from './moves.ts'
+import type { Operation } from './operation.ts'
+import { finishRebuild, planRebuild } from './rebuild.ts'
+import { hasPendingWork } from './records.ts'
+import type { Replica } from './replica.ts'
+import type { Replicas } from './replicas.ts'
+
+/** A replica polls after this many checks without a leader, and then at doubling intervals. */
+const FIRST_POLL = 3
+const MAX_POLL_INTERVAL = 64
+const MAX_POLLS_PER_CHECK = 100
+
+interface Schedule {
+  checks: number
+  due: number
+  isRunning: boolean
+}
+
+export class Maintenance<Group extends HostedGroup> {
+  readonly #context: HostContext<Group>
+  readonly #replicas: Replicas<Group>
+  readonly #moves: Moves<Group>
+  readonly #schedules = new WeakMap<Replica<Group>, Schedule>()
+  #lostPeers = 0
+
+  constructor(context: HostContext<Group>, replicas: Replicas<Group>, moves: Moves<Group>) {
+    this.#context = context
+    this.#replicas = replicas
+    this.#moves = moves
+  }
+
+  /** Called at regular intervals. */
+  check(): void {
+    const { spawn, shared } = this.#context
+    const lost = this.#context.peers().filter(({ id }) => shared.links.get(id)?.monitor.isLost())
+    const hasPeerReturned = lost.length < this.#lostPeers
+    this.#lostPeers = lost.length
+    let polls = 0
+    for (const replica of this.#replicas.values()) {
+      const { name, isLive, member, record, isStopped } = replica
+      if (replica.hasOutdatedRecord && !replica.isChanging)
+        spawn(
+          name,
+          replica.change(() => replica.saveView()),
+        )
+      const isLeaderless = isLive && (isStopped || member?.raft.leader === null)
+      if (!isLeaderless && !hasPendingWork(record)) {
+        this.#schedules.delete(replica)
+        this.#replicas.forgetIfEnded(replica)
+        continue
+      }
+      const first = record.isRolledBack || record.rebuild ? 1 : FIRST_POLL
+      const schedule = this.#schedules.get(replica) ?? { checks: 0, due: first, isRunning: false }
+      this.#schedules.set(replica, schedule)
+      if (replica.hasNews || (record.isRolledBack && hasPeerReturned))
+        schedule.due = Math.min(schedule.due, schedule.checks + first)
+      replica.hasNews = false
+      if (++schedule.checks < schedule.due || schedule.isRunning) continue
+      if (polls++ >= MAX_POLLS_PER_CHECK) continue
+      schedule.due = schedule.checks + Math.min(schedule.checks, MAX_POLL_INTERVAL)
+      schedule.isRunning = true
+      spawn(
+        name,
+        this.#advance(replica).finally(() => (schedule.isRunning = false)),
+      )
+    }
+  }
+
+  async #advance(replica: Replica<Group>): Promise<void> {
+    const [context, replicas, { name }] = [this.#context, this.#replicas, replica]
+    const operation: Operation<Group> = { context, replicas, name, signal: context.signal }
+    const poll = await replicas.announce(name, { isBrief: true })
+    await repairCreation(operation, poll)
+    await planRebuild(operation, poll)
+    await finishRebuild(operation, replica, this.#moves)
+  }
+}
